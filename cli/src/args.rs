@@ -85,7 +85,8 @@ pub use operator_keyring::{
     RootCommand,
 };
 pub use operator_tool::{
-    OperatorApi, OperatorDebug, OperatorMetrics, SnapshotCommand, SnapshotFile, SnapshotInspect, SnapshotSave,
+    OperatorApi, OperatorDebug, OperatorMetrics, SnapshotCommand, SnapshotFile, SnapshotInspect, SnapshotKey,
+    SnapshotRestore, SnapshotSave,
 };
 pub use refusal::Refusal;
 pub use scaling::{PolicyCommand, PolicyInfo, PolicyList, ScalingCommand};

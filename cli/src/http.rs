@@ -29,6 +29,7 @@ const BODY_LIMIT: usize = 256 * 1024 * 1024;
 /// A client of the API. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct ApiClient {
+    headers: Vec<(&'static str, String)>,
     agents: Agents,
     connection: Connection,
 }
@@ -52,7 +53,7 @@ pub type Query<'a> = &'a [(&'a str, &'a str)];
 impl ApiClient {
     /// A client for a connection. Does not connect yet.
     pub fn new(connection: Connection) -> Result<ApiClient, HttpError> {
-        Ok(ApiClient { agents: Agents::parse(&connection.address)?, connection })
+        Ok(ApiClient { headers: Vec::new(), agents: Agents::parse(&connection.address)?, connection })
     }
 
     /// A client of the agent that listens on `ip:port`, with nothing of the user's environment.
@@ -124,6 +125,12 @@ impl ApiClient {
         body: &B,
     ) -> Result<(T, Meta), HttpError> {
         self.json(Method::DELETE, path, query, Some(body)).await
+    }
+
+    /// The same client with one more header in every request.
+    pub fn with_header(mut self, name: &'static str, value: &str) -> ApiClient {
+        self.headers.push((name, value.to_owned()));
+        self
     }
 
     /// GET, and give the body as it is.
@@ -211,6 +218,9 @@ impl ApiClient {
     }
 
     fn authorized(&self, mut request: reqwest::RequestBuilder) -> reqwest::RequestBuilder {
+        for (name, value) in &self.headers {
+            request = request.header(*name, value);
+        }
         if !self.connection.token.is_empty() {
             request = request.header("X-Nomad-Token", &self.connection.token);
         }

@@ -22,6 +22,8 @@ pub(crate) struct Outbox {
 struct Inner {
     /// By allocation, with the traceparent of what led to it.
     waiting: BTreeMap<AllocId, (AllocUpdate, String)>,
+    /// The last that the servers took of each allocation.
+    acknowledged: BTreeMap<AllocId, AllocUpdate>,
 }
 
 impl Outbox {
@@ -38,7 +40,23 @@ impl Outbox {
 
     /// Forgets what waits for an allocation.
     pub(crate) fn remove(&self, id: AllocId) {
-        self.lock().waiting.remove(&id);
+        let mut inner = self.lock();
+        inner.waiting.remove(&id);
+        inner.acknowledged.remove(&id);
+    }
+
+    /// Notes what the servers took before this agent started.
+    pub(crate) fn acknowledged_before(&self, update: Option<AllocUpdate>) {
+        self.lock().acknowledged.extend(update.map(|update| (update.id, update)));
+    }
+
+    /// Sends the newest update of every allocation again.
+    pub(crate) fn repeat_all(&self) {
+        let mut inner = self.lock();
+        for (id, update) in std::mem::take(&mut inner.acknowledged) {
+            inner.waiting.entry(id).or_insert((update, String::new()));
+        }
+        self.filled.notify_one();
     }
 
     /// The next batch, without taking it out.
@@ -68,6 +86,7 @@ impl Outbox {
         for update in sent {
             if inner.waiting.get(&update.id).is_some_and(|(waiting, _)| waiting == update) {
                 inner.waiting.remove(&update.id);
+                inner.acknowledged.insert(update.id, update.clone());
             }
         }
     }

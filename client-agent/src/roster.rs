@@ -32,6 +32,8 @@ pub(crate) type Session = mpsc::Sender<v1::AgentMessage>;
 
 /// What the roster is told.
 pub(crate) enum Message {
+    /// The epoch of a session that begins.
+    Epoch(String),
     /// A complete set.
     Desired(v1::DesiredSet, Session),
     /// Bodies and jobs that were asked for.
@@ -55,6 +57,8 @@ pub(crate) struct Roster {
     tracker: TaskTracker,
     node_id: NodeId,
     last_index: u64,
+    /// Of the last session. Not stored: taking it for new once more after a restart does no harm.
+    epoch: String,
     desired: BTreeMap<AllocId, DesiredAlloc>,
     jobs: BTreeMap<JobId, Arc<Job>>,
     entries: BTreeMap<AllocId, Entry>,
@@ -77,6 +81,7 @@ pub(crate) fn begin(
         tracker: tracker.clone(),
         node_id: means.tasks.host.node.id(),
         last_index: restored.last_index,
+        epoch: String::new(),
         desired: BTreeMap::new(),
         jobs: restored.jobs,
         entries: BTreeMap::new(),
@@ -104,6 +109,7 @@ impl Roster {
         let mut alloc = std::mem::take(&mut row.alloc);
         alloc.job = job;
         let forgetting = row.forget;
+        self.means.outbox.acknowledged_before(found.acknowledged.clone());
         let past = Past { row, tasks: found.tasks, acknowledged: found.acknowledged };
         let mut entry = self.entry(&alloc);
         entry.forgetting = forgetting;
@@ -126,6 +132,7 @@ impl Roster {
             tokio::select! {
                 () = self.means.tasks.cancel.cancelled() => return,
                 message = inbox.recv() => match message {
+                    Some(Message::Epoch(epoch)) => self.enter_epoch(epoch),
                     Some(Message::Desired(set, session)) => self.desired(set, &session).await,
                     Some(Message::Bodies(bodies, session)) => self.bodies(bodies, &session).await,
                     Some(Message::Shutdown { kill, done }) => {
@@ -144,6 +151,17 @@ impl Roster {
                 }
             }
         }
+    }
+
+    /// In a new epoch the servers may have lost what they were told, and their indexes may be lower than before.
+    fn enter_epoch(&mut self, epoch: String) {
+        if epoch == self.epoch {
+            return;
+        }
+        self.epoch = epoch;
+        self.last_index = 0;
+        self.entries.values_mut().for_each(|entry| entry.alloc_modify_index = 0);
+        self.means.outbox.repeat_all();
     }
 
     async fn desired(&mut self, set: v1::DesiredSet, session: &Session) {

@@ -109,6 +109,8 @@ impl Session {
                     servers.learn(&established.welcome.servers);
                     tracing::info!(server = %address, "session established");
                     self.contact.send_replace(None);
+                    // The roster is gone only when the agent ends.
+                    let _ = self.roster.send(roster::Message::Epoch(established.welcome.epoch.clone())).await;
                     let why = self.converse(established, node).await;
                     self.contact.send_replace(Some(now_ns()));
                     tracing::warn!(server = %address, why, "session ended");

@@ -5,6 +5,7 @@
 //   least N            they take N microseconds or more, as on a disk that is that slow
 //   fail               they answer EIO, and nothing is synced
 //   full               no file grows: ENOSPC
+//   full copying       no file is written at all, as where a file system writes every change elsewhere
 // DROVER_CHAOS_CLOCK names the second: a number of seconds by which the wall clock is wrong.
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -79,9 +80,9 @@ int fsync(int descriptor) { return sync_on_it("fsync", descriptor); }
 static int too_long(int descriptor, off_t end) {
     char text[64];
     struct stat about;
-    if (fstat(descriptor, &about) != 0 || !S_ISREG(about.st_mode) || end <= about.st_size)
+    if (fstat(descriptor, &about) != 0 || !S_ISREG(about.st_mode) || !order(disk(), text, sizeof text))
         return 0;
-    return order(disk(), text, sizeof text) && strncmp(text, "full", 4) == 0;
+    return strncmp(text, "full", 4) == 0 && (end > about.st_size || strstr(text, "copying"));
 }
 
 static ssize_t no_room(void) {

@@ -2,9 +2,11 @@
 
 mod admission;
 pub(crate) mod allocs;
+mod backup_keys;
 pub(crate) mod converse;
 pub(crate) mod dispatch;
 pub(crate) mod forward;
+pub(crate) mod health;
 mod identities;
 pub(crate) mod job_operations;
 pub(crate) mod jobs;
@@ -46,6 +48,7 @@ pub struct App {
     pub(crate) tables: TableWatch,
     pub(crate) sessions: Sessions,
     pub(crate) peers: peers::Peers,
+    health: health::Health,
     pub(crate) keystore: Keystore,
     pub(crate) locks: Locks,
     pub(crate) events: Events,
@@ -84,6 +87,7 @@ impl App {
             tables: TableWatch::new(&state),
             sessions: Sessions::default(),
             peers: peers::Peers::default(),
+            health: health::Health::default(),
             locks: Locks::default(),
             events: Events::default(),
             keystore: Keystore::new(options.keystore_dir.clone()),

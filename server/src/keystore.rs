@@ -1,7 +1,9 @@
 //! The secrets of root keys: one file each, mode 0600, on every server of the cluster.
 //!
-//! They are in no command, row or snapshot; servers hand them to each other (`app/keys.rs`). A root key signs (RSA,
-//! 2048 bits) and encrypts variables (AES-256-GCM).
+//! They are in no command or row, and only sealed in a backup; servers hand them to each other (`app/keys.rs`). A root key
+//! signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
+
+pub(crate) mod snapshot_key;
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -154,19 +156,26 @@ impl Secrets {
 
     /// Nonce and ciphertext. `context` has to be the same when it is opened.
     pub(crate) fn seal(&self, mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec<u8>> {
-        let mut nonce = [0u8; NONCE];
-        mint.fill(&mut nonce);
-        let cipher = Aes256Gcm::new(&self.data_key.into());
-        let sealed = cipher.encrypt(&Nonce::from(nonce), Payload { msg: plain, aad: context }).ok()?;
-        Some([nonce.as_slice(), &sealed].concat())
+        seal(&self.data_key, mint, plain, context)
     }
 
     /// What [`Secrets::seal`] was given; `None` when it was another key or context.
     pub(crate) fn open(&self, sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
-        let (nonce, sealed) = sealed.split_first_chunk::<NONCE>()?;
-        let cipher = Aes256Gcm::new(&self.data_key.into());
-        cipher.decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
+        open(&self.data_key, sealed, context)
     }
+}
+
+fn seal(key: &[u8; 32], mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+    let mut nonce = [0u8; NONCE];
+    mint.fill(&mut nonce);
+    let cipher = Aes256Gcm::new(key.into());
+    let sealed = cipher.encrypt(&Nonce::from(nonce), Payload { msg: plain, aad: context }).ok()?;
+    Some([nonce.as_slice(), &sealed].concat())
+}
+
+fn open(key: &[u8; 32], sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+    let (nonce, sealed) = sealed.split_first_chunk::<NONCE>()?;
+    Aes256Gcm::new(key.into()).decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
 }
 
 /// Writes a whole file or none: a full disk or a power cut must leave nothing that looks like a key.

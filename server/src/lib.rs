@@ -66,7 +66,7 @@ impl Server {
             tasks.spawn(rpc::serve(app.clone(), listener, cancel.clone()));
         }
         tasks.spawn(watch::run(app.clone(), cancel.clone()));
-        tasks.spawn(app::peers::probe(app.clone(), cancel.clone()));
+        tasks.spawn(app::health::probe(app.clone(), cancel.clone()));
         tasks.spawn(app::keys::replicate(app.clone(), cancel.clone()));
         tasks.spawn(sessions::report_alive(app.clone(), cancel.clone()));
         let leading = leader::tenure::watch_leadership(app.clone(), cancel.clone());

@@ -14,6 +14,8 @@ use tokio::net::TcpListener;
 pub struct Options {
     /// Consensus: name, region, addresses, directory, peers.
     pub raft: raft::Options,
+    /// The second port of RPC, which lists of members show.
+    pub serf_port: u16,
     /// Where private keys are kept, mode 0700.
     pub keystore_dir: PathBuf,
     /// How long nodes may be silent.

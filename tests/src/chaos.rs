@@ -71,6 +71,12 @@ pub enum Kind {
     ClockJump,
     /// The leader's disk is full.
     FullDisk,
+    /// All followers are away for longer than a node may be silent.
+    LoseQuorum,
+    /// The client agent is stopped for longer than a connected node may be silent.
+    AgentAway,
+    /// All servers are wiped and get a backup, while tasks run. It undoes writes, so it comes after the load.
+    Restore,
 }
 
 impl fmt::Display for Kind {

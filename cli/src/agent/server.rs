@@ -21,6 +21,7 @@ pub(super) fn options(
     let server = &config.server;
     Options {
         raft: raft(config, data_dir, addresses),
+        serf_port: config.ports.serf,
         keystore_dir: data_dir.server.join("keystore"),
         heartbeats: HeartbeatTimes {
             ttl_ms: ms(server.min_heartbeat_ttl),

@@ -60,7 +60,7 @@ pub enum SnapshotCommand {
     Inspect(SnapshotInspect),
     /// Give the servers back what a file holds
     #[command(override_usage = "drover operator snapshot restore [options] <file>")]
-    Restore(SnapshotFile),
+    Restore(SnapshotRestore),
     /// Display what a saved file holds
     #[command(override_usage = "drover operator snapshot state [options] <file>")]
     State(SnapshotFile),
@@ -75,6 +75,9 @@ pub struct SnapshotSave {
     /// Let a server that is not the leader answer
     #[arg(long)]
     pub stale: bool,
+    /// What seals the root keys.
+    #[command(flatten)]
+    pub key: SnapshotKey,
     /// The file; without one, a name with the time.
     #[arg(hide = true)]
     pub file: Option<String>,
@@ -91,7 +94,32 @@ pub struct SnapshotInspect {
     pub file: String,
 }
 
-/// `operator snapshot restore|state`.
+/// Where the key of a snapshot comes from.
+#[derive(Debug, Clone, PartialEq, Args)]
+pub struct SnapshotKey {
+    /// File with the key that protects the root keys in the snapshot; save creates it. Default ~/.config/drover/snapshot.key
+    #[arg(long, value_name = "path")]
+    pub key_file: Option<String>,
+    /// Go without the root keys: new servers then cannot read the variables
+    #[arg(long)]
+    pub no_key: bool,
+}
+
+/// `operator snapshot restore`.
+#[derive(Debug, Clone, PartialEq, Args)]
+pub struct SnapshotRestore {
+    /// Connection and output options.
+    #[command(flatten)]
+    pub general: General,
+    /// What opens the root keys.
+    #[command(flatten)]
+    pub key: SnapshotKey,
+    /// The file.
+    #[arg(hide = true)]
+    pub file: String,
+}
+
+/// `operator snapshot state`.
 #[derive(Debug, Clone, PartialEq, Args)]
 pub struct SnapshotFile {
     /// Connection and output options.

@@ -2,14 +2,16 @@
 //!
 //! Saving and restoring carry a file from and to the servers; the others read the file here, and need no server.
 
+mod key;
 mod state;
 
 use super::job_file::reason;
 use super::{now_ns, of, print_raw, raw};
-use crate::args::{SnapshotCommand, SnapshotFile, SnapshotInspect, SnapshotSave};
+use crate::args::{SnapshotCommand, SnapshotInspect, SnapshotRestore, SnapshotSave};
 use crate::console::{Console, Failure, client};
-use crate::http::Request;
+use crate::http::{ApiClient, Request};
 use crate::output;
+use api::snapshot::{KEY_HEADER, UNREADABLE_HEADER};
 use futures::StreamExt;
 use serde_json::{Value, json};
 use server::{SnapshotArchive, SnapshotInfo};
@@ -37,6 +39,8 @@ async fn save(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
         }
     };
     let query: &[(&str, &str)] = if args.stale { &[("stale", "true")] } else { &[] };
+    let key = key::to_save(&args.key, console)?;
+    let client = with_key(client, key.as_ref());
     let stream = client.stream(PATH, query).await;
     let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because("Failed to get snapshot file", &e))?);
     let failed = |e: std::io::Error| Failure::new(format!("Failed to write {name:?}: {}", reason(&e)));
@@ -58,18 +62,42 @@ async fn save(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
         return Err(failure);
     }
     console.line(format!("State file written to {name}"));
+    console.error(match key.filter(|_| has_root_keys(&name)) {
+        Some(key) => format!(
+            "Its root keys are sealed with the key in {}. Keep a copy of that file away from the servers.",
+            key.path
+        ),
+        None => "It holds no root keys: new servers could not read its variables. See -key-file.".to_owned(),
+    });
     Ok(0)
+}
+
+fn with_key(client: ApiClient, key: Option<&key::Key>) -> ApiClient {
+    match key {
+        Some(key) => client.with_header(KEY_HEADER, &key.text),
+        None => client,
+    }
+}
+
+fn has_root_keys(file: &str) -> bool {
+    open(file).is_ok_and(|archive| archive.sealed_keys().is_ok_and(|keys| !keys.is_empty()))
 }
 
 fn day(seconds: i64) -> String {
     jiff::Timestamp::from_second(seconds).map(|time| time.strftime("%Y%m%d").to_string()).unwrap_or_default()
 }
 
-async fn restore(args: &SnapshotFile, console: Console) -> Result<u8, Failure> {
+async fn restore(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let file = &args.file;
     let body = std::fs::read(file)
         .map_err(|e| Failure::new(format!("Error opening snapshot file: open {file}: {}", reason(&e))))?;
+    let sealed = has_root_keys(file);
+    let key = if sealed { key::to_restore(&args.key)? } else { None };
+    if let Some(key) = &key {
+        console.error(format!("Using the key in {} (-key-file names another, -no-key none)", key.path));
+    }
+    let client = with_key(client, key.as_ref());
     let request = Request {
         method: "PUT".to_owned(),
         url: client.url(PATH, &[]),
@@ -84,6 +112,16 @@ async fn restore(args: &SnapshotFile, console: Console) -> Result<u8, Failure> {
         return Err(failed(format!("Unexpected response code: {code} ({})", said.trim())));
     }
     console.line("Snapshot Restored");
+    let unreadable = answer.headers.iter().find(|(name, count)| name == UNREADABLE_HEADER && count != "0");
+    if let Some((_, count)) = unreadable {
+        let advice = match sealed {
+            true => "Restore it again with -key-file and the file that `save` named.",
+            false => {
+                "It holds no root keys: copy the files of a former server's keystore directory to a new one's."
+            }
+        };
+        console.error(format!("{count} of its variables cannot be read. {advice}"));
+    }
     Ok(0)
 }
 

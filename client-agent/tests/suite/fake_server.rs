@@ -158,6 +158,7 @@ impl NodeAgent for Service {
                 match inner.refuse.clone() {
                     Some(refused) => ServerBody::Refused(refused),
                     None => ServerBody::Welcome(v1::Welcome {
+                        epoch: String::new(),
                         cluster_id: inner.cluster.clone(),
                         heartbeat_ttl_ms: 150,
                         index: inner.index,

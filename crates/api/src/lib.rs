@@ -30,6 +30,7 @@ pub mod query;
 pub mod search;
 pub mod services;
 mod shape;
+pub mod snapshot;
 pub mod statuses;
 pub mod time;
 pub mod validate;

@@ -1,4 +1,6 @@
 //! When a deployment has succeeded, and when it has failed.
+//!
+//! Deadlines are counted on a monotonic clock: a jump of the wall clock neither ends nor prolongs them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,29 +25,55 @@ pub enum DeploymentEffect {
 /// The active deployments.
 #[derive(Debug, Default)]
 pub struct Deployments {
-    active: BTreeMap<DeploymentId, Arc<Deployment>>,
+    active: BTreeMap<DeploymentId, Active>,
     /// Promotions that have been asked for and not seen yet.
     promoting: BTreeSet<DeploymentId>,
-    /// When each of them comes to its end as things stand, ns since 1970. This is what a tick looks at: it comes with
+    /// When each of them comes to its end as things stand, monotonic ns. This is what a tick looks at: it comes with
     /// every batch, and going through thousands that have minutes left took half of a leader's time.
     due: BTreeSet<(i64, DeploymentId)>,
 }
 
+#[derive(Debug)]
+struct Active {
+    deployment: Arc<Deployment>,
+    /// The progress deadline of each group in their order, monotonic ns.
+    deadlines: Vec<Option<i64>>,
+}
+
+impl Active {
+    fn groups(&self) -> impl Iterator<Item = (&GroupDeployment, Option<i64>)> {
+        self.deployment.task_groups.values().zip(self.deadlines.iter().copied())
+    }
+}
+
 impl Deployments {
-    /// Takes note of a deployment as the state has it now.
-    pub fn note(&mut self, deployment: &Arc<Deployment>) {
+    /// Takes note of a deployment as the state has it now. `wall_ns` on the clock that set its deadlines is `now_ns` on the
+    /// monotonic one.
+    pub fn note(&mut self, deployment: &Arc<Deployment>, wall_ns: i64, now_ns: i64) {
         let id = deployment.id;
         self.promoting.remove(&id);
-        let old = match deployment.status.active() {
-            true => self.active.insert(id, deployment.clone()),
-            false => self.active.remove(&id),
-        };
-        if let Some(due) = old.and_then(|old| due_ns(&old)) {
+        let old = self.active.remove(&id);
+        if let Some(due) = old.as_ref().and_then(due_ns) {
             self.due.remove(&(due, id));
         }
-        if let Some(due) = due_ns(deployment) {
+        if !deployment.status.active() {
+            return;
+        }
+        let mut before = old.iter().flat_map(Active::groups);
+        let deadline = |group: &GroupDeployment| match before.next() {
+            Some((old, deadline)) if old.require_progress_by_ns == group.require_progress_by_ns => deadline,
+            _ => {
+                let left_ns =
+                    group.require_progress_by_ns.saturating_sub(wall_ns).min(group.progress_deadline_ns);
+                (group.require_progress_by_ns > 0).then_some(now_ns.saturating_add(left_ns))
+            }
+        };
+        let deadlines = deployment.task_groups.values().map(deadline).collect();
+        let active = Active { deployment: deployment.clone(), deadlines };
+        if let Some(due) = due_ns(&active) {
             self.due.insert((due, id));
         }
+        self.active.insert(id, active);
     }
 
     /// What becomes of deployments now. An end is named again until it has been written, a promotion once.
@@ -66,21 +94,21 @@ impl Deployments {
 }
 
 /// From when on [`verdict`] has something to say; `None` as long as nobody knows.
-fn due_ns(deployment: &Deployment) -> Option<i64> {
-    if deployment.status != DeploymentStatus::Running {
+fn due_ns(active: &Active) -> Option<i64> {
+    if active.deployment.status != DeploymentStatus::Running {
         return None;
     }
-    let at_once = verdict(deployment, i64::MIN).map(|_| i64::MIN);
-    let open = deployment.task_groups.values().filter(|group| group.healthy_allocs < group.desired_total);
-    let deadlines = open.map(|group| group.require_progress_by_ns).filter(|deadline| *deadline > 0);
-    at_once.or_else(|| deadlines.min())
+    let at_once = verdict(active, i64::MIN).map(|_| i64::MIN);
+    let open = active.groups().filter(|(group, _)| group.healthy_allocs < group.desired_total);
+    at_once.or_else(|| open.filter_map(|(_, deadline)| deadline).min())
 }
 
-fn verdict(deployment: &Deployment, now_ns: i64) -> Option<DeploymentEffect> {
+fn verdict(active: &Active, now_ns: i64) -> Option<DeploymentEffect> {
+    let deployment = &active.deployment;
     if deployment.status != DeploymentStatus::Running {
         return None;
     }
-    let mut groups = deployment.task_groups.values();
+    let groups = deployment.task_groups.values();
     let end = |status, description: &str, stable| {
         let description = description.to_owned();
         Some(DeploymentEffect::End {
@@ -97,11 +125,11 @@ fn verdict(deployment: &Deployment, now_ns: i64) -> Option<DeploymentEffect> {
     if groups.clone().any(|group| decided(group) && group.unhealthy_allocs > 0) {
         return end(DeploymentStatus::Failed, "Failed due to unhealthy allocations", false);
     }
-    let late = groups.any(|group| {
+    let late = active.groups().any(|(group, deadline)| {
         // Canaries that are well wait for their operator as long as that takes.
         let waits = !promoted(group) && group.healthy_allocs >= group.desired_canaries;
         let open = group.healthy_allocs < group.desired_total;
-        open && !waits && group.require_progress_by_ns > 0 && now_ns >= group.require_progress_by_ns
+        open && !waits && deadline.is_some_and(|deadline| now_ns >= deadline)
     });
     if late {
         return end(DeploymentStatus::Failed, "Failed due to progress deadline", false);
@@ -143,11 +171,11 @@ mod tests {
             require_progress_by_ns: 100,
             ..GroupDeployment::default()
         };
-        deployments.note(&deployment(group.clone()));
+        deployments.note(&deployment(group.clone()), 90, 90);
         assert!(deployments.tick(99).is_empty());
         let failed = |effect: &DeploymentEffect| matches!(effect, DeploymentEffect::End { update, .. } if update.status == DeploymentStatus::Failed);
         assert!(failed(&deployments.tick(100)[0]));
-        deployments.note(&deployment(GroupDeployment { healthy_allocs: 1, ..group }));
+        deployments.note(&deployment(GroupDeployment { healthy_allocs: 1, ..group }), 90, 90);
         assert!(matches!(&deployments.tick(100)[0], DeploymentEffect::End { stable: true, .. }));
     }
 
@@ -162,24 +190,47 @@ mod tests {
             require_progress_by_ns: 100,
             ..GroupDeployment::default()
         };
-        deployments.note(&deployment(group.clone()));
+        deployments.note(&deployment(group.clone()), 90, 90);
         assert!(deployments.tick(200).is_empty());
-        deployments.note(&deployment(GroupDeployment { auto_promote: true, ..group }));
+        deployments.note(&deployment(GroupDeployment { auto_promote: true, ..group }), 90, 90);
         assert!(matches!(deployments.tick(200)[..], [DeploymentEffect::Promote(_)]));
         assert!(deployments.tick(200).is_empty());
+    }
+
+    #[test]
+    fn a_deadline_lasts_as_long_whatever_the_wall_clock_does() {
+        let group = GroupDeployment {
+            desired_total: 1,
+            progress_deadline_ns: 10,
+            require_progress_by_ns: 7_210,
+            ..GroupDeployment::default()
+        };
+        // Seen when it was set, or by a new leader whose clock is far behind the one that set it.
+        for first_wall_ns in [7_200, 0] {
+            let mut deployments = Deployments::default();
+            for (wall_ns, now_ns) in [(first_wall_ns, 50), (14_400, 52), (0, 54)] {
+                deployments.note(&deployment(group.clone()), wall_ns, now_ns);
+                assert!(deployments.tick(59).is_empty());
+            }
+            assert_eq!(deployments.tick(60).len(), 1);
+        }
     }
 
     #[test]
     fn only_what_is_due_is_named() {
         let mut deployments = Deployments::default();
         let open = |number, require_progress_by_ns| {
-            let group =
-                GroupDeployment { desired_total: 1, require_progress_by_ns, ..GroupDeployment::default() };
+            let group = GroupDeployment {
+                desired_total: 1,
+                require_progress_by_ns,
+                progress_deadline_ns: 400,
+                ..GroupDeployment::default()
+            };
             let id = DeploymentId(uuid::Uuid::from_u64_pair(0, number));
             Arc::new(Deployment { id, ..(*deployment(group)).clone() })
         };
         for (number, deadline) in [(1, 300), (2, 100), (3, 0)] {
-            deployments.note(&open(number, deadline));
+            deployments.note(&open(number, deadline), 90, 90);
         }
         let named = |deployments: &mut Deployments, now_ns| -> Vec<DeploymentId> {
             let id = |effect| match effect {
@@ -191,10 +242,10 @@ mod tests {
         assert!(named(&mut deployments, 99).is_empty());
         assert_eq!(named(&mut deployments, 299), [open(2, 0).id]);
         // Progress puts the deadline off.
-        deployments.note(&open(2, 400));
+        deployments.note(&open(2, 400), 90, 90);
         assert_eq!(named(&mut deployments, 399), [open(1, 0).id]);
         let ended = Deployment { status: DeploymentStatus::Failed, ..(*open(1, 300)).clone() };
-        deployments.note(&Arc::new(ended));
+        deployments.note(&Arc::new(ended), 90, 90);
         assert!(named(&mut deployments, 399).is_empty());
         assert_eq!((named(&mut deployments, 400).len(), deployments.count()), (1, 2));
     }

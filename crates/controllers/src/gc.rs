@@ -1,7 +1,11 @@
 //! What may be removed: ended long enough ago, and needed by nobody.
 
+mod ages;
+
 use model::{Allocation, ClientStatus, DesiredStatus, EvalStatus, Job, JobStatus, JobType};
 use state::{Collect, State};
+
+pub use ages::Ages;
 
 /// How long ended things are kept, ns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,16 +64,17 @@ fn needs(job: &Job, alloc: &Allocation) -> bool {
 pub const COLLECT_MAX: usize = 4_096;
 
 /// What may be removed now. A first round frees allocations, a later one what they held.
-pub fn candidates(state: &State, now_ns: i64, thresholds: &Thresholds) -> Collect {
+pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collect {
     let mut collect = Collect::default();
-    let old = |since_ns: i64, keep_ns: i64| since_ns.saturating_add(keep_ns) <= now_ns;
+    let old = |time_ns, index, keep_ns| ages.reached(time_ns, index, keep_ns);
     for alloc in state.allocs() {
         let keep_ns = match alloc.job.kind {
             JobType::Batch | JobType::Sysbatch => thresholds.batch_eval_ns,
             _ => thresholds.eval_ns,
         };
         let needed = state.job(&alloc.job_key()).is_some_and(|job| needs(job, alloc));
-        if alloc.client_status.terminal() && !needed && old(alloc.modify_time_ns, keep_ns) {
+        if alloc.client_status.terminal() && !needed && old(alloc.modify_time_ns, alloc.modify_index, keep_ns)
+        {
             collect.allocs.push(alloc.id);
         }
         if collect.allocs.len() >= COLLECT_MAX {
@@ -81,24 +86,29 @@ pub fn candidates(state: &State, now_ns: i64, thresholds: &Thresholds) -> Collec
         let keep_ns = if eval.kind == JobType::Batch { thresholds.batch_eval_ns } else { thresholds.eval_ns };
         eval.terminal()
             && eval.status != EvalStatus::Blocked
-            && old(eval.modify_time_ns, keep_ns)
+            && old(eval.modify_time_ns, eval.modify_index, keep_ns)
             && unused(eval)
     };
     collect.evals = state.evals().filter(ended).map(|eval| eval.id).take(COLLECT_MAX).collect();
     let finished = state.deployments().filter(|deployment| {
-        !deployment.status.active() && old(deployment.modify_time_ns, thresholds.deployment_ns)
+        !deployment.status.active()
+            && old(deployment.modify_time_ns, deployment.modify_index, thresholds.deployment_ns)
     });
     collect.deployments = finished.map(|deployment| deployment.id).take(COLLECT_MAX).collect();
     let dead = state.jobs().filter(|(key, job, _)| {
         job.status == JobStatus::Dead
-            && old(job.submit_time_ns, thresholds.job_ns)
+            && old(job.submit_time_ns, job.job_modify_index, thresholds.job_ns)
             && state.allocs_of_job(key).next().is_none()
             && state.evals_of_job(key).next().is_none()
     });
     collect.jobs = dead.map(|(key, ..)| key.clone()).take(COLLECT_MAX).collect();
     let gone = state.nodes().filter(|node| {
         node.gone()
-            && old(node.status_updated_at.saturating_mul(1_000_000_000), thresholds.node_ns)
+            && old(
+                node.status_updated_at.saturating_mul(1_000_000_000),
+                node.modify_index,
+                thresholds.node_ns,
+            )
             && state.allocs_of_node(node.id).next().is_none()
     });
     collect.nodes = gone.map(|node| node.id).take(COLLECT_MAX).collect();

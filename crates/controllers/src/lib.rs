@@ -11,6 +11,7 @@ pub mod drain;
 pub mod eval_broker;
 pub mod evaluations;
 pub mod gc;
+pub mod health;
 pub mod heartbeat;
 mod offers;
 pub mod periodic;

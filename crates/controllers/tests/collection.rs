@@ -1,6 +1,6 @@
 //! A week of registrations does not fill the memory: what has ended is collected, and what repeats is capped.
 
-use controllers::gc::{Thresholds, candidates};
+use controllers::gc::{Ages, Thresholds, candidates};
 use model::id::{EvalId, JobKey};
 use model::{EvalStatus, Evaluation, Job, TaskGroup};
 use state::{Command, Envelope, Outcome, State};
@@ -58,7 +58,7 @@ impl Leader {
     fn collect(&mut self) -> usize {
         let mut removed = 0;
         loop {
-            let what = candidates(&self.state, self.now_ns, &Thresholds::default());
+            let what = candidates(&self.state, &Ages::at(self.now_ns), &Thresholds::default());
             if what.is_empty() {
                 return removed;
             }

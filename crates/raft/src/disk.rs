@@ -35,6 +35,11 @@ pub(crate) enum File {
     Simulated(SimulatedFile),
 }
 
+/// Whether there is no room on the disk, which may change, unlike other faults.
+pub(crate) fn is_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
 impl Disk {
     /// Whether nothing here is real.
     pub(crate) fn is_simulated(&self) -> bool {

@@ -13,9 +13,10 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use crate::bootstrap::greet;
 use crate::contact::Contact;
 use crate::election::Patience;
-use crate::identity::Identity;
+use crate::identity::{Identity, RECOVERED};
 use crate::known::Known;
 use crate::leadership::{Leadership, leadership_of, members_of};
 use crate::lock::lock;
@@ -118,9 +119,35 @@ impl Raft {
         self.inner.me.id
     }
 
-    /// The cluster's id; `None` until this server is part of one.
+    /// The cluster's id as client agents know it; `None` until this server is part of one.
     pub fn cluster_id(&self) -> Option<String> {
-        self.inner.identity.cluster_id()
+        self.inner.identity.cluster_id()?.split(RECOVERED).next().map(str::to_owned)
+    }
+
+    /// Changes whenever the state may have gone back: with a restored snapshot, and with `peers.json`. Empty at first.
+    pub fn epoch(&self) -> String {
+        let id = self.inner.identity.cluster_id().unwrap_or_default();
+        let recoveries = id.find(RECOVERED).map_or("", |at| &id[at..]);
+        self.state().epoch().map(|restore| restore.0.to_string()).unwrap_or_default() + recoveries
+    }
+
+    /// Introduces this server to the one at `address`. The one that has no cluster then joins the other's, or they form one.
+    ///
+    /// # Errors
+    /// Why they cannot be of one cluster, or why the other does not answer.
+    pub async fn join(&self, address: &str) -> Result<(), String> {
+        let (inner, address) = (Arc::clone(&self.inner), address.to_owned());
+        let greeted = self.inner.thread.spawn(async move { greet::introduce(&inner, address).await });
+        greeted.await.map_err(|error| error.to_string())?
+    }
+
+    /// The members; before there are any, this server and those that it has heard of.
+    pub fn servers(&self) -> Vec<Member> {
+        let members = self.members();
+        if !members.is_empty() {
+            return members;
+        }
+        self.inner.known.members().into_iter().chain([self.inner.me.clone()]).collect()
     }
 
     /// The gRPC service that peers call, to be mounted on every listener.
@@ -240,14 +267,24 @@ impl Raft {
         self.inner.core.trigger().snapshot().await.map_err(|_fatal| ReadError::Stopped)
     }
 
-    /// Writes the newest state here to a file that has no name, for somebody to carry away. Not linearizable by
-    /// itself: see [`Raft::read_barrier`].
+    /// Writes the newest state here to a file that has no name, with the cluster's id and what `sealed_keys` answers for
+    /// that state. Not linearizable by itself: see [`Raft::read_barrier`].
     ///
     /// # Errors
-    /// Whatever the file system says.
-    pub async fn save_snapshot(&self) -> std::io::Result<SavedSnapshot> {
-        let machine = Arc::clone(&self.inner.machine);
-        world::blocking(move || machine.save()).await.map_err(std::io::Error::other)?
+    /// Whatever the file system or `sealed_keys` says.
+    pub async fn save_snapshot(
+        &self,
+        sealed_keys: impl FnOnce(&State) -> std::io::Result<Vec<String>> + Send + 'static,
+    ) -> std::io::Result<SavedSnapshot> {
+        let (machine, cluster) = (Arc::clone(&self.inner.machine), self.cluster_id());
+        world::blocking(move || machine.save(cluster, sealed_keys)).await.map_err(std::io::Error::other)?
+    }
+
+    /// True when the log waits for room, or the disk has less than the smallest segment takes.
+    pub fn is_disk_full(&self) -> bool {
+        let options = &self.inner.options;
+        let room = options.disk().room(&options.raft_dir());
+        self.inner.wal.is_space_low() || room.is_ok_and(|bytes| bytes < 1 << 20)
     }
 
     /// A reading of the core.

@@ -1,7 +1,7 @@
 //! Who this server is, durably: its raft id, its cluster, and the one member set it promised.
 //!
 //! The id is minted with the directory and never again; whoever wipes the directory becomes another
-//! server. A cluster id, once written, never changes. The directory is locked against a second process.
+//! server. A cluster id, once written, changes only by `peers.json`. The directory is locked against a second process.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
@@ -16,6 +16,8 @@ use crate::member::Member;
 use crate::world;
 
 const FORMAT: u32 = 1;
+/// Stands before what each recovery adds to a cluster id.
+pub(crate) const RECOVERED: char = '+';
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 struct Stored {
@@ -30,6 +32,9 @@ struct Stored {
     /// An operator took this server out of the cluster.
     #[serde(default)]
     left: bool,
+    /// The cluster id has been changed for a `peers.json` that may still be there.
+    #[serde(default)]
+    recovering: bool,
 }
 
 /// Why the identity cannot be read or written.
@@ -109,7 +114,11 @@ impl Identity {
                     promise: None,
                     log_begun: false,
                     left: false,
+                    recovering: false,
                 };
+                if durable {
+                    sync_parents(disk, dir).map_err(fail)?;
+                }
                 save(disk, dir, &minted, durable).map_err(fail)?;
                 minted
             }
@@ -142,6 +151,22 @@ impl Identity {
     /// Whether it was.
     pub(crate) fn has_left(&self) -> bool {
         lock(&self.stored).left
+    }
+
+    /// Separates this server from those that were not given the same survivors. A repeated call replaces the first.
+    pub(crate) fn begin_recovery(&self, survivors: &str) -> Result<(), IdentityError> {
+        self.change(|stored, _dir| {
+            let id = stored.cluster_id.take().unwrap_or_default();
+            let before = id.rsplit_once(RECOVERED).filter(|_| stored.recovering).map_or(&*id, |(id, _)| id);
+            stored.cluster_id = Some(format!("{before}{RECOVERED}{survivors}"));
+            (stored.recovering, stored.left) = (true, false);
+            Ok(true)
+        })
+    }
+
+    /// Notes that there is no `peers.json`.
+    pub(crate) fn end_recovery(&self) -> Result<(), IdentityError> {
+        self.change(|stored, _dir| Ok(std::mem::take(&mut stored.recovering)))
     }
 
     /// Lets another process, or the next start in this one, have the directory.
@@ -240,6 +265,30 @@ fn has_log(disk: &Disk, dir: &Path) -> bool {
 fn mint_id() -> u64 {
     let (high, low) = world::mint().as_u64_pair();
     ((high ^ low) & ((1 << 53) - 1)).max(1)
+}
+
+/// A new directory survives a power cut only when the directories that name it are synced.
+fn sync_parents(disk: &Disk, dir: &Path) -> io::Result<()> {
+    if disk.is_simulated() {
+        return Ok(());
+    }
+    for parent in std::path::absolute(dir)?.ancestors().skip(1).take(3) {
+        match disk.sync_dir(parent) {
+            // This process did not make one that it cannot read or that cannot be written.
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::PermissionDenied
+                        | io::ErrorKind::InvalidInput
+                        | io::ErrorKind::ReadOnlyFilesystem
+                ) =>
+            {
+                break;
+            }
+            synced => synced?,
+        }
+    }
+    Ok(())
 }
 
 fn save(disk: &Disk, dir: &Path, stored: &Stored, durable: bool) -> io::Result<()> {

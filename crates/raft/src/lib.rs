@@ -27,6 +27,7 @@ mod options;
 mod proposer;
 mod purge;
 mod read;
+mod recovery;
 #[cfg(feature = "simulation")]
 pub mod simulation;
 mod start;

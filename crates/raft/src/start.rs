@@ -24,6 +24,7 @@ use crate::options::Options;
 use crate::proposer::Proposer;
 use crate::purge;
 use crate::read::{Asker, Reads};
+use crate::recovery;
 use crate::stats::Started;
 use crate::store::load::{self, LoadError};
 use crate::store::log::LogStore;
@@ -54,7 +55,9 @@ pub enum StartError {
     #[error(transparent)]
     State(#[from] LoadError),
     /// The seeds are of another cluster than the data directory.
-    #[error("data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}")]
+    #[error(
+        "data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}; stop the server that is out of date and remove its data directory"
+    )]
     OtherCluster {
         /// The data directory.
         dir: PathBuf,
@@ -64,6 +67,14 @@ pub enum StartError {
         peer: String,
         /// The seed's cluster.
         theirs: String,
+    },
+    /// `peers.json` cannot be used.
+    #[error("{path}: {why}")]
+    Recovery {
+        /// The file.
+        path: PathBuf,
+        /// What is wrong.
+        why: std::io::Error,
     },
     /// The core did not start.
     #[error("raft core: {0}")]
@@ -87,11 +98,7 @@ pub fn start(options: Options) -> BoxFuture<'static, Result<Raft, StartError>> {
 async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError> {
     let began = Instant::now();
     let config = Arc::new(config(&options)?);
-    let blocking = options.clone();
-    let on_disk = world::blocking(move || open(&blocking))
-        .await
-        .map_err(|error| StartError::Core(error.to_string()))??;
-    let OnDisk { identity, wal, opened, start } = on_disk;
+    let OnDisk { identity, wal, opened, start } = open_and_recover(&options).await?;
     let me = Member {
         id: identity.server_id(),
         name: options.name.clone(),
@@ -197,6 +204,19 @@ struct OnDisk {
     wal: Wal,
     opened: Opened,
     start: load::Start,
+}
+
+async fn open_and_recover(options: &Options) -> Result<OnDisk, StartError> {
+    let blocking = options.clone();
+    let opened = world::blocking(move || open(&blocking)).await;
+    let mut on_disk = opened.map_err(|error| StartError::Core(error.to_string()))??;
+    let OnDisk { identity, wal, opened, start } = &mut on_disk;
+    let (disk, dir, current) = (options.disk(), options.raft_dir(), start.machine.current());
+    if let Err(why) = recovery::recover((&disk, &dir), identity, (wal, &mut opened.vote), &current).await {
+        wal.close(Box::new(|_result| {}));
+        return Err(StartError::Recovery { path: dir.join(recovery::FILE), why });
+    }
+    Ok(on_disk)
 }
 
 fn open(options: &Options) -> Result<OnDisk, StartError> {

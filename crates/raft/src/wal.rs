@@ -269,7 +269,8 @@ impl Wal {
 
     /// Whether there is too little disk for another segment.
     pub(crate) fn is_space_low(&self) -> bool {
-        self.shared.signs.space_low.load(Ordering::Acquire)
+        let signs = &self.shared.signs;
+        signs.space_low.load(Ordering::Acquire) || signs.waits_for_room.load(Ordering::Acquire)
     }
 
     pub(crate) fn stats(&self) -> &WalStats {

@@ -92,6 +92,7 @@ struct Meta {
     room_freed: BTreeMap<String, u64>,
     restored_index: u64,
     epoch: Option<Seed>,
+    former_clusters: Vec<String>,
 }
 
 /// What tag 2 holds: the job itself is the version row.
@@ -324,6 +325,7 @@ impl State {
             room_freed: self.room_freed.iter().map(|(class, index)| (class.clone(), *index)).collect(),
             restored_index: self.restored_index,
             epoch: self.epoch,
+            former_clusters: self.former_clusters.iter().cloned().collect(),
         }
     }
 }

@@ -3,6 +3,7 @@
 mod cluster;
 mod rooms;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -46,6 +47,8 @@ pub struct State {
     pub(crate) restored_index: u64,
     /// Id of that restore.
     pub(crate) epoch: Option<Seed>,
+    /// Ids of the clusters that this state was saved by before it was restored.
+    pub(crate) former_clusters: Arc<BTreeSet<String>>,
     /// Parts of a snapshot that is being restored, by number. Nothing but the restore looks at them.
     pub(crate) restore: OrdMap<u64, Arc<RestorePart>>,
 }
@@ -75,6 +78,18 @@ impl State {
     /// The cluster's epoch: the id of the last restore. What was learned in another epoch may have been undone.
     pub fn epoch(&self) -> Option<Seed> {
         self.epoch
+    }
+
+    /// This state as a backup holds it: with the id of the cluster that saves it.
+    pub fn saved_by(&self, cluster: Option<String>) -> State {
+        let mut saved = self.clone();
+        Arc::make_mut(&mut saved.former_clusters).extend(cluster);
+        saved
+    }
+
+    /// True when a backup of that cluster was restored here: its client agents are this cluster's.
+    pub fn descends_from(&self, cluster: &str) -> bool {
+        self.former_clusters.contains(cluster)
     }
 
     /// Index of the last change of a table; 0 when nothing was ever written to it.

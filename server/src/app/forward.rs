@@ -26,7 +26,8 @@ const LAST_WORDS: Duration = Duration::from_millis(200);
 /// Longer bodies go as calls of their own, so that nobody waits behind them.
 const SHORT: usize = 64 << 10;
 /// Headers that mean something to the receiver.
-const CARRIED: [&str; 4] = ["x-nomad-token", "authorization", "content-type", "accept-encoding"];
+const CARRIED: [&str; 5] =
+    [api::snapshot::KEY_HEADER, "x-nomad-token", "authorization", "content-type", "accept-encoding"];
 
 /// What became of an attempt to pass a request on.
 pub(crate) enum Passed {

@@ -104,6 +104,15 @@ impl App {
         let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;
         let secrets =
             made.map_err(|error| ApiError::Server(format!("{}: {error}", self.keystore.dir().display())))?;
+        self.share_key(&secrets).await?;
+        let key = secrets.public();
+        let id = key.id.clone();
+        let committed = self.propose(Command::PutRootKey { key }).await?;
+        Ok((committed.index, id))
+    }
+
+    /// Hands a key that this server holds to the others; an error unless a majority holds it then.
+    pub(super) async fn share_key(&self, secrets: &Secrets) -> Result<(), ApiError> {
         let voters = self.raft.members().iter().filter(|member| member.voter).count();
         let mut holders = 1;
         let mut stored: FuturesUnordered<_> = self
@@ -126,10 +135,7 @@ impl App {
                 "only {holders} of {voters} servers hold the new root key"
             )));
         }
-        let key = secrets.public();
-        let id = key.id.clone();
-        let committed = self.propose(Command::PutRootKey { key }).await?;
-        Ok((committed.index, id))
+        Ok(())
     }
 
     fn other_servers(&self) -> Vec<String> {

@@ -13,6 +13,7 @@ use tokio::sync::mpsc;
 
 use super::{App, CommandError};
 use crate::http::error::ApiError;
+use crate::keystore::snapshot_key::SnapshotKey;
 
 /// Rows of one command, bytes; a larger row travels alone.
 const PART_BYTES: usize = 512 << 10;
@@ -37,17 +38,30 @@ impl<E: Into<ApiError>> From<E> for Stopped {
 }
 
 impl App {
-    /// Restores the snapshot in a file; answers the clients' index after it. Goes on to its end even when the asker
-    /// does not wait for it. Only a leader can.
-    pub(crate) async fn restore(self: &Arc<Self>, file: Arc<File>) -> Result<u64, ApiError> {
+    /// Restores the snapshot in a file; answers the clients' index after it, and how many variables cannot be read. Goes on
+    /// to its end even when the asker does not wait for it. Only a leader can.
+    pub(crate) async fn restore(
+        self: &Arc<Self>,
+        file: Arc<File>,
+        key: Option<SnapshotKey>,
+    ) -> Result<(u64, usize), ApiError> {
         let archive = SnapshotArchive::of(file);
         let checked = archive.clone();
-        let check = tokio::task::spawn_blocking(move || checked.state().map(drop)).await;
+        let check = tokio::task::spawn_blocking(move || Ok((checked.state()?, checked.sealed_keys()?))).await;
         let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
-        check.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
+        let (saved, sealed) =
+            check.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
+        let unreadable = self.take_root_keys(saved, &sealed, key.as_ref()).await?;
         let app = self.clone();
         let work = tokio::spawn(async move { app.restore_checked(archive).await });
-        work.await.map_err(|error| ApiError::Internal(error.to_string()))?
+        let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;
+        if unreadable > 0 {
+            tracing::warn!(
+                variables = unreadable,
+                "restored variables cannot be read: no server has their root key"
+            );
+        }
+        Ok((index, unreadable))
     }
 
     async fn restore_checked(&self, archive: SnapshotArchive) -> Result<u64, ApiError> {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::agent::{AgentSelf, HealthOf, Member, Members};
+use controllers::health::Fault;
 use http::StatusCode;
 
 use super::error::ApiError;
@@ -12,7 +13,7 @@ use crate::app::App;
 
 pub(super) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let me = app.raft.server_id();
-    let member = app.raft.members().into_iter().find(|member| member.id == me);
+    let member = app.raft.servers().into_iter().find(|member| member.id == me);
     let member = member.map(|found| member_of(app, found)).unwrap_or_default();
     let text = |value: &dyn ToString| value.to_string();
     let leader =
@@ -81,8 +82,13 @@ pub(super) async fn health(app: &Arc<App>, request: &Request) -> Result<Response
     let well =
         |ok: bool, fault: &str| HealthOf { ok, message: if ok { "ok".into() } else { fault.to_owned() } };
     if asked.is_empty() || asked == "server" {
-        let led = app.leadership.borrow().leader.is_some();
-        answer.insert("server", well(led, "No cluster leader"));
+        // Contact is judged as it is now, the rest as it was in the last round.
+        let fault = app.seen(app.raft.server_id()).fault.filter(|fault| *fault != Fault::CutOff);
+        let health = match fault {
+            Some(fault) => well(false, &fault.to_string()),
+            None => well(app.working_leader().is_some(), "No cluster leader"),
+        };
+        answer.insert("server", health);
     }
     match &app.options.local_agent {
         Some(agent) if asked.is_empty() || asked == "client" => {
@@ -102,7 +108,7 @@ pub(super) async fn health(app: &Arc<App>, request: &Request) -> Result<Response
 
 pub(super) async fn members(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let me = &app.options.raft;
-    let mut members: Vec<_> = app.raft.members().into_iter().map(|member| member_of(app, member)).collect();
+    let mut members: Vec<_> = app.raft.servers().into_iter().map(|member| member_of(app, member)).collect();
     members.sort_by(|left, right| left.name.cmp(&right.name));
     let answer = Members {
         server_name: me.name.clone(),
@@ -132,11 +138,12 @@ fn member_of(app: &App, member: raft::Member) -> Member {
     if app.options.raft.bootstrap_expect == 1 {
         tags.insert(text("bootstrap"), text("1"));
     }
-    let alive = member.id == app.raft.server_id() || app.peers.reachable(member.id);
+    let alive = app.reachable(member.id);
+    let serf_port = app.seen(member.id).condition.serf_port;
     Member {
         name: format!("{}.{}", member.name, member.region),
         addr: addr.to_owned(),
-        port: port.parse().unwrap_or(0),
+        port: if serf_port == 0 { port.parse().unwrap_or(0) } else { serf_port as _ },
         tags,
         status: if alive { "alive" } else { "failed" }.to_owned(),
         protocol_min: 1,

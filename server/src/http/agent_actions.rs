@@ -34,25 +34,21 @@ pub(super) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Res
     Err(ApiError::NotBuilt("setting the servers of a running client".to_owned()))
 }
 
-/// Servers join when they start. Those that are members already count as joined; the answer is 200 either way.
+/// Introduces this server to others. The answer is 200 either way.
 pub(super) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let addresses: Vec<String> = values(request, "address");
     if addresses.is_empty() {
         return Err(ApiError::BadRequest("missing address to join".into()));
     }
-    let members = app.raft.members();
-    let known = |address: &&String| {
-        members.iter().any(|member| {
-            let host = member.rpc_addr.rsplit_once(':').map_or("", |(host, _)| host);
-            member.rpc_addr == **address
-                || host == address.rsplit_once(':').map_or(address.as_str(), |(h, _)| h)
-        })
-    };
-    let joined = addresses.iter().filter(known).count();
-    let error = match joined == addresses.len() {
-        true => String::new(),
-        false => "a server joins when it starts: name a member of this cluster in its server_join".to_owned(),
-    };
+    let answers = futures::future::join_all(addresses.iter().map(|address| app.raft.join(address))).await;
+    let failed = addresses
+        .iter()
+        .zip(answers)
+        .filter_map(|(address, answer)| Some(format!("Failed to join {address}: {}", answer.err()?)));
+    let failed: Vec<String> = failed.collect();
+    let joined = addresses.len() - failed.len();
+    // One server that answers is enough: it knows the others.
+    let error = if joined == 0 { failed.join("; ") } else { String::new() };
     let answer = Joined { error, num_joined: joined as u64 };
     Ok(Response::json(&answer, request.params.pretty()))
 }
@@ -70,7 +66,7 @@ pub(super) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Res
         return Ok(Response::empty(StatusCode::OK));
     };
     // One that answers would only come back.
-    if member.id != app.raft.server_id() && !app.peers.reachable(member.id) {
+    if !app.reachable(member.id) {
         system::remove(app, member.id).await?;
     }
     Ok(Response::empty(StatusCode::OK))

@@ -151,6 +151,7 @@ mod tests {
             ..raft::Options::default()
         };
         let options = Options {
+            serf_port: 0,
             keystore_dir: dir.join("keys"),
             heartbeats: controllers::heartbeat::HeartbeatTimes::default(),
             gc: controllers::gc::Thresholds::default(),

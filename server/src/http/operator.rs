@@ -7,17 +7,24 @@ use http::StatusCode;
 
 use super::error::ApiError;
 use super::message::{Request, Response};
-use super::router::NO_LEADER_LIMIT;
+use super::router::{NO_LEADER_LIMIT, RETRY};
 use crate::app::App;
 
 pub(super) async fn leader(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let mut leadership = app.leadership.clone();
-    let known = tokio::time::timeout(NO_LEADER_LIMIT, leadership.wait_for(|now| now.leader.is_some())).await;
-    let address = match known {
-        Ok(Ok(leadership)) => leadership.leader.as_ref().map(|leader| leader.rpc_addr.clone()),
-        _ => None,
+    let known = async {
+        let mut leadership = app.leadership.clone();
+        loop {
+            if let Some(leader) = app.working_leader() {
+                return leader.rpc_addr;
+            }
+            // A majority that comes back is no change of leadership.
+            if let Ok(Err(_stopped)) = tokio::time::timeout(RETRY, leadership.changed()).await {
+                tokio::time::sleep(RETRY).await;
+            }
+        }
     };
-    Ok(Response::json(&address.ok_or(ApiError::NoLeader)?, request.params.pretty()))
+    let address = tokio::time::timeout(NO_LEADER_LIMIT, known).await.map_err(|_| ApiError::NoLeader)?;
+    Ok(Response::json(&address, request.params.pretty()))
 }
 
 pub(super) async fn peers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
@@ -31,7 +38,7 @@ pub(super) async fn regions(app: &Arc<App>, request: &Request) -> Result<Respons
 }
 
 pub(super) async fn raft_configuration(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let leader = app.leadership.borrow().leader.as_ref().map(|leader| leader.id);
+    let leader = app.working_leader().map(|leader| leader.id);
     let server = |member: raft::Member| RaftServer {
         id: member.id.to_string(),
         node: format!("{}.{}", member.name, member.region),
@@ -66,7 +73,11 @@ fn publish_gauges(app: &App) {
     gauge("nomad.state.index", state.index() as f64);
     gauge("nomad.state.jobs", state.job_count() as f64);
     gauge("nomad.server.sessions", app.sessions.count() as f64);
-    gauge("nomad.raft.is_leader", f64::from(u8::from(app.leads())));
+    let (healthy, failure_tolerance) = app.cluster_health();
+    gauge("nomad.raft.is_leader", f64::from(app.leads() && app.working_leader().is_some()));
+    gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));
+    gauge("nomad.nomad.autopilot.healthy", f64::from(healthy));
+    gauge("nomad.nomad.autopilot.failure_tolerance", failure_tolerance as f64);
     for (name, value) in super::agent::raft_figures(app) {
         if let Ok(number) = value.parse::<f64>() {
             gauge(&format!("nomad.raft.{name}"), number);

@@ -55,32 +55,32 @@ pub(super) async fn set_autopilot(app: &Arc<App>, request: &Request) -> Result<R
 
 /// Health of the servers, as the one that is asked sees it.
 pub(super) async fn autopilot_health(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let leader = app.leadership.borrow().leader.as_ref().map(|leader| leader.id);
-    let stats = app.raft.stats();
+    let leader = app.working_leader().map(|leader| leader.id);
     let members = app.raft.members();
     let server = |member: &raft::Member| {
-        let healthy = member.id == app.raft.server_id() || app.peers.reachable(member.id);
+        let seen = app.seen(member.id);
+        let last_contact_ns = i64::try_from(seen.condition.last_contact_ms.saturating_mul(1_000_000));
         ServerHealth {
             id: member.id.to_string(),
             name: format!("{}.{}", member.name, member.region),
             address: member.rpc_addr.clone(),
-            serf_status: if healthy { "alive" } else { "failed" }.to_owned(),
+            serf_status: if app.reachable(member.id) { "alive" } else { "failed" }.to_owned(),
             version: runtime::COMPAT_VERSION.to_owned(),
             leader: leader == Some(member.id),
-            last_contact: GoDuration(0),
-            last_term: stats.term,
-            last_index: stats.last_log_index.unwrap_or(0),
-            healthy,
+            last_contact: GoDuration(last_contact_ns.unwrap_or(i64::MAX)),
+            last_term: seen.condition.term,
+            last_index: seen.condition.applied,
+            healthy: seen.fault.is_none(),
             voter: member.voter,
-            stable_since: api::time::rfc3339(app.started_ns),
+            stable_since: api::time::rfc3339(seen.since_ns),
         }
     };
     let servers: Vec<_> = members.iter().map(server).collect();
     let voters: Vec<_> = members.iter().filter(|member| member.voter).map(|m| m.id.to_string()).collect();
-    let alive = servers.iter().filter(|server| server.voter && server.healthy).count();
+    let (healthy, failure_tolerance) = app.cluster_health();
     let answer = AutopilotHealth {
-        failure_tolerance: alive.saturating_sub(voters.len() / 2 + 1) as u64,
-        healthy: leader.is_some() && servers.iter().all(|server| server.healthy),
+        failure_tolerance: failure_tolerance as u64,
+        healthy,
         leader: leader.map(|leader| leader.to_string()).unwrap_or_default(),
         servers,
         voters,

@@ -14,7 +14,7 @@ use crate::app::App;
 /// How long a request is held while there is no leader.
 pub(super) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
 /// How long to wait before looking for a leader again.
-const RETRY: Duration = Duration::from_millis(25);
+pub(super) const RETRY: Duration = Duration::from_millis(25);
 
 /// True when only a leader can answer.
 pub(crate) fn needs_leader(request: &Request) -> bool {

@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
+use api::snapshot::{KEY_HEADER, UNREADABLE_HEADER};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -15,6 +16,7 @@ use super::blocking::{barrier, indexed};
 use super::error::ApiError;
 use super::message::{Body, Request, Response};
 use crate::app::App;
+use crate::keystore::snapshot_key::SnapshotKey;
 
 /// Size of the parts in which a file goes out.
 const PART: usize = 256 << 10;
@@ -25,7 +27,14 @@ pub(super) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
     if !stale {
         barrier(app).await?;
     }
-    let saved = app.raft.save_snapshot().await;
+    let (key, holder) = (key(request)?, app.clone());
+    if key.is_some() {
+        app.fetch_missing_keys().await;
+    }
+    let saved = app
+        .raft
+        .save_snapshot(move |state| key.map_or(Ok(Vec::new()), |key| holder.seal_root_keys(state, &key)))
+        .await;
     let saved =
         saved.map_err(|error| ApiError::Internal(format!("the snapshot was not written: {error}")))?;
     let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
@@ -41,6 +50,12 @@ pub(super) async fn restore(app: &Arc<App>, request: &Request) -> Result<Respons
     let Some(upload) = &request.upload else {
         return Err(ApiError::BadRequest("a snapshot is restored from the body of the request".to_owned()));
     };
-    let index = app.restore(upload.file()).await?;
-    Ok(Response::written(index))
+    let (index, unreadable) = app.restore(upload.file(), key(request)?).await?;
+    Ok(Response::written(index).with_header(UNREADABLE_HEADER, unreadable))
+}
+
+/// The operator's key, if the request has one.
+fn key(request: &Request) -> Result<Option<SnapshotKey>, ApiError> {
+    let key = request.headers.get(KEY_HEADER).map(|text| SnapshotKey::new(text.as_bytes()));
+    key.transpose().map_err(ApiError::BadRequest)
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::agent::{RaftPeer, Transferred};
-use controllers::gc::{Thresholds, candidates};
+use controllers::gc::{Ages, Thresholds, candidates};
 use http::StatusCode;
 use state::{Collect, Command, Operation};
 
@@ -21,7 +21,8 @@ pub(super) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, Ap
     for _ in 0..ROUNDS_MAX {
         let (state, now_ns) = (app.state(), app.clock.now_ns());
         let tenure = state.tenure();
-        let walk = tokio::task::spawn_blocking(move || candidates(&state, now_ns, &Thresholds::now()));
+        let walk =
+            tokio::task::spawn_blocking(move || candidates(&state, &Ages::at(now_ns), &Thresholds::now()));
         let what = walk.await.map_err(|error| ApiError::Internal(error.to_string()))?;
         // What apply refused once it would refuse again.
         if what.is_empty() || what == before {

@@ -15,14 +15,13 @@ pub(crate) async fn run(app: Arc<App>) {
     let mut autopilot = Autopilot::default();
     let mut interval = tokio::time::interval(EVERY);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let me = app.raft.server_id();
     loop {
         interval.tick().await;
         let now_ms = u64::try_from(app.clock.ticks().as_ns() / 1_000_000).unwrap_or(0);
         let seen = |member: &raft::Member| Seen {
             id: member.id,
             voter: member.voter,
-            answers: member.id == me || app.peers.reachable(member.id),
+            answers: app.reachable(member.id),
         };
         let members = app.raft.members();
         let servers: Vec<Seen> = members.iter().map(seen).collect();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::gc::{Thresholds, candidates};
+use controllers::gc::{Ages, candidates};
 use state::Command;
 
 use crate::app::App;
@@ -12,18 +12,19 @@ use crate::app::App;
 pub(crate) async fn run(app: Arc<App>, tenure: u64) {
     let mut interval = tokio::time::interval(Duration::from_millis(app.options.gc_interval_ms.max(1_000)));
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut ages = Ages::default();
     loop {
         interval.tick().await;
-        let thresholds = app.options.gc;
-        while collect_once(&app, tenure, thresholds).await {}
+        ages.advance(app.state().index(), app.clock.now_ns(), app.clock.ticks().as_ns());
+        while collect_once(&app, tenure, ages.clone()).await {}
     }
 }
 
 /// One round; true when another is worth it.
-async fn collect_once(app: &Arc<App>, tenure: u64, thresholds: Thresholds) -> bool {
-    let (state, now_ns) = (app.state(), app.clock.now_ns());
+async fn collect_once(app: &Arc<App>, tenure: u64, ages: Ages) -> bool {
+    let (state, thresholds) = (app.state(), app.options.gc);
     // The whole state is walked: not on a thread that answers requests.
-    let walk = tokio::task::spawn_blocking(move || candidates(&state, now_ns, &thresholds));
+    let walk = tokio::task::spawn_blocking(move || candidates(&state, &ages, &thresholds));
     let Ok(what) = walk.await else { return false };
     if what.is_empty() {
         return false;

@@ -7,6 +7,7 @@ use controllers::periodic::{Clocks, Launch};
 use futures::StreamExt;
 use model::id::EvalId;
 use state::{Command, Event, JobOperation, Outcome};
+use tokio::time::Instant;
 
 use crate::app::{App, CommandError};
 
@@ -30,7 +31,9 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
 /// Runs until there is a gap between raft and the clocks.
 async fn follow(app: &Arc<App>, tenure: u64) {
     let mut batches = app.raft.subscribe(CAPACITY);
-    let mut clocks = Clocks::new(batches.start());
+    let mut clocks = Clocks::new(batches.start(), app.clock.now_ns());
+    // Also while batches come without a pause.
+    let mut next_look = Instant::now() + IDLE;
     loop {
         let wait_ns = clocks.next_tick().map_or(i64::MAX, |at| at.saturating_sub(app.clock.now_ns()));
         let wait = Duration::from_nanos(wait_ns.max(0).unsigned_abs()).min(IDLE);
@@ -40,11 +43,12 @@ async fn follow(app: &Arc<App>, tenure: u64) {
                 batches.pause(TOGETHER);
                 for (_, event) in &batch.events {
                     if let Event::Job { key, .. } | Event::Launched(key) = event {
-                        clocks.note(&batch.state, key);
+                        clocks.note(&batch.state, key, app.clock.now_ns());
                     }
                 }
             }
-            () = tokio::time::sleep(wait) => {
+            () = tokio::time::sleep_until(next_look.min(Instant::now() + wait)) => {
+                next_look = Instant::now() + IDLE;
                 let due = clocks.tick(app.clock.now_ns(), LAUNCHES_MAX);
                 let launches = futures::stream::iter(due).map(|due| launch(app, tenure, due));
                 launches.buffer_unordered(LAUNCHES_MAX).collect::<()>().await;

@@ -87,6 +87,21 @@ async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
     }
 }
 
+/// Commits a command of the leader. A full queue is waited out: no controller names a woken evaluation a second time.
+async fn commit(app: Arc<App>, command: Command, what: &'static str) {
+    loop {
+        match app.propose(command.clone()).await {
+            // The next leader looks at everything.
+            Ok(_) | Err(CommandError::NotLeader) => return,
+            Err(CommandError::Busy) => tokio::time::sleep(TICK).await,
+            Err(error) => {
+                tracing::warn!(%error, what, "the leader could not do its work");
+                return;
+            }
+        }
+    }
+}
+
 struct Tenure<'a> {
     app: &'a Arc<App>,
     /// Its number.
@@ -183,7 +198,7 @@ impl<'a> Tenure<'a> {
             tenure.blocked.note(eval);
         }
         for deployment in state.deployments() {
-            tenure.deployments.note(deployment);
+            tenure.deployments.note(deployment, now_ns, app.clock.ticks().as_ns());
         }
         tenure
     }
@@ -201,7 +216,13 @@ impl<'a> Tenure<'a> {
                     let class = batch.state.node(alloc.node_id).map(|node| node.computed_class.clone());
                     self.blocked.freed(&class.unwrap_or_default(), alloc.node_id, *index);
                 }
-                Event::Deployment(deployment) => self.deployments.note(deployment),
+                Event::Deployment(deployment) => {
+                    let written_ns = match deployment.modify_time_ns {
+                        0 => deployment.create_time_ns,
+                        modified => modified,
+                    };
+                    self.deployments.note(deployment, written_ns, self.app.clock.ticks().as_ns());
+                }
                 Event::NodeRemoved(node) => self.blocked.node_removed(node.id),
                 Event::Alloc { .. }
                 | Event::AllocRemoved(_)
@@ -313,7 +334,6 @@ impl<'a> Tenure<'a> {
             HeartbeatEffect::Down(node) => (node, NodeStatus::Down, "Node heartbeat missed"),
             HeartbeatEffect::Back(node) => (node, NodeStatus::Ready, "Node reregistered by heartbeat"),
         };
-        tracing::info!(node = %node_id, status = status.as_str(), "{message}");
         let event = NodeEvent {
             message: message.to_owned(),
             subsystem: "Cluster".to_owned(),
@@ -321,11 +341,18 @@ impl<'a> Tenure<'a> {
         };
         let seed = self.app.seed();
         let command = Command::SetNodeStatus { tenure: self.tenure, node_id, status, event, seed };
-        self.spawn_command(command, "write a node's status");
+        let app = self.app.clone();
+        self.work.spawn(async move {
+            // Without a majority it would wait in the log, and count when it is no longer true. The node is named again.
+            if let Ok(Ok(_)) = tokio::time::timeout(STALL, app.raft.read_barrier()).await {
+                tracing::info!(node = %node_id, status = status.as_str(), "{message}");
+                commit(app, command, "write a node's status").await;
+            }
+        });
     }
 
     fn end_deployments(&mut self) {
-        for effect in self.deployments.tick(self.app.clock.now_ns()) {
+        for effect in self.deployments.tick(self.app.clock.ticks().as_ns()) {
             let command = match effect {
                 DeploymentEffect::End { update, stable } => {
                     Command::UpdateDeployment { tenure: self.tenure, update, stable }
@@ -340,22 +367,9 @@ impl<'a> Tenure<'a> {
         }
     }
 
-    /// Commits beside the loop. A full queue is waited out: nobody names a woken evaluation a second time.
+    /// Commits beside the loop.
     fn spawn_command(&mut self, command: Command, what: &'static str) {
-        let app = self.app.clone();
-        self.work.spawn(async move {
-            loop {
-                match app.propose(command.clone()).await {
-                    // Whoever leads now looks at everything.
-                    Ok(_) | Err(CommandError::NotLeader) => return,
-                    Err(CommandError::Busy) => tokio::time::sleep(TICK).await,
-                    Err(error) => {
-                        tracing::warn!(%error, what, "the leader could not do its work");
-                        return;
-                    }
-                }
-            }
-        });
+        self.work.spawn(commit(self.app.clone(), command, what));
     }
 
     fn publish_gauges(&self) {

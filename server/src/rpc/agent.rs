@@ -85,7 +85,9 @@ async fn hold(
         Some(AgentMessage { body: Some(FromAgent::Hello(hello)), .. }) => hello,
         _ => return Err(Status::invalid_argument("a session begins with hello")),
     };
-    let epoch = app.state().epoch();
+    let epoch = app.raft.epoch();
+    // An agent of a cluster whose backup was restored here keeps the id that it knows.
+    let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
     let agent = match admit(&app, hello).await {
         Ok(agent) => agent,
         Err(refused) => {
@@ -94,7 +96,8 @@ async fn hold(
         }
     };
     let welcome = Welcome {
-        cluster_id: app.raft.cluster_id().unwrap_or_default(),
+        cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
+        epoch: epoch.clone(),
         heartbeat_ttl_ms: app.options.heartbeats.ttl_ms,
         index: app.state().index(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
@@ -103,7 +106,7 @@ async fn hold(
     };
     send(&to_agent, ToAgent::Welcome(welcome)).await?;
     let seat = Sessions::enter(&app, agent.node_id, to_agent.clone());
-    if app.state().epoch() != epoch {
+    if app.raft.epoch() != epoch {
         return Err(Status::unavailable("a snapshot was restored meanwhile"));
     }
     tracing::info!(node = %agent.node_id, "an agent's session begins");
@@ -129,16 +132,13 @@ struct Agent {
 
 async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
     let refuse = |reason: String, fatal: bool| Refused { reason, fatal };
-    let mine = app.raft.cluster_id().unwrap_or_default();
-    if !hello.cluster_id.is_empty() && !mine.is_empty() && hello.cluster_id != mine {
-        let reason = format!("this is cluster {mine}, the agent's state is of cluster {}", hello.cluster_id);
-        return Err(refuse(reason, true));
-    }
     let node_id: NodeId = hello.node_id.parse().map_err(|error| refuse(format!("node id: {error}"), true))?;
     if hello.secret.len() < 16 {
         return Err(refuse("a node's secret has at least 16 characters".to_owned(), true));
     }
     let secret_hash = secret_hash(&hello.secret);
+    // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
+    check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
     let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
     match app.register_node(node).await {
@@ -146,6 +146,25 @@ async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
         Err(CommandError::Refused(reason)) => Err(refuse(reason, true)),
         Err(error) => Err(refuse(error.to_string(), false)),
     }
+}
+
+/// Refuses an agent of another cluster: this one would stop all of its tasks.
+fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Result<(), String> {
+    if theirs.is_empty() {
+        return Ok(());
+    }
+    let mine = app.raft.cluster_id().ok_or("this server has no cluster yet")?;
+    let state = app.state();
+    // Backups of the first release name no cluster, but they hold its nodes.
+    let known = state.node(node).is_some_and(|node| node.secret_hash == secret_hash);
+    if theirs == mine || known || state.descends_from(theirs) {
+        return Ok(());
+    }
+    Err(format!(
+        "this is cluster {mine}, the agent's state is of cluster {theirs}. Its tasks go on. Restore a backup of its \
+         cluster with `drover operator snapshot restore`, or stop the agent, run it once with -end-tasks and \
+         remove its data directory"
+    ))
 }
 
 /// Sends the desired set whenever it changes. The first one is read linearizably, so that a session with a lagging

@@ -186,7 +186,7 @@ impl Server for PeerService {
             let now_ms = self.app.now_ms();
             self.app.liveness.note(batch.server_id, heard.into_iter(), ended.into_iter(), now_ms);
         }
-        Ok(Response::new(AliveReply { accepted }))
+        Ok(Response::new(AliveReply { accepted, condition: Some(self.app.condition()) }))
     }
 
     async fn register_node(

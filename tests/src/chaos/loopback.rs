@@ -2,6 +2,7 @@
 //! process, simulated client agents, and one real one with real tasks. Level C: the same in network namespaces, where
 //! the kernel drops packets, and each server on a small disk of its own.
 
+mod absence;
 mod faults;
 mod net;
 
@@ -14,7 +15,7 @@ use tokio::net::TcpListener;
 use super::site::{Scene, Site};
 use super::whole::{self, PATIENCE, PAUSE};
 use super::{Kind, Step};
-use crate::cluster::{Cluster, Setup};
+use crate::cluster::{Cluster, Setup, Times};
 use crate::fault::host::BadHosts;
 use crate::fault::namespace::Hosts;
 use crate::fault::proxy::{End, Links};
@@ -53,6 +54,9 @@ pub const KINDS: &[Kind] = &[
     Kind::RestartSwarm,
     Kind::ClockJump,
     Kind::FullDisk,
+    Kind::LoseQuorum,
+    Kind::AgentAway,
+    Kind::Restore,
 ];
 
 /// The same for level C, whose kernel neither delays nor resets.
@@ -79,10 +83,15 @@ pub const HOST_KINDS: &[Kind] = &[
     Kind::FlipTables,
     Kind::FailingDisk,
     Kind::Rolling,
+    Kind::LoseQuorum,
+    Kind::AgentAway,
+    Kind::Restore,
 ];
 
 /// Snapshots are taken this often and this little log is kept behind them, so that runs of seconds see them installed.
 const SERVER_LINES: &str = "  raft_snapshot_threshold = 400\n  raft_trailing_logs = 50\n";
+/// An agent pauses for up to five seconds between its attempts to connect.
+const TIMES: Times = Times { silent_ms: 3_000, away_ms: 15_000 };
 /// Lines of a log that tell why a server ended.
 const TAIL: usize = 15;
 
@@ -223,7 +232,12 @@ async fn behind_proxies(options: &Options) -> anyhow::Result<(Net, Cluster)> {
     }
     let ports: Result<Vec<u16>, _> =
         listeners.iter().map(|listener| listener.local_addr().map(|own| own.port())).collect();
-    let setup = Setup { server_lines: SERVER_LINES.into(), advertise: Some(ports?), ..Setup::default() };
+    let setup = Setup {
+        server_lines: SERVER_LINES.into(),
+        advertise: Some(ports?),
+        times: TIMES,
+        ..Setup::default()
+    };
     let cluster = Cluster::prepare_with(&options.bin, &options.dir, options.servers, &setup)?;
     let links = Links::default();
     for (server, listener) in listeners.into_iter().enumerate() {
@@ -235,7 +249,8 @@ async fn behind_proxies(options: &Options) -> anyhow::Result<(Net, Cluster)> {
 /// Servers with a network and a disk of their own.
 fn in_namespaces(options: &Options) -> anyhow::Result<(Net, Cluster)> {
     let hosts = Hosts::make(options.servers)?;
-    let setup = Setup { server_lines: SERVER_LINES.into(), hosts: hosts.hosts(), ..Setup::default() };
+    let setup =
+        Setup { server_lines: SERVER_LINES.into(), hosts: hosts.hosts(), times: TIMES, ..Setup::default() };
     let cluster = Cluster::prepare_with(&options.bin, &options.dir, options.servers, &setup)?;
     Ok((Net::Kernel(hosts), cluster))
 }

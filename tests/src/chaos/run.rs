@@ -7,7 +7,7 @@ use runtime::Mint;
 
 use super::outcome::Outcome;
 use super::site::{Scene, Site};
-use super::{Plan, Step};
+use super::{Kind, Plan, Step};
 use crate::history::Outcome as Answered;
 use crate::invariant::indexes::{self, Watchers};
 use crate::invariant::snapshot::{self, Saved};
@@ -47,7 +47,9 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     tokio::time::sleep(WARM).await;
     outcome.slowest = Some(workload.rate());
     let caught = || plan.hunts && scene.verdict.violations() > 0;
-    for step in &plan.steps {
+    let (after_load, under_load): (Vec<&Step>, _) =
+        plan.steps.iter().partition(|step| step.kind == Kind::Restore);
+    for step in under_load {
         tokio::time::sleep(step.pause).await;
         look(&scene, &addresses).await;
         if caught() {
@@ -64,6 +66,10 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     if !caught() {
         site.await_whole(&scene).await?;
         judge(site, &scene, &addresses, &record, plan.hunts).await?;
+        for step in after_load {
+            fault(site, &scene, step).await?;
+            *outcome.faults.entry(step.kind).or_default() += 1;
+        }
     }
     outcome.took = began.elapsed();
     Ok(outcome)

@@ -21,6 +21,8 @@ pub enum Disk {
     Fails,
     /// There is no room for more.
     IsFull,
+    /// There is no room even to overwrite, as on a full btrfs or ZFS.
+    IsFullAndCopies,
 }
 
 /// The compiled library.
@@ -70,6 +72,7 @@ impl BadHosts {
             Disk::IsSlow(by) => format!("slow {}", by.as_millis()),
             Disk::Fails => "fail".to_owned(),
             Disk::IsFull => "full".to_owned(),
+            Disk::IsFullAndCopies => "full copying".to_owned(),
         };
         put(&self.control(name, "disk"), &text)
     }

@@ -131,6 +131,16 @@ impl Tasks {
         verdict.expect(Promise::P6, holds, || format!("an exit code was lost: {failed:?}"));
     }
 
+    /// The allocations of the tasks that go on for the whole run, as far as the servers want them to run.
+    ///
+    /// # Errors
+    /// When not all of them run in time.
+    pub async fn kept(&self) -> anyhow::Result<Vec<Value>> {
+        let runs = |alloc: &&Value| alloc["ClientStatus"] == "running" && alloc["DesiredStatus"] == "run";
+        let allocs = self.until(KEPT, |allocs| allocs.iter().filter(runs).count() == COUNT as usize).await?;
+        Ok(allocs.iter().filter(runs).map(|alloc| alloc["ID"].clone()).collect())
+    }
+
     /// No task was started twice, and what runs is the process that was started.
     pub async fn check(&self, verdict: &Verdict) {
         let starts = match starts(&self.dir) {

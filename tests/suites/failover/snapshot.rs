@@ -181,9 +181,7 @@ async fn a_snapshot_brings_everything_to_other_servers() {
 
     succeeds(&snapshot(&fresh, follower, "restore", &quiet));
     same(&agreed(&fresh).await, &before);
-    // The values of variables are not in the file, nor the key that they are encrypted with.
-    let unreadable = fresh.get(0, "/v1/var/app/db").await.unwrap_err().to_string();
-    assert!(unreadable.contains("root key") && unreadable.contains("is not on this server"), "{unreadable}");
+    assert_eq!(fresh.get(0, "/v1/var/app/db").await.unwrap()["Items"]["password"], "x");
     refuses_damaged(&fresh, &quiet).await;
 
     for server in 0..3 {

@@ -4,14 +4,20 @@
 
 mod autopilot;
 mod backup;
+mod clocks;
 mod damaged;
 mod fixture;
 mod grow;
+mod health;
+mod join;
 mod load;
 mod mixed;
 mod peers;
+mod quorum;
 mod replace;
+mod restore;
 mod rolling;
+mod tasks;
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -30,7 +36,12 @@ pub(crate) async fn servers(count: usize) -> Cluster {
 
 /// A command of the command line, against one agent.
 pub(crate) fn drover(cluster: &Cluster, agent: usize, words: &[&str]) -> Output {
-    Command::new(bin()).args(words).env("NOMAD_ADDR", cluster.address(agent)).output().unwrap()
+    Command::new(bin())
+        .args(words)
+        .env("NOMAD_ADDR", cluster.address(agent))
+        .env("XDG_CONFIG_HOME", cluster.dir())
+        .output()
+        .unwrap()
 }
 
 /// The same, which has to succeed; answers what it printed.

@@ -30,7 +30,7 @@ impl Leader {
         let applied = self.state.apply(Envelope { trace: String::new(), now_ns: self.now_ns, command });
         for event in applied.events {
             if let state::Event::Launched(key) | state::Event::Job { key, .. } = event {
-                self.clocks.note(&self.state, &key);
+                self.clocks.note(&self.state, &key, self.now_ns);
             }
         }
         self.state.check().unwrap();
@@ -41,7 +41,7 @@ impl Leader {
     fn succeed(&mut self) {
         self.tenure += 1;
         self.apply(Command::BeginTenure { tenure: self.tenure });
-        self.clocks = Clocks::new(&self.state);
+        self.clocks = Clocks::new(&self.state, self.now_ns);
     }
 
     fn register(&mut self, change: impl FnOnce(&mut PeriodicConfig)) {
@@ -176,4 +176,35 @@ fn several_texts_and_a_zone() {
     // 01:00 in Tokyo is 16:00 of the day before.
     assert_eq!(leader.clocks.next_tick(), Some(16 * 60 * MINUTE));
     assert_eq!(leader.run_until(17 * 60 * MINUTE), [(16 * 60 + 30) * 60]);
+}
+
+#[test]
+fn a_clock_that_was_ahead_holds_back_no_launch() {
+    for new_leader in [false, true] {
+        let mut leader = Leader::new();
+        leader.register(|_| {});
+        assert_eq!(leader.run_until(120 * MINUTE + SECOND).len(), 1);
+        leader.now_ns = 50 * SECOND;
+        if new_leader {
+            leader.succeed();
+        }
+        assert!(leader.run_until(50 * SECOND).is_empty());
+        for minute in [1, 2] {
+            assert_eq!(leader.run_until(minute * MINUTE).len(), 1);
+            assert!(
+                leader.state.job(&JobKey::new("default", &format!("p/periodic-{}", minute * 60))).is_some()
+            );
+        }
+    }
+}
+
+#[test]
+fn a_clock_that_was_behind_repeats_no_launch() {
+    let mut leader = Leader::new();
+    leader.register(|_| {});
+    assert_eq!(leader.run_until(120 * MINUTE).len(), 1);
+    for now_ns in [120 * MINUTE - SECOND, 120 * MINUTE, SECOND, 120 * MINUTE + 10 * SECOND] {
+        assert!(leader.run_until(now_ns).is_empty(), "at {now_ns}");
+    }
+    assert_eq!(leader.run_until(121 * MINUTE).len(), 1);
 }

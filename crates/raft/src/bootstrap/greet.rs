@@ -74,7 +74,7 @@ async fn greet_all(inner: &Inner, addresses: BTreeSet<String>) {
             let answer: Result<Frame<Greeting>, _> =
                 call(&inner.peers, &addr, 0, Method::Greet, mine, GREET_LIMIT).await;
             match answer {
-                Ok(frame) => note(inner, frame),
+                Ok(frame) => drop(note(inner, frame)),
                 Err(status) => tracing::debug!(addr, %status, "a server did not answer a greeting"),
             }
         }
@@ -82,11 +82,26 @@ async fn greet_all(inner: &Inner, addresses: BTreeSet<String>) {
     futures::future::join_all(calls).await;
 }
 
-/// Remembers a greeting and says so when its sender cannot be a member of the same cluster.
-pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) {
+/// Greets the servers behind an address that an operator names, until one can be of the same cluster.
+pub(crate) async fn introduce(inner: &Inner, seed: String) -> Result<(), String> {
+    let mut problem = "the name does not resolve".to_owned();
+    for addr in address::resolve(&[seed]).await {
+        problem = match call(&inner.peers, &addr, 0, Method::Greet, greeting(inner), GREET_LIMIT).await {
+            Ok(frame) => match note(inner, frame) {
+                Some(problem) => problem,
+                None => return Ok(()),
+            },
+            Err(status) => format!("no server answers: {}", status.message()),
+        };
+    }
+    Err(problem)
+}
+
+/// Remembers a greeting. Logs and answers why its sender cannot be a member of the same cluster, if that is so.
+pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
     let theirs = &frame.body;
     if theirs.me.id == inner.me.id {
-        return;
+        return None;
     }
     let mine = inner.options.bootstrap_expect;
     let (other, cluster) = (theirs.bootstrap_expect, inner.identity.cluster_id());
@@ -115,4 +130,5 @@ pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) {
     if theirs.me.region == inner.me.region {
         inner.known.heard(inner.me.id, frame.body, frame.cluster);
     }
+    problem
 }

@@ -104,6 +104,14 @@ impl SnapshotArchive {
         Ok(SnapshotRows { rows: Rows::open(self.reader())?.1 })
     }
 
+    /// The sealed root keys that were saved with it. Blocks.
+    ///
+    /// # Errors
+    /// When it does not begin as a snapshot does.
+    pub fn sealed_keys(&self) -> Result<Vec<String>, SnapshotError> {
+        Ok(Rows::open(self.reader())?.0.sealed_keys)
+    }
+
     /// Reads every byte, and says what is there. Blocks.
     ///
     /// # Errors
@@ -197,6 +205,7 @@ mod tests {
             last_log_id: None,
             membership: Default::default(),
             snapshot_id: "1-2-x".into(),
+            sealed_keys: Vec::new(),
             index: state.index(),
         };
         save(&std::env::temp_dir(), &header, &state).unwrap()

@@ -260,7 +260,7 @@ pub(crate) async fn wait(start: impl FnOnce(Done) -> io::Result<()>) -> io::Resu
     receiver.await.unwrap_or_else(|_closed| Err(io::Error::other("the log writer ended")))
 }
 
-fn encode(entry: &Entry) -> io::Result<Bytes> {
+pub(crate) fn encode(entry: &Entry) -> io::Result<Bytes> {
     let mut payload = BytesMut::new();
     match &entry.payload {
         EntryPayload::Blank => payload.put_u8(BLANK),
@@ -277,7 +277,7 @@ fn encode(entry: &Entry) -> io::Result<Bytes> {
     Ok(payload.freeze())
 }
 
-fn decode(at: Position, payload: &Bytes) -> Result<Entry, AnyError> {
+pub(crate) fn decode(at: Position, payload: &Bytes) -> Result<Entry, AnyError> {
     let payload = match payload.first() {
         Some(&BLANK) => EntryPayload::Blank,
         Some(&NORMAL) => EntryPayload::Normal(Batch { bytes: payload.slice(1..), group: None }),

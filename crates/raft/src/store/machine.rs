@@ -55,6 +55,7 @@ impl Current {
             membership: (*self.membership).clone(),
             snapshot_id: format!("{term}-{index}-{}", world::mint().simple()),
             index: self.state.index(),
+            sealed_keys: Vec::new(),
         }
     }
 }
@@ -204,9 +205,14 @@ impl Machine {
     }
 
     /// Writes what was applied last to a file without a name. Blocks.
-    pub(crate) fn save(&self) -> io::Result<SavedSnapshot> {
+    pub(crate) fn save(
+        &self,
+        cluster: Option<String>,
+        sealed_keys: impl FnOnce(&State) -> io::Result<Vec<String>>,
+    ) -> io::Result<SavedSnapshot> {
         let current = self.current();
-        archive::save(self.snapshots.dir(), &current.header(), &current.state)
+        let header = Header { sealed_keys: sealed_keys(&current.state)?, ..current.header() };
+        archive::save(self.snapshots.dir(), &header, &current.state.saved_by(cluster))
     }
 
     async fn build_snapshot(self: Arc<Machine>) -> io::Result<(Header, PathBuf)> {
@@ -220,7 +226,7 @@ impl Machine {
             match written.map_err(io::Error::other)? {
                 Ok(path) => return Ok((header, path)),
                 // A full disk is no reason to end the server: the log goes on without a snapshot until then.
-                Err(error) if error.kind() == io::ErrorKind::StorageFull => {
+                Err(error) if crate::disk::is_full(&error) => {
                     tracing::error!(%error, "no space for a snapshot, trying again");
                     tokio::time::sleep(Duration::from_secs(2)).await;
                 }

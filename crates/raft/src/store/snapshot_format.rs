@@ -35,6 +35,9 @@ pub(crate) struct Header {
     pub(crate) snapshot_id: String,
     /// The clients' index, for people who look at the file.
     pub(crate) index: u64,
+    /// Of a backup: the root keys, each sealed with the operator's key.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) sealed_keys: Vec<String>,
 }
 
 impl Header {

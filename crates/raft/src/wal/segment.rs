@@ -87,11 +87,6 @@ pub(crate) fn create_zeroed(
     }
 }
 
-/// Whether there is no room on the disk, which may change, unlike other faults.
-pub(crate) fn is_full(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
-}
-
 /// The segments in `dir`, oldest first. Everything else in it is left over and deleted.
 pub(crate) fn list(disk: &Disk, dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     let mut segments = Vec::new();

@@ -32,6 +32,8 @@ pub(crate) struct Signs {
     pub(crate) closing: AtomicBool,
     /// There is no room for another segment.
     pub(crate) space_low: AtomicBool,
+    /// A write of the log waits for room.
+    pub(crate) waits_for_room: AtomicBool,
     /// How much of its segment the log has filled, in parts of [`WHOLE`].
     filled: AtomicU64,
 }
@@ -120,7 +122,7 @@ fn create((disk, path): (&Disk, &Path), size: u64, signs: &Signs) -> Option<File
                 }
                 return Some(file);
             }
-            Err(error) if !segment::is_full(&error) => {
+            Err(error) if !crate::disk::is_full(&error) => {
                 // Not a matter of space: the writer will meet the same fault when it needs a segment, and
                 // for it that is fatal.
                 tracing::error!(%error, path = %path.display(), "a log segment cannot be prepared");

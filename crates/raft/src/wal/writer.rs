@@ -178,7 +178,7 @@ impl Writer {
         if planted::is(Bug::AcknowledgeBeforeSync) {
             self.shared.sync(&self.file)?;
         }
-        self.file.write_all_at(&buffer, self.offset)?;
+        self.write(&self.file, &buffer, self.offset)?;
         let started = Instant::now();
         if !planted::is(Bug::AcknowledgeBeforeSync) {
             self.shared.sync(&self.file)?;
@@ -227,7 +227,7 @@ impl Writer {
         let offset = first.len() as u64;
         let spare = self.take_spare(offset + needed)?;
         fill_page(&mut first, 0, spare.size);
-        spare.file.write_all_at(&first, 0)?;
+        self.write(&spare.file, &first, 0)?;
         self.shared.sync(&spare.file)?;
         let path = self.shared.dir.join(segment::file_name(sequence));
         self.shared.disk.rename(&spare.path, &path)?;
@@ -271,18 +271,30 @@ impl Writer {
         }
         let size = wanted.max(URGENT_BYTES.min(self.shared.segment_bytes));
         let path = segment::spare_path(&self.shared.dir);
+        let file = self.with_room(|| segment::create_zeroed(&self.shared.disk, &path, size, |_| {}))?;
+        Ok(Spare { path, file, size })
+    }
+
+    /// Zeroed blocks are no reserved ones where a file system writes every change elsewhere, as btrfs and ZFS do.
+    fn write(&self, file: &File, bytes: &[u8], offset: u64) -> io::Result<()> {
+        self.with_room(|| file.write_all_at(bytes, offset))
+    }
+
+    /// Repeats a write for as long as the disk is full.
+    fn with_room<T>(&self, write: impl Fn() -> io::Result<T>) -> io::Result<T> {
+        let waits = &self.shared.signs.waits_for_room;
         loop {
-            match segment::create_zeroed(&self.shared.disk, &path, size, |_| {}) {
-                Ok(file) => {
-                    return Ok(Spare { path, file, size });
-                }
-                Err(error) if segment::is_full(&error) && !self.shared.is_closing() => {
-                    if !self.shared.signs.space_low.swap(true, Ordering::AcqRel) {
+            match write() {
+                Err(error) if crate::disk::is_full(&error) && !self.shared.is_closing() => {
+                    if !waits.swap(true, Ordering::AcqRel) {
                         tracing::error!(%error, "the disk is full; the log waits for space");
                     }
                     std::thread::sleep(Duration::from_millis(200));
                 }
-                Err(error) => return Err(error),
+                ended => {
+                    waits.store(false, Ordering::Release);
+                    return ended;
+                }
             }
         }
     }

@@ -244,7 +244,7 @@ impl Play {
         loop {
             self.cluster.work();
             for deployment in self.cluster.state.deployments() {
-                self.watched.note(deployment);
+                self.watched.note(deployment, self.cluster.now_ns, self.cluster.now_ns);
             }
             let effects = self.watched.tick(self.cluster.now_ns);
             if effects.is_empty() {

@@ -33,7 +33,11 @@ impl Tx<'_> {
                 self.count_health(&alloc, healthy);
                 decisions.push(alloc.deployment_id);
             }
-            if old.client_status == ClientStatus::Unknown && !alloc.terminal() {
+            // The servers stopped it after the backup that they now hold, and want it to run again.
+            let undone = old.modify_index < self.state.restored_index
+                && !old.terminal()
+                && alloc.client_status == ClientStatus::Complete;
+            if undone || old.client_status == ClientStatus::Unknown && !alloc.terminal() {
                 back.push(alloc.clone());
             }
             let newly_failed = alloc.client_status == ClientStatus::Failed && !old.client_status.terminal();

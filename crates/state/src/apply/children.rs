@@ -65,10 +65,12 @@ impl Tx<'_> {
         }
         let parent = self.state.job(key).cloned().ok_or(Refusal::UnknownJob)?;
         let last = self.state.periodic_launch(key).ok_or(Refusal::UnknownJob)?;
-        if tenure.is_some() && launch_ns <= last {
+        // A launch in the future was made by a wrong clock, and must not hold back the ones before it.
+        let rewinds = tenure.is_some() && last > self.now_ns && launch_ns < last;
+        if tenure.is_some() && launch_ns <= last && !rewinds {
             return Ok(Outcome::Done);
         }
-        self.put_launch(key, last.max(launch_ns));
+        self.put_launch(key, if rewinds { launch_ns } else { last.max(launch_ns) });
         let child = parent.periodic_child(launch_ns);
         let busy = self.state.job_summary(key).is_some_and(|summary| summary.children.alive());
         let prohibited = busy && parent.periodic.as_ref().is_some_and(PeriodicConfig::prohibits_overlap);

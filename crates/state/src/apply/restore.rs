@@ -81,6 +81,7 @@ impl Tx<'_> {
         // Commands of this tenure were made of what is no more.
         restored.tenure = self.state.tenure.max(restored.tenure).saturating_add(1);
         restored.restore.clear();
+        Arc::make_mut(&mut restored.former_clusters).extend(self.state.former_clusters.iter().cloned());
         let keys: Vec<Arc<RootKey>> = self.state.root_keys().cloned().collect();
         *self.state = restored;
         self.index = index;

@@ -133,6 +133,7 @@ impl State {
         self.tenure = meta.tenure;
         self.restored_index = meta.restored_index;
         self.epoch = meta.epoch;
+        self.former_clusters = Arc::new(meta.former_clusters.into_iter().collect());
         self.room_freed = meta.room_freed.into_iter().collect();
         for (number, &index) in meta.table_index.iter().enumerate().take(Table::ALL.len()) {
             self.table_index[number] = index;

@@ -78,6 +78,9 @@ impl Loopback {
                 self.damage(scene, step.kind, follower, length).await
             }
             Kind::KillAgent => self.kill_agent(scene, length).await,
+            Kind::LoseQuorum => self.lose_quorum(scene, &followers).await,
+            Kind::AgentAway => self.agent_away(scene).await,
+            Kind::Restore => self.restore(scene, leader).await,
             Kind::RestartSwarm => self.restart_swarm(length).await,
             Kind::ClockJump => self.wrong_clock(scene, leader, length).await,
             Kind::FullDisk => match &self.net {
@@ -91,7 +94,7 @@ impl Loopback {
         }
     }
 
-    async fn kill(
+    pub(super) async fn kill(
         &mut self,
         scene: &Scene,
         servers: &[usize],

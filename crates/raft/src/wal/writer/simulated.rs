@@ -45,7 +45,7 @@ fn prepare(writer: &Writer, needed: u64) -> Option<Spare> {
     let size = writer.shared.segment_bytes.max(needed + 1024);
     let path = segment::spare_path(&writer.shared.dir);
     let file = segment::create_zeroed(&writer.shared.disk, &path, size, |_| {});
-    let full = file.as_ref().is_err_and(segment::is_full);
+    let full = file.as_ref().is_err_and(crate::disk::is_full);
     writer.shared.signs.space_low.store(full, Ordering::Release);
     file.ok().map(|file| Spare { path, file, size })
 }

@@ -1,0 +1,53 @@
+//! How old rows are: by their time, or by how long this leader has known their index. A wrong clock may have given them a
+//! time in the future.
+
+/// Indexes that are remembered; beyond that the older half is thinned out.
+const MARKS_MAX: usize = 2_048;
+
+/// The time, and the indexes that were seen before.
+#[derive(Debug, Clone, Default)]
+pub struct Ages {
+    wall_ns: i64,
+    /// Index and monotonic ns, oldest first.
+    marks: Vec<(u64, i64)>,
+}
+
+impl Ages {
+    /// Knows only the wall clock, ns since 1970.
+    pub fn at(wall_ns: i64) -> Self {
+        Ages { wall_ns, marks: Vec::new() }
+    }
+
+    /// Notes the state's index and both clocks.
+    pub fn advance(&mut self, index: u64, wall_ns: i64, monotonic_ns: i64) {
+        if self.marks.len() >= MARKS_MAX {
+            let (older, newer) = self.marks.split_at(MARKS_MAX / 2);
+            self.marks = older.iter().step_by(2).chain(newer).copied().collect();
+        }
+        self.wall_ns = wall_ns;
+        self.marks.push((index, monotonic_ns));
+    }
+
+    /// True when a row that was last changed at that time and index is `age_ns` old.
+    pub(super) fn reached(&self, time_ns: i64, index: u64, age_ns: i64) -> bool {
+        let since = &self.marks[self.marks.partition_point(|(seen, _)| *seen < index)..];
+        let known_ns = since.first().zip(since.last()).map_or(0, |((_, first), (_, now))| now - first);
+        known_ns >= age_ns || time_ns.saturating_add(age_ns) <= self.wall_ns
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_row_with_a_time_in_the_future_grows_old_too() {
+        assert!(Ages::at(100).reached(7_300, 5, 0), "a forced collection takes it");
+        let mut ages = Ages::default();
+        ages.advance(5, 100, 0);
+        ages.advance(9, 160, 60);
+        assert!(ages.reached(7_300, 5, 60) && !ages.reached(7_300, 5, 61));
+        assert!(!ages.reached(7_300, 6, 60));
+        assert!(ages.reached(100, 10, 60));
+    }
+}

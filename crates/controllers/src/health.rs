@@ -1,0 +1,83 @@
+//! Whether servers are well, from what each says of itself round by round.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use model::AutopilotConfiguration;
+
+/// Time without a leader or a majority that counts as a fault, ms: longer than an election takes.
+pub const CUT_OFF_MS: u64 = 1_500;
+
+/// What a server says of itself.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Report {
+    /// Log position that it has applied.
+    pub applied: u64,
+    /// Since it heard from the leader; of a leader, since it heard from a majority.
+    pub last_contact_ms: u64,
+    /// Its log has no room to grow.
+    pub disk_full: bool,
+}
+
+/// What is wrong with a server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fault {
+    /// It does not answer.
+    Silent,
+    /// Its log has no room to grow.
+    DiskFull,
+    /// It hears no leader, or leads without a majority.
+    CutOff,
+    /// It lacks so many log entries.
+    Lags(u64),
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Fault::Silent => f.write_str("it does not answer"),
+            Fault::DiskFull => f.write_str("the disk of its data directory is full"),
+            Fault::CutOff => f.write_str("it has no contact with a majority of servers"),
+            Fault::Lags(entries) => write!(f, "it is {entries} log entries behind"),
+        }
+    }
+}
+
+/// What is wrong with a server, given the reports of all servers in the round before.
+pub fn fault(
+    server: u64,
+    now: &Report,
+    before: &BTreeMap<u64, Report>,
+    config: &AutopilotConfiguration,
+) -> Option<Fault> {
+    let newest = before.values().map(|report| report.applied).max().unwrap_or(0);
+    let behind = newest.saturating_sub(now.applied);
+    let stands = before.get(&server).is_some_and(|before| before.applied == now.applied);
+    let contact_max_ms = (config.last_contact_threshold_ns / 1_000_000).unsigned_abs().max(CUT_OFF_MS);
+    if now.disk_full {
+        Some(Fault::DiskFull)
+    } else if behind > config.max_trailing_logs || (stands && behind > 0) {
+        Some(Fault::Lags(behind))
+    } else {
+        (now.last_contact_ms > contact_max_ms).then_some(Fault::CutOff)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_lags_when_it_stands_still_or_is_far_behind() {
+        let at = |applied| Report { applied, ..Report::default() };
+        let judge = |before, now| {
+            fault(2, &now, &[(1, at(1_000)), (2, at(before))].into(), &AutopilotConfiguration::initial())
+        };
+        assert_eq!(judge(1_000, at(1_000)), None);
+        assert_eq!(judge(500, at(952)), None);
+        assert_eq!(judge(952, at(952)), Some(Fault::Lags(48)));
+        assert_eq!(judge(500, at(600)), Some(Fault::Lags(400)));
+        assert_eq!(judge(1_000, Report { disk_full: true, ..at(1_000) }), Some(Fault::DiskFull));
+        assert_eq!(judge(1_000, Report { last_contact_ms: 2_000, ..at(1_000) }), Some(Fault::CutOff));
+    }
+}

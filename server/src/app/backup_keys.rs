@@ -1,0 +1,51 @@
+//! Root keys on their way into a backup and out of it.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use state::State;
+
+use super::App;
+use crate::http::error::ApiError;
+use crate::keystore::snapshot_key::SnapshotKey;
+
+impl App {
+    /// The root keys of a state that this server holds, sealed.
+    pub(crate) fn seal_root_keys(&self, state: &State, key: &SnapshotKey) -> io::Result<Vec<String>> {
+        let held = state.root_keys().filter_map(|root_key| self.keystore.get(&root_key.id));
+        let sealed: Option<_> = held.map(|secrets| key.seal(&self.mint, &secrets)).collect();
+        sealed.ok_or_else(|| io::Error::other("a root key could not be sealed"))
+    }
+
+    /// Gives a majority of servers the root keys of a backup. Answers how many of its variables stay unreadable; that is an
+    /// error when the operator's key is the wrong one.
+    pub(super) async fn take_root_keys(
+        &self,
+        saved: State,
+        sealed: &[String],
+        key: Option<&SnapshotKey>,
+    ) -> Result<usize, ApiError> {
+        let opened: Vec<_> = sealed.iter().filter_map(|sealed| key?.open(sealed)).collect();
+        let wrong_key = key.is_some() && opened.len() < sealed.len();
+        for file in opened {
+            let failed = |error| ApiError::Server(format!("{}: {error}", self.keystore.dir().display()));
+            self.share_key(&*self.keystore.store(file).map_err(failed)?).await?;
+        }
+        let mut by_key: BTreeMap<&str, usize> = BTreeMap::new();
+        for variable in saved.variables_with_prefix(None, "") {
+            *by_key.entry(&variable.key_id).or_default() += 1;
+        }
+        let mut unreadable = 0;
+        for (id, variables) in by_key {
+            if !id.is_empty() && self.key(id).await.is_none() {
+                unreadable += variables;
+            }
+        }
+        if wrong_key && unreadable > 0 {
+            return Err(ApiError::BadRequest(format!(
+                "nothing was restored: the snapshot was saved with another key, and {unreadable} of its variables need it"
+            )));
+        }
+        Ok(unreadable)
+    }
+}

@@ -1,0 +1,133 @@
+//! How the servers are. Each asks all others every second; raft has its own opinion and does not read this.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use controllers::health::{self, CUT_OFF_MS, Fault, Report};
+use proto::v1::{AliveBatch, Condition};
+use raft::Member;
+use tokio_util::sync::CancellationToken;
+
+use super::App;
+
+/// How often the others are asked, and how long they may take.
+const PROBE: Duration = Duration::from_secs(1);
+
+/// The last round, by server.
+#[derive(Default)]
+pub(crate) struct Health(ArcSwap<BTreeMap<u64, Seen>>);
+
+/// One server in the last round.
+#[derive(Clone, Copy)]
+pub(crate) struct Seen {
+    /// The last that it said; zeros where it never said anything.
+    pub(crate) condition: Condition,
+    pub(crate) fault: Option<Fault>,
+    /// Since when it has been well, or not, ns since 1970.
+    pub(crate) since_ns: i64,
+}
+
+/// Asks round by round until this server stops.
+pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
+    let mut before = BTreeMap::new();
+    loop {
+        let servers = app.raft.servers();
+        let answers = futures::future::join_all(servers.iter().map(|server| ask(&app, server))).await;
+        let config = app.state().autopilot_configuration();
+        let (mut reports, mut round) = (BTreeMap::new(), BTreeMap::new());
+        for (server, answer) in servers.iter().zip(answers) {
+            let mut seen = app.seen(server.id);
+            let mut fault = answer.err();
+            if let Ok(Some(condition)) = answer {
+                let Condition { applied, last_contact_ms, disk_full, .. } = condition;
+                let report = Report { applied, last_contact_ms, disk_full };
+                fault = health::fault(server.id, &report, &before, &config);
+                reports.insert(server.id, report);
+                seen.condition = condition;
+            }
+            if fault.is_some() != seen.fault.is_some() {
+                seen.since_ns = app.clock.now_ns();
+                if let Some(fault) = fault.filter(|_| app.leads()) {
+                    tracing::warn!(server = server.name, "a server is not healthy: {fault}");
+                }
+            }
+            round.insert(server.id, Seen { fault, ..seen });
+        }
+        before = reports;
+        app.health.0.store(Arc::new(round));
+        tokio::select! {
+            () = cancel.cancelled() => return,
+            () = tokio::time::sleep(PROBE) => {}
+        }
+    }
+}
+
+/// A server of the first release answers without a condition.
+async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
+    if server.id == app.raft.server_id() {
+        return Ok(Some(app.condition()));
+    }
+    let mut client = app.peers.client(&server.rpc_addr).map_err(|_| Fault::Silent)?;
+    let nothing = AliveBatch { server_id: app.raft.server_id(), ..AliveBatch::default() };
+    let Ok(Ok(answer)) = tokio::time::timeout(PROBE, client.alive(nothing)).await else {
+        app.peers.forget_version(&server.rpc_addr);
+        return Err(Fault::Silent);
+    };
+    Ok(answer.into_inner().condition)
+}
+
+impl App {
+    /// What this server says of itself.
+    pub(crate) fn condition(&self) -> Condition {
+        let stats = self.raft.stats();
+        Condition {
+            term: stats.term,
+            applied: stats.applied_log_index.unwrap_or(0),
+            last_contact_ms: self.last_contact_ms(),
+            disk_full: self.raft.is_disk_full(),
+            serf_port: self.options.serf_port.into(),
+        }
+    }
+
+    fn last_contact_ms(&self) -> u64 {
+        u64::try_from(self.raft.last_contact().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// How a server was when it was last asked.
+    pub(crate) fn seen(&self, server: u64) -> Seen {
+        let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
+        let unasked = Seen { condition: Condition::default(), fault, since_ns: self.started_ns };
+        self.health.0.load().get(&server).copied().unwrap_or(unasked)
+    }
+
+    /// True when a server answered the last time that it was asked.
+    pub(crate) fn reachable(&self, server: u64) -> bool {
+        self.seen(server).fault != Some(Fault::Silent)
+    }
+
+    /// The leader, if it has a majority. Raft goes on naming one that has lost it.
+    pub(crate) fn working_leader(&self) -> Option<Member> {
+        let raft::Leadership { leader, term, .. } = self.leadership.borrow().clone();
+        leader.filter(|leader| {
+            if leader.id == self.raft.server_id() {
+                return self.last_contact_ms() <= CUT_OFF_MS;
+            }
+            let said = self.seen(leader.id).condition;
+            said.term != term || said.last_contact_ms <= CUT_OFF_MS
+        })
+    }
+
+    /// Whether a leader works and all members are well, and how many more voters may fail.
+    pub(crate) fn cluster_health(&self) -> (bool, usize) {
+        if self.working_leader().is_none() {
+            return (false, 0);
+        }
+        let members = self.raft.members();
+        let well = |member: &Member| self.seen(member.id).fault.is_none();
+        let voters = || members.iter().filter(|member| member.voter);
+        let spare = voters().filter(|voter| well(voter)).count().saturating_sub(voters().count() / 2 + 1);
+        (members.iter().all(well), spare)
+    }
+}

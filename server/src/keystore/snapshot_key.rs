@@ -1,0 +1,30 @@
+//! The operator's key, which seals the root keys in a backup. No server stores it.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use runtime::Mint;
+
+use super::{Secrets, open, seal};
+
+const CONTEXT: &[u8] = b"root key in a snapshot";
+
+/// The key of one request.
+#[derive(Clone)]
+pub(crate) struct SnapshotKey([u8; 32]);
+
+impl SnapshotKey {
+    /// The error says why the text is no key.
+    pub(crate) fn new(text: &[u8]) -> Result<Self, String> {
+        api::snapshot::check_key(text)?;
+        Ok(SnapshotKey(model::codec::digest(text)))
+    }
+
+    pub(crate) fn seal(&self, mint: &Mint, root_key: &Secrets) -> Option<String> {
+        seal(&self.0, mint, root_key.file(), CONTEXT).map(|sealed| STANDARD.encode(sealed))
+    }
+
+    /// A root key's file; `None` when another key sealed it.
+    pub(crate) fn open(&self, sealed: &str) -> Option<Vec<u8>> {
+        open(&self.0, &STANDARD.decode(sealed).ok()?, CONTEXT)
+    }
+}
