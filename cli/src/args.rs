@@ -100,7 +100,8 @@ pub use system::{OperatorWhatIf, ReconcileCommand, SystemCommand};
 pub use top::TopArgs;
 pub use var::{VarCommand, VarGet, VarInit, VarList, VarLock, VarOut, VarPurge, VarPut};
 pub use volume::{
-    ConfigCommand, ConfigValidate, PluginCommand, PluginStatus, VolumeCommand, VolumeDeregister, VolumeStatus,
+    ConfigCommand, ConfigValidate, PluginCommand, PluginStatus, VolumeCommand, VolumeDelete,
+    VolumeDeregister, VolumeInit, VolumeStatus, VolumeWrite,
 };
 
 use clap::{Args, FromArgMatches, Parser, Subcommand};

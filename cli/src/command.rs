@@ -63,7 +63,7 @@ mod volume;
 use crate::args::{
     AllocCommand, Command, ConfigCommand, DeploymentCommand, EvalCommand, Format, General, JobCommand,
     NamespaceCommand, NodeCommand, PeriodicCommand, PluginCommand, ReconcileCommand, SystemCommand,
-    TagCommand, VolumeCommand, Watch, unsigned_fault,
+    TagCommand, Watch, unsigned_fault,
 };
 use crate::console::{Console, Failure, client};
 use crate::http::{ApiClient, Meta};
@@ -119,8 +119,7 @@ async fn beside(command: &Command) -> Result<u8, Failure> {
         Command::Config(ConfigCommand::Validate(args)) => config_validate::run(args, Console::plain()),
         Command::Acl(command) => acl::run(command).await,
         Command::Login(args) => acl::login(args).await,
-        Command::Volume(VolumeCommand::Status(args)) => volume::status(args, of(&args.list.general)).await,
-        Command::Volume(VolumeCommand::Deregister(args)) => volume::deregister(args, of(&args.general)).await,
+        Command::Volume(command) => volume::run(command).await,
         Command::Plugin(PluginCommand::Status(args)) => volume::plugins(args, of(&args.list.general)).await,
         Command::Quota(command) => edition::quota(command).await,
         Command::Sentinel(command) => edition::sentinel(command).await,

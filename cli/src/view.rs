@@ -18,7 +18,7 @@ pub mod operator;
 pub mod scaling;
 pub mod server;
 pub mod service;
-mod size;
+pub mod size;
 pub mod var;
 
 pub use size::bytes;

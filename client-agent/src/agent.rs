@@ -31,6 +31,7 @@ use crate::store::Store;
 use crate::task::env::host_env;
 use crate::task::hook::artifacts::Fetching;
 use crate::task::means::TaskMeans;
+use crate::volumes::Volumes;
 use crate::{fingerprint, roster};
 
 /// Held in the state directory by the agent that uses it.
@@ -145,6 +146,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         contact: contact.subscribe(),
     });
     let responder = Arc::new(Responder {
+        volumes: Volumes::open(options.volumes, &options.state_dir, Arc::clone(&host)).await,
         host: Arc::clone(&host),
         directory: Arc::clone(&allocs.directory),
         drivers: drivers.clone(),

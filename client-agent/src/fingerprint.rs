@@ -34,6 +34,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
         http_addr: options.http_advertise.clone(),
         reserved: options.reserved.clone(),
         host_volumes: options.host_volumes.clone(),
+        max_allocs: options.max_allocs,
         host_networks: options.host_networks.clone(),
         status: NodeStatus::Initializing,
         eligibility: Eligibility::Eligible,

@@ -7,6 +7,7 @@ mod node;
 pub(crate) mod query;
 pub(crate) mod responder;
 mod snapshot;
+mod volume;
 
 use std::sync::Arc;
 
@@ -69,7 +70,7 @@ pub(crate) async fn answer(
     let query = Query::parse(query);
     let (read, write) = (matches!(method, "GET" | "HEAD"), matches!(method, "PUT" | "POST"));
     let elsewhere = query.get("node_id");
-    let of_node = matches!(rest, "stats" | "gc" | "metadata");
+    let of_node = matches!(rest, "stats" | "gc" | "metadata") || rest.starts_with("volume");
     if of_node && !elsewhere.is_empty() && elsewhere != responder.host.node.id().to_string() {
         return HttpAnswer::text(404, format!("Unknown node {elsewhere}"));
     }
@@ -79,6 +80,8 @@ pub(crate) async fn answer(
         ["gc"] if read || write => alloc::collect_all(responder).await,
         ["metadata"] if read => HttpAnswer::json(&responder.host.node.metadata()),
         ["metadata"] if write => node::apply_metadata(responder, body).await,
+        ["volume"] if write => volume::put(Arc::clone(responder), body).await,
+        ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,
         ["fs", what] if read => fs::answer(responder, what, "", &query).await,
         ["fs", what, alloc] if read => fs::answer(responder, what, alloc, &query).await,
         ["allocation", alloc, "stats"] => alloc::stats(responder, alloc, query.get("task")).await,

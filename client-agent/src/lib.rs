@@ -37,6 +37,7 @@ mod store;
 mod supervisor;
 mod task;
 mod templates;
+mod volumes;
 
 pub use agent::{ClientAgent, StartError, start};
 pub use artifact::Limits as ArtifactLimits;
@@ -53,3 +54,4 @@ pub use options::{
 };
 pub use stats::Stats;
 pub use supervisor::supervisor_main;
+pub use volumes::VolumeSettings;

@@ -48,6 +48,10 @@ pub struct Options {
     pub reserved: ReservedResources,
     /// Directories that jobs may mount, by name.
     pub host_volumes: BTreeMap<String, HostVolume>,
+    /// Where those are that operators make at run time.
+    pub volumes: crate::VolumeSettings,
+    /// Allocations that the node takes at a time; 0 for any number.
+    pub max_allocs: u32,
     /// Named networks that ports can be opened on.
     pub host_networks: BTreeMap<String, HostNetwork>,
     /// Lowest port that the scheduler may choose.
@@ -149,6 +153,8 @@ impl Default for Options {
             disk_total_mb: None,
             reserved: ReservedResources::default(),
             host_volumes: BTreeMap::new(),
+            volumes: crate::VolumeSettings::default(),
+            max_allocs: 0,
             host_networks: BTreeMap::new(),
             min_dynamic_port: 20_000,
             max_dynamic_port: 32_000,

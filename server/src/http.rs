@@ -52,3 +52,4 @@ mod system;
 pub(crate) mod upload;
 mod validate;
 mod variables;
+mod volumes;

@@ -40,6 +40,8 @@ pub(super) fn options(
         disk_total_mb: set(i64::try_from(client.disk_total_mb).unwrap_or(i64::MAX)),
         reserved: reserved(&client.reserved)?,
         host_volumes: host_volumes(client),
+        volumes: volume_settings(config, data_dir),
+        max_allocs: client.node_max_allocs,
         host_networks: host_networks(client),
         min_dynamic_port: client.min_dynamic_port,
         max_dynamic_port: client.max_dynamic_port,
@@ -68,6 +70,18 @@ pub(super) fn options(
         compat_version: COMPAT_VERSION.to_owned(),
         ..Options::default()
     })
+}
+
+fn volume_settings(config: &Config, data_dir: &DataDir) -> client_agent::VolumeSettings {
+    let dir = |set: &str, name: &str| match (set, config.data_dir.as_str()) {
+        ("", "") => data_dir.client.with_file_name(name),
+        ("", root) => std::path::Path::new(root).join(name),
+        _ => set.into(),
+    };
+    client_agent::VolumeSettings {
+        volumes_dir: dir(&config.client.host_volumes_dir, "host_volumes"),
+        plugin_dir: dir(&config.client.host_volume_plugin_dir, "host_volume_plugins"),
+    }
 }
 
 /// RPC addresses of servers, the one of this process first.

@@ -45,11 +45,7 @@ const UNBUILT: &[&str] = &[
     "monitor export",
     "quota init",
     "volume claim",
-    "volume create",
-    "volume delete",
     "volume detach",
-    "volume init",
-    "volume register",
     "volume snapshot",
     "alloc pause",
     "node identity",
@@ -61,10 +57,8 @@ const UNBUILT: &[&str] = &[
 ];
 
 /// What serves instead of commands that are not built.
-const INSTEAD: &[(&str, &str)] = &[(
-    "volume ",
-    "a directory becomes a volume by its node's configuration: client { host_volume \"NAME\" { path = \"/srv/data\" } }",
-)];
+const INSTEAD: &[(&str, &str)] =
+    &[("volume claim", "a claim on a sticky volume ends when its job is purged or the volume is deleted")];
 
 /// The command a line names.
 pub(crate) struct Found<'a> {

@@ -89,9 +89,9 @@ fn mistakes_are_said_in_the_words_of_go() {
             "This command takes no arguments\nFor additional help try 'drover server members -help'\n",
         ),
         (
-            "volume create x",
-            "drover volume create is not supported yet; a directory becomes a volume by its node's configuration: \
-             client { host_volume \"NAME\" { path = \"/srv/data\" } }\n",
+            "volume claim list",
+            "drover volume claim is not supported yet; a claim on a sticky volume ends when its job is purged or the \
+             volume is deleted\n",
         ),
         ("operator raft info", "drover operator raft info is not supported yet\n"),
     ] {

@@ -1,6 +1,6 @@
 //! `volume …` and `plugin …`, as far as there can be any, and `config validate`.
 
-use super::{General, Listed};
+use super::{Example, General, Listed};
 use clap::{Args, Subcommand};
 
 /// Commands of the group `volume`.
@@ -9,9 +9,66 @@ pub enum VolumeCommand {
     /// Display the status of volumes
     #[command(override_usage = "drover volume status [options] <id>")]
     Status(VolumeStatus),
-    /// Forget a volume
+    /// Forget a CSI volume
     #[command(override_usage = "drover volume deregister [options] <id>")]
     Deregister(VolumeDeregister),
+    /// Have a node create a host volume
+    #[command(override_usage = "drover volume create [options] <input>")]
+    Create(VolumeWrite),
+    /// Offer a directory of a node as a host volume
+    #[command(override_usage = "drover volume register [options] <input>")]
+    Register(VolumeWrite),
+    /// Delete a host volume, with its data if a plugin made it
+    #[command(override_usage = "drover volume delete [options] <id>")]
+    Delete(VolumeDelete),
+    /// Write an example of a host volume's file
+    #[command(override_usage = "drover volume init [options] <filename>")]
+    Init(VolumeInit),
+}
+
+/// `volume create|register`.
+#[derive(Debug, Clone, PartialEq, Args)]
+pub struct VolumeWrite {
+    /// Connection and output options.
+    #[command(flatten)]
+    pub general: General,
+    /// Update the volume with this id or prefix
+    #[arg(long, value_name = "id")]
+    pub id: Option<String>,
+    /// Print only the line with the id
+    #[arg(long)]
+    pub detach: bool,
+    /// Display the volume afterwards
+    #[arg(long)]
+    pub verbose: bool,
+    /// The file, or `-`.
+    #[arg(hide = true)]
+    pub input: String,
+}
+
+/// `volume delete`.
+#[derive(Debug, Clone, PartialEq, Args)]
+pub struct VolumeDelete {
+    /// Connection and output options.
+    #[command(flatten)]
+    pub general: General,
+    /// Must be host; the default is csi, as in Nomad
+    #[arg(long = "type", value_name = "type")]
+    pub kind: Option<String>,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    pub id: String,
+}
+
+/// `volume init`.
+#[derive(Debug, Clone, PartialEq, Args)]
+pub struct VolumeInit {
+    /// Form and name of the file.
+    #[command(flatten)]
+    pub example: Example,
+    /// Must be host, which is the default
+    #[arg(long = "type", value_name = "type")]
+    pub kind: Option<String>,
 }
 
 /// `volume status`.

@@ -1,9 +1,12 @@
-//! `volume status|deregister` and `plugin status`, as far as there can be any: nothing can be registered yet.
+//! `volume …` and `plugin status`. There are no CSI volumes and no CSI plugins.
 //!
 //! What a list is empty of is said on standard error, below its heading, as the original says it.
 
-use super::{Raw, print_raw, raw};
-use crate::args::{PluginStatus, VolumeDeregister, VolumeStatus};
+mod file;
+mod host;
+
+use super::{Raw, of, print_raw, raw};
+use crate::args::{PluginStatus, VolumeCommand, VolumeDeregister, VolumeStatus};
 use crate::console::{Console, Failure, client};
 use crate::http::{ApiClient, path_segment};
 use serde_json::Value;
@@ -14,7 +17,18 @@ type Kind = (&'static str, &'static str, &'static str);
 const KINDS: [Kind; 2] =
     [("host", "Dynamic Host Volumes", "host"), ("csi", "Container Storage Interface", "CSI")];
 
-pub(super) async fn status(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
+pub(super) async fn run(command: &VolumeCommand) -> Result<u8, Failure> {
+    match command {
+        VolumeCommand::Status(args) => status(args, of(&args.list.general)).await,
+        VolumeCommand::Deregister(args) => deregister(args, of(&args.general)).await,
+        VolumeCommand::Create(args) => host::write(args, true).await,
+        VolumeCommand::Register(args) => host::write(args, false).await,
+        VolumeCommand::Delete(args) => host::delete(args).await,
+        VolumeCommand::Init(args) => file::init(args),
+    }
+}
+
+async fn status(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.list.format)?;
     let client = client(&args.list.general)?;
     let wanted = args.kind.as_deref().unwrap_or_default();
@@ -25,7 +39,10 @@ pub(super) async fn status(args: &VolumeStatus, console: Console) -> Result<u8, 
     let id = args.id.as_deref().unwrap_or_default();
     let mut faults = Vec::new();
     for (at, (kind, title, name)) in kinds.iter().enumerate() {
-        let found = volumes(&client, kind, id).await;
+        let mut query = args.list.page.query();
+        query.extend(args.node.clone().map(|node| ("node_id", node)));
+        query.extend(args.node_pool.clone().map(|pool| ("node_pool", pool)));
+        let found = volumes(&client, kind, id, &query).await;
         let found = found.map_err(|error| Failure::new(format!("Error listing {name} volumes: {error}")))?;
         match (&raw, id) {
             (Some(raw), "") => {
@@ -36,6 +53,8 @@ pub(super) async fn status(args: &VolumeStatus, console: Console) -> Result<u8, 
                 if found.is_empty() {
                     let noun = if *name == "host" { "dynamic host volumes" } else { "CSI volumes" };
                     console.error(format!("No {noun}"));
+                } else if *kind == "host" {
+                    console.line(host::table(&found, args.verbose));
                 } else {
                     print_raw(console, &Raw::Json, &found)?;
                 }
@@ -45,6 +64,10 @@ pub(super) async fn status(args: &VolumeStatus, console: Console) -> Result<u8, 
                 faults
                     .push(format!("Error listing {name} volumes: no volumes with prefix or ID {id:?} found"));
             }
+            (raw, id) if *kind == "host" => {
+                return host::show(&client, host::only(&found, id)?, raw.as_ref(), args.verbose, console)
+                    .await;
+            }
             (raw, _) => {
                 print_raw(console, raw.as_ref().unwrap_or(&Raw::Json), &found)?;
             }
@@ -53,18 +76,24 @@ pub(super) async fn status(args: &VolumeStatus, console: Console) -> Result<u8, 
     if faults.len() == kinds.len() { Err(Failure::new(faults.join("\n"))) } else { Ok(0) }
 }
 
-async fn volumes(client: &ApiClient, kind: &str, prefix: &str) -> Result<Vec<Value>, crate::http::HttpError> {
+async fn volumes(
+    client: &ApiClient,
+    kind: &str,
+    prefix: &str,
+    more: &[(&str, String)],
+) -> Result<Vec<Value>, crate::http::HttpError> {
     let mut query = vec![("type", kind)];
+    query.extend(more.iter().map(|(name, value)| (*name, value.as_str())));
     if !prefix.is_empty() {
         query.push(("prefix", prefix));
     }
     client.get::<Vec<Value>>("/v1/volumes", &query).await.map(|(found, _)| found)
 }
 
-pub(super) async fn deregister(args: &VolumeDeregister, console: Console) -> Result<u8, Failure> {
+async fn deregister(args: &VolumeDeregister, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let listing = "Error listing volumes";
-    let found = volumes(&client, "csi", &args.id).await.map_err(|e| Failure::because(listing, &e))?;
+    let found = volumes(&client, "csi", &args.id, &[]).await.map_err(|e| Failure::because(listing, &e))?;
     let id = match found.as_slice() {
         [] => {
             let id = &args.id;

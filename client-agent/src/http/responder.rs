@@ -15,6 +15,8 @@ use crate::store::Store;
 pub(crate) struct Responder {
     /// The machine.
     pub(crate) host: Arc<Host>,
+    /// Its dynamic host volumes.
+    pub(crate) volumes: crate::volumes::Volumes,
     /// The allocations.
     pub(crate) directory: Arc<Directory>,
     /// What runs commands beside tasks.

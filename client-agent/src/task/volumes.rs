@@ -1,6 +1,6 @@
 //! Host volumes of a group as mounts of one task. Pure.
 
-use model::job::{Task, VolumeMount, VolumeRequest};
+use model::job::{Task, VolumeMount};
 use model::{Allocation, Node};
 
 use crate::driver::Mount;
@@ -14,7 +14,7 @@ pub(crate) fn mounts(alloc: &Allocation, task: &Task, node: &Node) -> Result<Vec
         if request.kind != "host" && !request.kind.is_empty() {
             return Err(format!("volume {name:?}: volumes of type {:?} are not built yet", request.kind));
         }
-        let source = source(alloc, request);
+        let source = request.source_of(alloc.index().unwrap_or(0));
         let volume = node
             .host_volumes
             .get(&source)
@@ -29,17 +29,10 @@ pub(crate) fn mounts(alloc: &Allocation, task: &Task, node: &Node) -> Result<Vec
     task.volume_mounts.iter().map(mount).collect()
 }
 
-/// Name of the node's volume; each allocation has one of its own where the job says so.
-fn source(alloc: &Allocation, request: &VolumeRequest) -> String {
-    match alloc.index().filter(|_| request.per_alloc) {
-        Some(index) => format!("{}[{index}]", request.source),
-        None => request.source.clone(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use model::job::VolumeRequest;
     use model::node::HostVolume;
     use std::sync::Arc;
 

@@ -198,6 +198,7 @@ impl From<&model::Node> for Node {
             drivers: drivers(node),
             host_volumes: host_volumes(node),
             cgroup_parent: node.cgroup_parent.clone(),
+            node_max_allocs: node.max_allocs.into(),
             create_index: node.create_index,
             modify_index: node.modify_index,
             ..Node::default()
@@ -206,7 +207,8 @@ impl From<&model::Node> for Node {
 }
 
 fn host_volumes(node: &model::Node) -> BTreeMap<String, Value> {
-    let volume = |volume: &model::node::HostVolume| json!({ "ID": "", "Name": volume.name, "Path": volume.path, "ReadOnly": volume.read_only });
+    let id = |name: &str| node.dynamic_volumes.get(name).map_or("", |volume| &volume.id);
+    let volume = |volume: &model::node::HostVolume| json!({ "ID": id(&volume.name), "Name": volume.name, "Path": volume.path, "ReadOnly": volume.read_only });
     node.host_volumes.iter().map(|(name, own)| (name.clone(), volume(own))).collect()
 }
 

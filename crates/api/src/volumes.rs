@@ -1,11 +1,38 @@
-//! The Volumes page: what a registration of volumes is looked at for. There is no plugin yet that could have one.
+//! The Volumes page: dynamic host volumes, and what a registration of CSI volumes is looked at for before it is refused.
 
+use model::described::{Book, Described};
+use model::node::DynamicVolume;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::allocations::AllocStub;
 use crate::shape::shape;
 
+/// A dynamic host volume with the allocations that use it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct HostVolume {
+    /// Those that have not ended.
+    #[serde(rename = "Allocations", default, skip_serializing_if = "Vec::is_empty")]
+    pub allocations: Vec<AllocStub>,
+    /// Its definition and state.
+    #[serde(flatten)]
+    pub volume: DynamicVolume,
+}
+
+impl Described for HostVolume {
+    fn schema(book: &mut Book) -> Value {
+        DynamicVolume::schema(book)
+    }
+}
+
 shape! {
-    /// Body of a registration.
+    /// Body of a creation or registration of a host volume.
+    HostVolumeRequest { "Volume" volume: Option<DynamicVolume> }
+    /// Its answer.
+    HostVolumeWritten { "Index" index: u64, "Volume" volume: DynamicVolume, "Warnings" warnings: String }
+    /// The answer to a deletion.
+    HostVolumeDeleted { "Index" index: u64 }
+    /// Body of a registration of CSI volumes.
     VolumesRequest { "Volumes" volumes: Vec<Volume> }
     /// One volume.
     Volume {

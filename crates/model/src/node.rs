@@ -3,6 +3,7 @@
 pub mod class;
 pub mod drain;
 pub mod resources;
+pub mod volume;
 
 use std::collections::BTreeMap;
 
@@ -15,6 +16,7 @@ pub use drain::{DrainStatus, DrainStrategy, LastDrain};
 pub use resources::{
     DeviceInstance, HostNetwork, HostVolume, NodeDevice, NodeNetwork, NodeResources, ReservedResources,
 };
+pub use volume::{DynamicVolume, VolumeClaim};
 
 named!(
     /// How a node is.
@@ -109,6 +111,12 @@ pub struct Node {
     pub host_networks: BTreeMap<String, HostNetwork>,
     /// Directories that jobs may mount, by name.
     pub host_volumes: BTreeMap<String, HostVolume>,
+    /// Volumes that were made at run time, by name. Those that can be used are among `host_volumes` too.
+    pub dynamic_volumes: BTreeMap<String, DynamicVolume>,
+    /// Allocations that return to its sticky volumes; kept by the servers.
+    pub volume_claims: Vec<VolumeClaim>,
+    /// Allocations that it takes at a time; 0 for any number.
+    pub max_allocs: u32,
     /// How cgroups are mounted: `v1`, `v2`, `hybrid` or empty.
     pub cgroup_parent: String,
     /// How it is.

@@ -22,6 +22,7 @@ pub use driver::MISSING_DRIVERS;
 
 /// Everything that a group asks of a node, gathered once: constraints are read, patterns compiled.
 pub struct Checker<'a> {
+    namespace: &'a str,
     group: &'a TaskGroup,
     /// Of the job.
     first: Vec<Condition<'a>>,
@@ -37,6 +38,7 @@ impl<'a> Checker<'a> {
         let tasks = group.tasks.iter().flat_map(|task| &task.constraints);
         Checker {
             group,
+            namespace: &job.namespace,
             first: conditions(job.constraints.iter()),
             drivers: driver::Drivers::of(group),
             second: conditions(group.constraints.iter().chain(tasks)),
@@ -72,7 +74,7 @@ impl<'a> Checker<'a> {
         broken(&self.first)
             .or_else(|| self.drivers.reason_against(node))
             .or_else(|| broken(&self.second))
-            .or_else(|| volume::reason_against(self.group, node))
+            .or_else(|| volume::reason_against(self.namespace, self.group, node))
             .or_else(|| self.devices.reason_against(node))
             .or_else(|| network::reason_against(self.group, node))
     }

@@ -220,7 +220,8 @@ impl<'a> Work<'a> {
         changes: &mut GroupChanges,
         wanted: Wanted,
     ) -> Result<(), Refused> {
-        let wish = Wish { avoid: wanted.avoid, prefer: wanted.prefer, only: wanted.only };
+        let wish =
+            Wish { avoid: wanted.avoid, prefer: wanted.prefer, only: wanted.only, index: wanted.index };
         let choice = match stack.select(group, &wish) {
             Ok(choice) => choice,
             Err(refused) => {

@@ -9,12 +9,14 @@ mod ranking;
 mod reasons;
 mod settings;
 mod single;
+mod volumes;
 mod work;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::{AllocId, NodeId, Seed};
+use model::job::VolumeRequest;
 use model::metric::NodeScore;
 use model::resources::Given;
 use model::resources::used::Used;
@@ -42,6 +44,8 @@ pub struct Wish {
     pub prefer: Option<NodeId>,
     /// The one node that it is for, of a system job.
     pub only: Option<NodeId>,
+    /// The number in its name.
+    pub index: u64,
 }
 
 /// Where a placement goes.
@@ -79,6 +83,8 @@ pub struct Stack<'a> {
     mine: Vec<&'a Allocation>,
     /// Where this evaluation has placed others, with their groups.
     placed_here: Vec<(&'a str, NodeId)>,
+    /// The host volumes that it has given to them, by node.
+    mounted: BTreeMap<NodeId, Vec<(String, &'a VolumeRequest)>>,
     /// What is taken of nodes that this evaluation has changed.
     changed: BTreeMap<NodeId, Used>,
     work: Option<Work<'a>>,
@@ -121,6 +127,7 @@ impl<'a> Stack<'a> {
             gone,
             mine,
             placed_here: Vec::new(),
+            mounted: BTreeMap::new(),
             changed,
             work: None,
             eligible: BTreeMap::new(),
@@ -147,8 +154,12 @@ impl<'a> Stack<'a> {
         debug_assert_eq!(work.group.name, group.name, "a group is entered before its allocations are placed");
         let found = match wish.only {
             Some(only) => self.select_on(&mut work, only),
+            None if work.claims.is_some() => self.select_by_volumes(&mut work, wish),
             None => self.select_among(&mut work, wish),
         };
+        if let (Ok(choice), Some(_)) = (&found, &work.claims) {
+            self.mounted.entry(choice.node_id).or_default().extend(work.group.host_volumes(wish.index));
+        }
         self.work = Some(work);
         found
     }

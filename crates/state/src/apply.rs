@@ -18,6 +18,7 @@ mod restore;
 mod root_key;
 mod service;
 mod tenure;
+mod volume;
 
 use std::sync::Arc;
 

@@ -48,13 +48,12 @@ pub(super) async fn acl_token_self(app: &Arc<App>, request: &Request) -> Answere
     Ok(indexed(app, Response::json(&token, request.params.pretty()), 0))
 }
 
-/// No volume of any kind can be registered yet, so there are none.
+/// No CSI volume can be registered yet, so there are none.
 pub(super) async fn volumes(app: &Arc<App>, request: &Request) -> Answered {
     let none = Response::json(&json!([]), request.params.pretty());
     match request.params.get("type").unwrap_or_default() {
         "" => Ok(none),
         "csi" => Ok(indexed(app, none, 0)),
-        "host" => Ok(indexed(app, none, 1)),
         _ => Err(ApiError::NotFound("resource not found".into())),
     }
 }
@@ -85,23 +84,8 @@ pub(super) async fn volume(app: &Arc<App>, _: &Request) -> Answered {
     Ok(indexed(app, ApiError::NotFound("volume not found".into()).into_response(), 0))
 }
 
-pub(super) async fn host_volume(app: &Arc<App>, _: &Request) -> Answered {
-    Ok(indexed(app, ApiError::NotFound("volume not found".into()).into_response(), 1))
-}
-
-/// Nodes offer the volumes of their configuration, and no others yet.
-pub(super) async fn put_host_volume(_: &Arc<App>, _: &Request) -> Answered {
-    let why = "dynamic host volumes are not built yet; declare the directory in its node's configuration: \
-               client { host_volume \"NAME\" { path = \"/srv/data\" } }";
-    Ok(Response::text(StatusCode::NOT_IMPLEMENTED, why))
-}
-
 pub(super) async fn delete_volume(_: &Arc<App>, _: &Request, id: &str) -> Answered {
     Err(ApiError::Server(format!("volume not found: {id}")))
-}
-
-pub(super) async fn delete_host_volume(_: &Arc<App>, _: &Request, id: &str) -> Answered {
-    Err(ApiError::Server(format!("no such volume: {id}")))
 }
 
 pub(super) async fn plugins(app: &Arc<App>, request: &Request) -> Answered {

@@ -118,7 +118,11 @@ pub(super) fn in_context(
             let found = state.variables_with_prefix((namespace != "*").then_some(namespace), prefix);
             found.into_iter().map(|variable| variable.path.clone()).take(limit).collect()
         }
-        // Plugins, volumes and scaling policies: there are none to find.
+        "host_volumes" => {
+            let volumes = state.dynamic_volumes().filter(|(_, volume)| mine(&volume.namespace));
+            volumes.map(|(_, volume)| volume.id.clone()).filter(fits).take(limit).collect()
+        }
+        // Plugins, CSI volumes and scaling policies: there are none to find.
         _ => Vec::new(),
     }
 }

@@ -18,6 +18,7 @@ mod replace;
 mod restore;
 mod rolling;
 mod tasks;
+mod volumes;
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -63,6 +63,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("no_shutdown_delay", Switch, "do not wait for shutdown delays"),
     ("node", Text, "name of a server"),
     ("node_id", Text, "id of the node; without it the agent's own"),
+    ("node_pool", Text, "only those of this node pool"),
     ("offset", Number, "bytes from the origin"),
     ("origin", Text, "`start` or `end`"),
     ("os", Switch, "the names of the nodes' systems too"),

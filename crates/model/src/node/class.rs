@@ -37,6 +37,15 @@ pub fn computed_class(node: &Node) -> String {
         part("host_volume", &volume.name);
         part("read_only", if volume.read_only { "1" } else { "0" });
     }
+    for volume in node.dynamic_volumes.values() {
+        part(&volume.name, &volume.namespace);
+        for capability in volume.capabilities.iter() {
+            part(&capability.access_mode, &capability.attachment_mode);
+        }
+    }
+    if node.max_allocs > 0 {
+        part("max_allocs", "1");
+    }
     // The devices of a model, not the single ones: those come and go with what is placed.
     for device in &node.resources.devices {
         part("device", &device.vendor);

@@ -107,6 +107,8 @@ pub enum Dimension {
     Cores,
     /// Instances of a device: the text says which.
     Devices(String),
+    /// The number of allocations that the node takes.
+    Allocs,
 }
 
 impl fmt::Display for Dimension {
@@ -117,6 +119,7 @@ impl fmt::Display for Dimension {
             Dimension::Disk => f.write_str("disk"),
             Dimension::Network(what) => write!(f, "network: {what}"),
             Dimension::Cores => f.write_str("cores"),
+            Dimension::Allocs => f.write_str("max allocation exceeded"),
             Dimension::Devices(what) => write!(f, "devices: {what}"),
         }
     }
@@ -156,6 +159,9 @@ pub fn all_fit<'a>(
 /// Checks that one allocation more fits beside what is used of the node, and counts it in: [`all_fit`] for those who
 /// keep count. A port that somebody shares is taken for one who does not.
 pub fn admit(node: &Node, used: &mut Used, resources: &AllocatedResources) -> Result<(), Dimension> {
+    if used.fills(node) {
+        return Err(Dimension::Allocs);
+    }
     let mut own_ports = BTreeSet::new();
     let mut ports = resources.ports.iter().filter(|port| !port.shared);
     if let Some(port) = ports.find(|port| {

@@ -9,6 +9,8 @@ use super::{AllocatedDevice, AllocatedResources};
 pub struct Used {
     /// CPU, memory and disk.
     pub room: Room,
+    /// How many allocations.
+    pub allocs: u32,
     /// Ports by address.
     pub ports: PortsInUse,
     /// Cores, in ascending order; one that is taken twice is there twice.
@@ -35,6 +37,7 @@ impl Used {
     pub fn add(&mut self, resources: &AllocatedResources) {
         self.room = self.room.plus(Room::of_alloc(resources));
         self.ports.take(resources);
+        self.allocs += 1;
         for core in cores(resources) {
             put(&mut self.cores, core);
         }
@@ -47,12 +50,18 @@ impl Used {
     pub fn remove(&mut self, resources: &AllocatedResources) {
         self.room = self.room.minus(Room::of_alloc(resources));
         self.ports.give_back(resources);
+        self.allocs = self.allocs.saturating_sub(1);
         for core in cores(resources) {
             take(&mut self.cores, &core);
         }
         for instance in instances(resources) {
             take(&mut self.devices, &instance);
         }
+    }
+
+    /// True when the node takes no further allocation, however small.
+    pub fn fills(&self, node: &crate::Node) -> bool {
+        node.max_allocs > 0 && self.allocs >= node.max_allocs
     }
 
     /// True when an instance of a device is taken.

@@ -99,6 +99,10 @@ pub struct Client {
     pub nomad_service_discovery: bool,
     /// Most allocations on this node; 0 for no limit.
     pub node_max_allocs: u32,
+    /// Where dynamic host volumes are made. Default `<data_dir>/host_volumes`.
+    pub host_volumes_dir: String,
+    /// Programs that make dynamic host volumes. Default `<data_dir>/host_volume_plugins`.
+    pub host_volume_plugin_dir: String,
     /// How artifacts are fetched.
     pub artifact: Artifacts,
     /// How files of tasks are made from templates.
@@ -147,6 +151,8 @@ impl Default for Client {
             bridge_network_hairpin_mode: false,
             nomad_service_discovery: true,
             node_max_allocs: 0,
+            host_volumes_dir: String::new(),
+            host_volume_plugin_dir: String::new(),
             artifact: Artifacts::default(),
             template: Template::default(),
         }

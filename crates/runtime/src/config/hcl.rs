@@ -22,8 +22,13 @@ pub(crate) struct SyntaxError {
 
 /// Parse a whole file into a block.
 pub(crate) fn parse(text: &str) -> Result<Node, SyntaxError> {
+    parse_with_lists(text, &[])
+}
+
+/// The same, where blocks of these names are each an item of a list instead of being joined.
+pub(crate) fn parse_with_lists(text: &str, lists: &[&str]) -> Result<Node, SyntaxError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let mut parser = Parser { rest: text, line: 1, depth: 0 };
+    let mut parser = Parser { rest: text, line: 1, depth: 0, lists };
     let map = parser.items(None)?;
     Ok(Node { line: 1, value: Value::Block(map) })
 }
@@ -32,11 +37,22 @@ struct Parser<'a> {
     rest: &'a str,
     line: u32,
     depth: u32,
+    lists: &'a [&'a str],
 }
 
 impl<'a> Parser<'a> {
     fn fail<T>(&self, message: impl Into<String>) -> Result<T, SyntaxError> {
         Err(SyntaxError { line: self.line, message: message.into() })
+    }
+
+    fn insert(&self, block: &mut BTreeMap<String, Node>, key: String, node: Node) {
+        if !self.lists.contains(&key.as_str()) || !matches!(node.value, Value::Block(_)) {
+            return insert(block, key, node);
+        }
+        match block.get_mut(&key) {
+            Some(Node { value: Value::List(items), .. }) => items.push(node),
+            _ => insert(block, key, Node { line: node.line, value: Value::List(vec![node]) }),
+        }
     }
 
     fn peek(&self) -> Option<char> {
@@ -129,7 +145,7 @@ impl<'a> Parser<'a> {
             node = Node { line, value: Value::Block(BTreeMap::from([(key, node)])) };
         }
         let key = keys.pop().expect("the first key was read before the loop");
-        insert(block, key, node);
+        self.insert(block, key, node);
         Ok(())
     }
 

@@ -55,7 +55,8 @@ pub fn parse(text: &str, name: &Path) -> Result<Config, ConfigError> {
 /// The values of a text in the syntax of configuration files, whatever their keys mean: namespaces, quotas and variables
 /// are written in it too.
 pub fn values(text: &str, name: &Path) -> Result<serde_json::Value, ConfigError> {
-    Ok(syntax(text, name)?.into_json())
+    // The blocks that a volume's file may have several times.
+    Ok(syntax(text, name, &["capability", "constraint"])?.into_json())
 }
 
 pub(crate) fn dev_tree() -> Node {
@@ -113,12 +114,12 @@ fn read(file: &Path) -> Result<(Node, Vec<String>), ConfigError> {
 }
 
 fn parse_tree(text: &str, file: &Path) -> Result<(Node, Vec<String>), ConfigError> {
-    let mut tree = syntax(text, file)?;
+    let mut tree = syntax(text, file, &[])?;
     let warnings = unsupported::screen(&mut tree, file)?;
     Ok((tree, warnings))
 }
 
-fn syntax(text: &str, file: &Path) -> Result<Node, ConfigError> {
+fn syntax(text: &str, file: &Path, lists: &[&str]) -> Result<Node, ConfigError> {
     let is_json = match file.extension().and_then(|e| e.to_str()) {
         Some("json") => true,
         Some("hcl") => false,
@@ -131,7 +132,7 @@ fn syntax(text: &str, file: &Path) -> Result<Node, ConfigError> {
             message: e.to_string(),
         })?))
     } else {
-        hcl::parse(text).map_err(|e| ConfigError::Syntax {
+        hcl::parse_with_lists(text, lists).map_err(|e| ConfigError::Syntax {
             file: file.to_owned(),
             line: e.line,
             message: e.message,

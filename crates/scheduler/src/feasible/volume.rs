@@ -7,25 +7,24 @@ use model::{Node, TaskGroup};
 pub const MISSING_HOST_VOLUMES: &str = "missing compatible host volumes";
 
 /// The reason against a node.
-pub fn reason_against(group: &TaskGroup, node: &Node) -> Option<String> {
+pub fn reason_against(namespace: &str, group: &TaskGroup, node: &Node) -> Option<String> {
     let mut own = group.volumes.values().filter(|volume| volume.kind == "host");
-    if own.any(|volume| !offered(volume, node)) {
+    if own.any(|volume| !offered(namespace, volume, node)) {
         return Some(MISSING_HOST_VOLUMES.to_owned());
     }
     let outside = group.volumes.values().find(|volume| volume.kind != "host")?;
-    Some(format!("missing CSI volume(s) {}", source(outside)))
+    Some(format!("missing CSI volume(s) {}", outside.source_of(0)))
 }
 
-/// A volume that only readers may mount suffices for a request that only reads.
-fn offered(request: &VolumeRequest, node: &Node) -> bool {
-    let volume = node.host_volumes.get(&source(request));
-    volume.is_some_and(|volume| request.read_only || !volume.read_only)
-}
-
-/// Each allocation has a volume of its own where the group says so. All of them are on different nodes or on none:
-/// the first stands for them.
-fn source(request: &VolumeRequest) -> String {
-    if request.per_alloc { format!("{}[0]", request.source) } else { request.source.clone() }
+/// Where each allocation has a volume of its own, that of any allocation will do here: the stack looks for the right one.
+fn offered(namespace: &str, request: &VolumeRequest, node: &Node) -> bool {
+    if !request.per_alloc {
+        return node.offers_volume(namespace, &request.source, request);
+    }
+    let prefix = format!("{}[", request.source);
+    node.host_volumes
+        .keys()
+        .any(|name| name.starts_with(&prefix) && node.offers_volume(namespace, name, request))
 }
 
 #[cfg(test)]
@@ -47,7 +46,7 @@ mod tests {
         let mut node = Node::default();
         let volume = |read_only| HostVolume { read_only, ..HostVolume::default() };
         node.host_volumes = [("data".into(), volume(false)), ("fixed".into(), volume(true))].into();
-        let fits = |request| reason_against(&group(request), &node).is_none();
+        let fits = |request| reason_against("default", &group(request), &node).is_none();
         assert!(fits(host("data", false)) && fits(host("data", true)) && fits(host("fixed", true)));
         assert!(!fits(host("fixed", false)) && !fits(host("none", true)));
         assert!(!fits(VolumeRequest { per_alloc: true, ..host("data", false) }));
@@ -57,7 +56,7 @@ mod tests {
     fn no_node_has_a_csi_volume() {
         let request =
             VolumeRequest { kind: "csi".into(), source: "s".into(), per_alloc: true, ..Default::default() };
-        let reason = reason_against(&group(request), &Node::default());
+        let reason = reason_against("default", &group(request), &Node::default());
         assert_eq!(reason.as_deref(), Some("missing CSI volume(s) s[0]"));
     }
 }

@@ -16,17 +16,20 @@ pub(super) struct Asked<'a> {
     /// Whole cores of all tasks.
     cores: i64,
     ports: bool,
+    /// Some nodes take only so many allocations.
+    counted: bool,
     oversubscribed: bool,
 }
 
 impl<'a> Asked<'a> {
-    pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool) -> Self {
+    pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool, counted: bool) -> Self {
         let mut without_cores = AllocatedResources::of_group(group, &Given::default());
         for task in group.tasks.iter().filter(|task| task.resources.cores > 0) {
             without_cores.tasks.entry(task.name.clone()).or_default().cpu_shares = 0;
         }
         Asked {
             group,
+            counted,
             room: Room::of_alloc(&without_cores),
             cores: group.tasks.iter().map(|task| task.resources.cores.max(0)).sum(),
             ports: ports::asked(group)
@@ -42,7 +45,7 @@ impl<'a> Asked<'a> {
 
     /// True when CPU, memory and disk are not all that it asks.
     pub(super) fn special(&self, devices: &Devices<'_>) -> bool {
-        self.ports || self.cores > 0 || !devices.is_empty()
+        self.counted || self.ports || self.cores > 0 || !devices.is_empty()
     }
 
     /// What a place is given where nothing has to be chosen.
@@ -65,6 +68,9 @@ impl<'a> Asked<'a> {
         devices: &Devices<'_>,
         seed: u64,
     ) -> Result<Given, Dimension> {
+        if used.fills(node) {
+            return Err(Dimension::Allocs);
+        }
         let ports = if self.ports { used.ports.assign(node, self.group, seed)? } else { Vec::new() };
         let by_task = devices.choose(node, used)?.by_task;
         let (mut given_cores, mut core_mhz) = Default::default();

@@ -18,7 +18,7 @@ impl<'a> Stack<'a> {
         };
         let found = work.field.find(&self.stocks, node);
         let reason = match found {
-            Some(at) => work.reason_shut(at),
+            Some(at) => work.reason_shut(at).or_else(|| self.reason_against_volumes(work, node, 0)),
             None => work.verdicts[stock].clone().or_else(|| work.checker.reason_against(node)),
         };
         let (Some(at), None) = (found, &reason) else {

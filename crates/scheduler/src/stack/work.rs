@@ -17,6 +17,7 @@ use super::metric::count_filtered;
 use super::preempting::Ways;
 use super::ranking::{Entries, Own, Ranking};
 use super::reasons::Short;
+use super::volumes::Claims;
 use super::{Refused, Stack};
 use crate::feasible::Checker;
 use crate::feasible::distinct::{self, DISTINCT_HOSTS, Scope};
@@ -30,6 +31,8 @@ pub(super) struct Work<'a> {
     pub(super) asked: Asked<'a>,
     pub(super) cells: Cells<'a>,
     pub(super) hosts: Option<Scope>,
+    /// Where its volumes have to be looked at for each allocation: the claims of the job.
+    pub(super) claims: Option<Claims<'a>>,
     /// The reason against each class.
     pub(super) verdicts: Vec<Option<String>>,
     pub(super) field: Field<'a>,
@@ -67,7 +70,8 @@ impl Work<'_> {
 
 impl<'a> Stack<'a> {
     pub(super) fn begin(&self, group: &'a TaskGroup) -> Work<'a> {
-        let asked = Asked::of(group, self.settings.oversubscribed);
+        let counted = self.stocks.iter().any(|stock| stock.node.max_allocs > 0);
+        let asked = Asked::of(group, self.settings.oversubscribed, counted);
         let everywhere = (!asked.depends_on_node()).then(|| asked.room_on(None));
         let nodes = self.stocks.iter().map(|stock| stock.class.len()).sum();
         let mut work = Work {
@@ -77,6 +81,7 @@ impl<'a> Stack<'a> {
             cells: Cells::of(self.job, group),
             hosts: distinct::hosts(self.job, group),
             verdicts: Vec::new(),
+            claims: self.claims(group),
             field: Field::new(nodes, everywhere),
             ranking: None,
             short: Short::new(self.stocks.len()),

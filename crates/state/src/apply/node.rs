@@ -37,6 +37,9 @@ impl Tx<'_> {
                 fresh.last_alloc_update_index = old.last_alloc_update_index;
                 fresh.events.clone_from(&old.events);
                 fresh.create_index = old.create_index;
+                let claims =
+                    old.volume_claims.iter().filter(|claim| node.dynamic_volumes.contains_key(&claim.volume));
+                fresh.volume_claims = claims.cloned().collect();
                 if unchanged(old, &fresh) {
                     return Outcome::Done;
                 }

@@ -118,6 +118,7 @@ impl Tx<'_> {
             return false;
         };
         self.state.node_takes(node, stopped, new.iter()).is_ok()
+            && !self.volume_is_taken(node, plan, placements, stopped)
     }
 
     fn stop_alloc(&mut self, stop: &PlannedStop) {
@@ -235,6 +236,8 @@ impl Tx<'_> {
             let previous = Allocation { next_allocation: alloc.id, ..(**previous).clone() };
             self.put_alloc(previous, false);
         }
+        let sticky = group.host_volumes(placement.index).filter(|(_, request)| request.sticky);
+        self.claim_volumes(&alloc, sticky.map(|(name, _)| name));
         self.count_placed(&alloc);
         self.put_alloc(alloc, true);
     }

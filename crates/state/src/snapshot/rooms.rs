@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::id::{AllocId, NodeId};
+use model::job::VolumeRequest;
+use model::node::DynamicVolume;
 use model::resources::fit::{self, Dimension};
 use model::resources::used::Used;
 use model::{AllocatedResources, Allocation, Node};
@@ -40,6 +42,22 @@ impl State {
             fit::admit(node, &mut used, resources)?;
         }
         Ok(())
+    }
+
+    /// The host volumes that allocations on a node hold, without those that are `leaving`.
+    pub fn held_volumes<'a>(
+        &'a self,
+        node: NodeId,
+        leaving: &'a BTreeSet<AllocId>,
+    ) -> impl Iterator<Item = (String, &'a VolumeRequest)> {
+        let staying =
+            self.allocs_of_node(node).filter(|alloc| alloc.occupies() && !leaving.contains(&alloc.id));
+        staying.flat_map(|alloc| alloc.host_volumes())
+    }
+
+    /// All dynamic host volumes with their nodes, by node and name.
+    pub fn dynamic_volumes(&self) -> impl Iterator<Item = (&Arc<Node>, &DynamicVolume)> {
+        self.nodes().flat_map(|node| node.dynamic_volumes.values().map(move |volume| (node, volume)))
     }
 
     /// Writes an allocation; answers the one that was there before.

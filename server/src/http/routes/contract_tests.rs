@@ -42,6 +42,8 @@ const OURS: &[(&str, &str)] = &[
     ("GET /v1/job/*job/explain", "why a job is where it is"),
     ("GET /v1/evaluation/:eval/explain", "what an evaluation saw"),
     ("PUT /v1/operator/whatif", "what would move"),
+    ("PUT /v1/client/volume", "how the leader has a node make a host volume"),
+    ("DELETE /v1/client/volume/:volume", "how the leader has a node delete a host volume"),
     ("GET /v1/allocation/:alloc/:what", "refuses in a way of its own"),
     ("GET /v1/client/fs/:what", "refuses in a way of its own"),
     ("GET /v1/client/allocation/:alloc/:what", "refuses in a way of its own"),

@@ -7,7 +7,7 @@ use crate::http::{
     absent, agent, agent_actions, allocations, client, deployment_actions, deployments, eval_actions,
     evaluations, events, explain, fuzzy, job_actions, jobs, keyring, monitor, namespaces, node_actions,
     node_pools, nodes, openapi, operator, operator_config, parse, scaling, search, services, snapshot,
-    statuses, system, validate, variables,
+    statuses, system, validate, variables, volumes,
 };
 
 /// A handler takes the app, the request and the parts of the path that it names in brackets.
@@ -174,14 +174,17 @@ pub(super) const ROWS: &[Row] = rows! {
     Other  "/v1/recommendation"                  Local   ""                                 => absent::enterprise();
     Other  "/v1/recommendation/*rest"            Local   ""                                 => absent::enterprise();
 
-    Get    "/v1/volumes"                         Read    ""                                 => absent::volumes();
+    Get    "/v1/volumes"                         Read    ""                                 => volumes::list();
     Put    "/v1/volumes"                         Local   ""                                 => absent::put_volumes();
     Get    "/v1/volume/csi/:volume"              Read    ""                                 => absent::volume();
     Put    "/v1/volume/csi/:volume"              Local   ""                                 => absent::put_volumes();
     Delete "/v1/volume/csi/:volume"              Local   ""                                 => absent::delete_volume(volume);
-    Get    "/v1/volume/host/:volume"             Read    ""                                 => absent::host_volume();
-    Put    "/v1/volume/host/:volume"             Local   ""                                 => absent::put_host_volume();
-    Delete "/v1/volume/host/:volume"             Local   ""                                 => absent::delete_host_volume(volume);
+    Put    "/v1/volume/host/create"              Write   "host-volume-create"               => volumes::create();
+    Put    "/v1/volume/host/register"            Write   "host-volume-register"             => volumes::register();
+    Get    "/v1/volume/host/:volume"             Read    "host-volume-read"                 => volumes::read(volume);
+    Delete "/v1/volume/host/:volume"             Write   "host-volume-delete"               => volumes::delete(volume);
+    Put    "/v1/client/volume"                   Session "management"                       => client::of_node();
+    Delete "/v1/client/volume/:volume"           Session "management"                       => client::of_node();
     Other  "/v1/volume/csi/:volume/:endpoint"    Local   ""                                 => absent::no_resource();
     Get    "/v1/plugins"                         Read    ""                                 => absent::plugins();
     Get    "/v1/plugin/csi/:plugin"              Read    ""                                 => absent::plugin();

@@ -1,6 +1,7 @@
 //! What a cluster is made of.
 
 use model::described::{Book, Described};
+use model::node::DynamicVolume;
 use serde_json::{Value, json};
 
 use super::super::operation::Content::{Json, JsonAsText};
@@ -14,7 +15,7 @@ use crate::nodes::{Node, NodeStub};
 use crate::search::{FuzzyResponse, FuzzySearchRequest, SearchRequest, SearchResponse};
 use crate::services::{NamespaceServices, ServiceRegistration};
 use crate::variables::VariableDecrypted;
-use crate::volumes::VolumesRequest;
+use crate::volumes::{HostVolume, HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten, VolumesRequest};
 
 /// What stands in the way of a write: the variable as it is, or a text.
 fn conflict(book: &mut Book) -> Value {
@@ -49,14 +50,17 @@ pub(super) const ROWS: &[Operation] = &[
     get("/v1/service/:name", "@read @page choose").answers(&[Json(Vec::<ServiceRegistration>::schema)]),
     delete("/v1/service/:name/:id", "namespace"),
 
-    get("/v1/volumes", "@read @page type node_id").answers(&[Json(Vec::<()>::schema)]),
+    get("/v1/volumes", "@read @page type node_id node_pool").answers(&[Json(Vec::<DynamicVolume>::schema)]),
     put("/v1/volumes", "namespace").takes(VolumesRequest::schema).refused(),
     get("/v1/volume/csi/:volume", "@read").refused(),
     put("/v1/volume/csi/:volume", "namespace").takes(VolumesRequest::schema).refused(),
     delete("/v1/volume/csi/:volume", "namespace").refused(),
-    get("/v1/volume/host/:volume", "@read").refused(),
-    put("/v1/volume/host/:volume", "").refused().also(&[501]),
-    delete("/v1/volume/host/:volume", "namespace").refused(),
+    put("/v1/volume/host/create", "namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]),
+    put("/v1/volume/host/register", "namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]),
+    get("/v1/volume/host/:volume", "@read").answers(&[Json(HostVolume::schema)]),
+    delete("/v1/volume/host/:volume", "namespace").answers(&[Json(HostVolumeDeleted::schema)]),
+    put("/v1/client/volume", "@node").takes(DynamicVolume::schema),
+    delete("/v1/client/volume/:volume", "@node"),
     get("/v1/plugins", "@read @page type").answers(&[Json(Vec::<()>::schema)]),
     get("/v1/plugin/csi/:plugin", "@read").refused(),
 

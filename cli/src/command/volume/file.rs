@@ -1,0 +1,143 @@
+//! The file that defines a host volume, in HCL or in HCL's form of JSON.
+
+use std::collections::BTreeMap;
+
+use model::job::Constraint;
+use model::node::DynamicVolume;
+use model::node::volume::VolumeCapability;
+use serde_json::Value;
+
+use crate::args::VolumeInit;
+use crate::command::spec::{self, Examples};
+use crate::console::Failure;
+
+const EXAMPLES: Examples = Examples {
+    noun: "volume",
+    name: "volume",
+    hcl: r#"# `drover volume create` makes this directory on one node. A group mounts it with
+#   volume "data" {
+#     type   = "host"
+#     source = "data"
+#   }
+type      = "host"
+name      = "data"
+plugin_id = "mkdir"
+
+# Owner and rights of the directory. Tasks of the exec driver run as user 65534.
+parameters {
+  mode = "0755"
+  # uid = "65534"
+}
+"#,
+    json: "{\n  \"type\": \"host\",\n  \"name\": \"data\",\n  \"plugin_id\": \"mkdir\"\n}\n",
+};
+
+pub(super) fn init(args: &VolumeInit) -> Result<u8, Failure> {
+    only_host(args.kind.as_deref().unwrap_or("host")).map_err(Failure::new)?;
+    spec::write(&args.example, &EXAMPLES)
+}
+
+pub(super) fn only_host(kind: &str) -> Result<(), String> {
+    match kind {
+        "host" => Ok(()),
+        "csi" => Err("CSI volumes are not supported".to_owned()),
+        _ => Err(format!("the type of a volume must be \"host\", not {kind:?}")),
+    }
+}
+
+pub(super) fn read(path: &str) -> Result<DynamicVolume, Failure> {
+    let text = spec::text(path).map_err(|why| Failure::new(format!("Failed to read file: {why}")))?;
+    parse(&text, path).map_err(|why| Failure::new(format!("Error decoding the volume definition: {why}")))
+}
+
+fn parse(text: &str, path: &str) -> Result<DynamicVolume, String> {
+    let file = runtime::config::values(text.trim_start_matches('\u{feff}'), path.as_ref())
+        .map_err(|error| error.to_string())?;
+    only_host(file["type"].as_str().unwrap_or_default())?;
+    let mut volume = DynamicVolume::default();
+    for (key, value) in file.as_object().into_iter().flatten() {
+        set(&mut volume, key, value).map_err(|why| format!("{path}: {key}: {why}"))?;
+    }
+    Ok(volume)
+}
+
+fn set(volume: &mut DynamicVolume, key: &str, value: &Value) -> Result<(), String> {
+    match key {
+        "type" => {}
+        "id" => volume.id = text(value)?,
+        "name" => volume.name = text(value)?,
+        "namespace" => volume.namespace = text(value)?,
+        "plugin_id" => volume.plugin_id = text(value)?,
+        "node_id" => volume.node_id = text(value)?,
+        "node_pool" => volume.node_pool = text(value)?,
+        "host_path" => volume.host_path = text(value)?,
+        "capacity" => volume.capacity_bytes = size(value)?,
+        "capacity_min" => volume.capacity_min_bytes = size(value)?,
+        "capacity_max" => volume.capacity_max_bytes = size(value)?,
+        "parameters" => volume.parameters.extend(blocks(value)?.into_iter().flatten()),
+        "capability" => {
+            for block in blocks(value)? {
+                let [access_mode, attachment_mode] = fields(block, ["access_mode", "attachment_mode"])?;
+                volume.capabilities.push(VolumeCapability { access_mode, attachment_mode });
+            }
+        }
+        "constraint" => {
+            for block in blocks(value)? {
+                let [l_target, operand, r_target] = fields(block, ["attribute", "operator", "value"])?;
+                let operand = if operand.is_empty() { "=".to_owned() } else { operand };
+                volume.constraints.push(Constraint { l_target, operand, r_target });
+            }
+        }
+        _ => return Err("a host volume has no such key".to_owned()),
+    }
+    Ok(())
+}
+
+fn text(value: &Value) -> Result<String, String> {
+    match value {
+        Value::String(text) => Ok(text.clone()),
+        Value::Number(_) | Value::Bool(_) => Ok(value.to_string()),
+        _ => Err(format!("expected a text, found {value}")),
+    }
+}
+
+fn size(value: &Value) -> Result<i64, String> {
+    let bytes = runtime::config::bytes(&text(value)?).and_then(|bytes| bytes.try_into().ok());
+    bytes.ok_or_else(|| format!("expected a whole number with a unit, such as \"10GiB\", found {value}"))
+}
+
+/// A block that stands once or several times.
+fn blocks(value: &Value) -> Result<Vec<BTreeMap<String, String>>, String> {
+    let block = |value: &Value| {
+        let entries = value.as_object().ok_or("expected a block")?.iter();
+        entries.map(|(key, value)| Ok((key.clone(), text(value)?))).collect()
+    };
+    value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().map(block).collect()
+}
+
+fn fields<const N: usize>(
+    mut block: BTreeMap<String, String>,
+    names: [&str; N],
+) -> Result<[String; N], String> {
+    let values = names.map(|name| block.remove(name).unwrap_or_default());
+    block.keys().next().map_or(Ok(values), |key| Err(format!("it has {}, not {key:?}", names.join(", "))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn blocks_may_repeat_and_errors_name_their_key() {
+        let more = "capacity_min = \"1GiB\"\ncapability { access_mode = \"a\" }\ncapability { access_mode = \"b\" }\n";
+        let volume =
+            parse(&format!("\u{feff}{}{more}", EXAMPLES.hcl).replace('\n', "\r\n"), "v.hcl").unwrap();
+        assert_eq!(
+            (volume.capacity_min_bytes, volume.capabilities.len(), &*volume.parameters["mode"]),
+            (1 << 30, 2, "0755")
+        );
+        assert_eq!(parse(EXAMPLES.json, "-").unwrap().name, "data");
+        assert!(parse("type = \"host\"\nnmae = \"x\"", "v.hcl").unwrap_err().starts_with("v.hcl: nmae: "));
+        assert!(parse("type = \"csi\"", "v.hcl").unwrap_err().contains("CSI"));
+    }
+}

@@ -1,0 +1,113 @@
+//! `volume create|register|delete`, and how host volumes are shown.
+
+use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
+use serde_json::Value;
+
+use super::{file, volumes};
+use crate::args::{VolumeDelete, VolumeWrite};
+use crate::command::{Raw, now_ns, of, print_raw};
+use crate::console::{Console, Failure, client};
+use crate::http::ApiClient;
+use crate::{output, view};
+
+pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failure> {
+    let (client, console) = (client(&args.general)?, of(&args.general));
+    let mut volume = file::read(&args.input)?;
+    if let Some(prefix) = &args.id {
+        volume.id = find(&client, prefix).await?;
+    }
+    let (path, doing, done) = match (create, args.detach) {
+        (true, false) => ("/v1/volume/host/create", "Error creating volume", "==> Created"),
+        (true, true) => ("/v1/volume/host/create", "Error creating volume", "Created"),
+        (false, _) => ("/v1/volume/host/register", "Error registering volume", "Registered"),
+    };
+    let written = client.put(path, &[], &HostVolumeRequest { volume: Some(volume) }).await;
+    let (HostVolumeWritten { volume, .. }, _) = written.map_err(|e| Failure::because(doing, &e))?;
+    console.line(format!("{done} host volume {} with ID {}", volume.name, volume.id));
+    if create && !args.detach {
+        console.line(format!("==> Volume {:?} {}", volume.name, volume.state));
+    }
+    if args.verbose {
+        return show(&client.in_namespace(&volume.namespace), &volume.id, None, true, console).await;
+    }
+    Ok(0)
+}
+
+pub(super) async fn delete(args: &VolumeDelete) -> Result<u8, Failure> {
+    file::only_host(args.kind.as_deref().unwrap_or("csi"))
+        .map_err(|why| Failure::new(format!("Error deleting volume: {why}: use -type host")))?;
+    let client = client(&args.general)?;
+    let id = find(&client, &args.id).await?;
+    let deleted = client.delete::<Value>(&format!("/v1/volume/host/{id}"), &[]).await;
+    deleted.map_err(|e| Failure::because("Error deleting volume", &e))?;
+    of(&args.general).line(format!("Successfully deleted volume {id:?}!"));
+    Ok(0)
+}
+
+/// The id of the volume that is to be changed. The beginning of a name is not enough for that.
+async fn find(client: &ApiClient, prefix: &str) -> Result<String, Failure> {
+    let mut found = volumes(client, "host", prefix, &[])
+        .await
+        .map_err(|e| Failure::because("Error listing host volumes", &e))?;
+    found.retain(|volume| {
+        volume["Name"] == prefix || (!prefix.is_empty() && text(volume, "ID").starts_with(prefix))
+    });
+    only(&found, prefix).map(str::to_owned)
+}
+
+/// The id of the one volume that a prefix has found.
+pub(super) fn only<'a>(found: &'a [Value], prefix: &str) -> Result<&'a str, Failure> {
+    match found {
+        [] => Err(Failure::new(format!("No host volumes with prefix or ID {prefix:?} found"))),
+        [only] => Ok(text(only, "ID")),
+        _ => Err(Failure::new(format!("Prefix matched multiple volumes\n\n{}", table(found, false)))),
+    }
+}
+
+fn text<'a>(volume: &'a Value, field: &str) -> &'a str {
+    volume[field].as_str().unwrap_or_default()
+}
+
+pub(super) fn table(volumes: &[Value], verbose: bool) -> String {
+    let mut rows = vec![["ID", "Name", "Namespace", "Plugin ID", "Node ID", "Node Pool", "State"]];
+    for volume in volumes {
+        let cell = |field| output::id(text(volume, field), verbose || !["ID", "NodeID"].contains(&field));
+        rows.push(["ID", "Name", "Namespace", "PluginID", "NodeID", "NodePool", "State"].map(cell));
+    }
+    output::list(&rows)
+}
+
+pub(super) async fn show(
+    client: &ApiClient,
+    id: &str,
+    raw: Option<&Raw>,
+    verbose: bool,
+    console: Console,
+) -> Result<u8, Failure> {
+    let found = client.get::<HostVolume>(&format!("/v1/volume/host/{id}"), &[]).await;
+    let (found, _) = found.map_err(|e| Failure::because("Error querying volume", &e))?;
+    if let Some(raw) = raw {
+        return print_raw(console, raw, &found);
+    }
+    let HostVolume { allocations, volume } = found;
+    console.line(output::key_values(&[
+        ("ID", volume.id),
+        ("Name", volume.name),
+        ("Namespace", volume.namespace),
+        ("Plugin ID", volume.plugin_id),
+        ("Node ID", volume.node_id),
+        ("Node Pool", volume.node_pool),
+        ("Capacity", view::size::bytes(volume.capacity_bytes.unsigned_abs())),
+        ("State", volume.state),
+        ("Host Path", volume.host_path),
+    ]));
+    let mut modes = vec![["Access Mode", "Attachment Mode"]];
+    modes.extend(volume.capabilities.iter().map(|mode| [&*mode.access_mode, &*mode.attachment_mode]));
+    console.line(format!("\n{}\n{}", console.heading("Capabilities"), output::list(&modes)));
+    console.line(format!(
+        "\n{}\n{}",
+        console.heading("Allocations"),
+        view::alloc::list(&allocations, verbose, now_ns())
+    ));
+    Ok(0)
+}

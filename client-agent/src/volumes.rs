@@ -1,0 +1,150 @@
+//! The dynamic host volumes of this node: one file each in the state directory, and part of the node for the servers.
+
+mod mkdir;
+mod plugin;
+mod records;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use model::Node;
+use model::node::volume::MKDIR;
+use model::node::{DynamicVolume, HostVolume};
+use tokio::sync::Mutex;
+
+use crate::directory::Directory;
+use crate::host::Host;
+pub use plugin::VolumeSettings;
+use records::Records;
+
+/// Volumes of one node: all of them have to fit into one registration.
+const VOLUMES_MAX: usize = 1_024;
+
+/// Makes and removes volumes, one at a time.
+pub(crate) struct Volumes {
+    settings: VolumeSettings,
+    host: Arc<Host>,
+    records: Mutex<Records>,
+}
+
+impl Volumes {
+    /// Puts the plugins and the volumes that were made before into the node.
+    pub(crate) async fn open(settings: VolumeSettings, state_dir: &Path, host: Arc<Host>) -> Volumes {
+        let attributes = settings.fingerprint().await;
+        let records = Records::new(state_dir);
+        let configured = host.node.now();
+        let mut found = Vec::new();
+        for mut volume in records.all() {
+            if configured.host_volumes.contains_key(&volume.name) {
+                tracing::error!(
+                    volume = volume.name,
+                    "a host_volume of the configuration hides a dynamic one"
+                );
+                continue;
+            }
+            let usable = match volume.plugin_id.as_str() {
+                // Not made anew: its disk may only be missing, and tasks would start without their data.
+                "" | MKDIR => exists(&volume),
+                // A plugin may have to mount it again after a reboot.
+                _ => settings.create(&mut volume).await,
+            };
+            if let Err(error) = &usable {
+                tracing::error!(volume = volume.name, error, "a host volume is unavailable");
+            }
+            found.push((volume, usable.is_ok()));
+        }
+        host.node.change(|node| {
+            node.attributes.extend(attributes);
+            found.into_iter().for_each(|(volume, usable)| enter(node, volume, usable));
+        });
+        Volumes { settings, host, records: Mutex::new(records) }
+    }
+
+    /// Creates, registers or updates a volume.
+    pub(crate) async fn put(&self, mut volume: DynamicVolume) -> Result<(), String> {
+        let records = self.records.lock().await;
+        admit(&self.host.node.now(), &volume)?;
+        match volume.plugin_id.as_str() {
+            "" => exists(&volume)?,
+            MKDIR => mkdir::create(&self.settings.volumes_dir, &mut volume)?,
+            _ => self.settings.create(&mut volume).await?,
+        }
+        records.put(&volume)?;
+        tracing::info!(volume = volume.name, path = volume.host_path, "host volume ready");
+        self.host.node.change(|node| enter(node, volume, true));
+        Ok(())
+    }
+
+    /// Deletes a volume with its data, or forgets a registered one.
+    pub(crate) async fn delete(&self, id: &str, allocs: &Directory) -> Result<(), String> {
+        let records = self.records.lock().await;
+        let before = self.host.node.now();
+        let Some(volume) = before.dynamic_volumes.values().find(|volume| volume.id == id) else {
+            return Ok(());
+        };
+        // First, so that no task gets it after the look at those that have it.
+        self.host.node.change(|node| drop(node.host_volumes.remove(&volume.name)));
+        if let Err(error) = self.remove_data(volume, allocs).await {
+            self.host
+                .node
+                .change(|node| enter(node, volume.clone(), before.host_volumes.contains_key(&volume.name)));
+            return Err(error);
+        }
+        records.remove(id)?;
+        tracing::info!(volume = volume.name, "host volume deleted");
+        self.host.node.change(|node| drop(node.dynamic_volumes.remove(&volume.name)));
+        Ok(())
+    }
+
+    async fn remove_data(&self, volume: &DynamicVolume, allocs: &Directory) -> Result<(), String> {
+        for (id, listing) in allocs.all() {
+            if !listing.update.borrow().client_status.terminal()
+                && listing.alloc.borrow().mounts(&volume.name)
+            {
+                return Err(format!("volume {} in use by allocations: [{id}]", volume.id));
+            }
+        }
+        match volume.plugin_id.as_str() {
+            "" => Ok(()),
+            MKDIR => mkdir::delete(volume).await,
+            _ => self.settings.delete(volume).await,
+        }
+    }
+}
+
+fn admit(node: &Node, volume: &DynamicVolume) -> Result<(), String> {
+    if let Some(fault) = volume.faults().pop().or(volume.id.is_empty().then(|| "missing ID".to_owned())) {
+        return Err(fault);
+    }
+    let name = &volume.name;
+    match node.dynamic_volumes.values().find(|old| old.id == volume.id) {
+        Some(old) if old.name == *name => Ok(()),
+        Some(_) => Err("the name of a volume cannot change".to_owned()),
+        None if node.host_volumes.contains_key(name) || node.dynamic_volumes.contains_key(name) => {
+            Err(format!("node {} has a volume {name:?} already", node.name))
+        }
+        None if node.dynamic_volumes.len() >= VOLUMES_MAX => {
+            Err(format!("a node takes {VOLUMES_MAX} volumes"))
+        }
+        None => Ok(()),
+    }
+}
+
+fn exists(volume: &DynamicVolume) -> Result<(), String> {
+    let path = &volume.host_path;
+    if !path.starts_with('/') {
+        return Err(format!("host path {path:?} is not absolute"));
+    }
+    std::fs::metadata(path).map(drop).map_err(|error| format!("host path {path}: {error}"))
+}
+
+fn enter(node: &mut Node, volume: DynamicVolume, usable: bool) {
+    let name = volume.name.clone();
+    if usable {
+        node.host_volumes.insert(
+            name.clone(),
+            HostVolume { name: name.clone(), path: volume.host_path.clone(), read_only: false },
+        );
+    }
+    node.dynamic_volumes.insert(name, volume);
+}

@@ -1,0 +1,164 @@
+//! Host volumes that operators make at run time, and the rules by which allocations get host volumes.
+
+use serde::{Deserialize, Serialize};
+
+use super::Node;
+use crate::job::{Constraint, VolumeRequest};
+use crate::wire::{Dict, List, wire};
+use crate::{Allocation, TaskGroup};
+
+/// The plugin that every node has.
+pub const MKDIR: &str = "mkdir";
+const READER: &str = "single-node-reader-only";
+const WRITER: &str = "single-node-writer";
+const SINGLE_WRITER: &str = "single-node-single-writer";
+const MULTI_WRITER: &str = "single-node-multi-writer";
+const FILE_SYSTEM: &str = "file-system";
+/// Size of one definition, bytes: every registration of a node carries all of its volumes.
+const BYTES_MAX: usize = 4 << 10;
+
+wire! {
+    /// A dynamic host volume. One without a plugin was registered: its directory is never removed.
+    DynamicVolume {
+        "CapacityBytes" capacity_bytes: i64,
+        "Constraints" constraints: List<Constraint>,
+        "CreateIndex" create_index: u64,
+        "CreateTime" create_time_ns: i64,
+        "HostPath" host_path: String,
+        "ID" id: String,
+        "ModifyIndex" modify_index: u64,
+        "ModifyTime" modify_time_ns: i64,
+        "Name" name: String,
+        "Namespace" namespace: String,
+        "NodeID" node_id: String,
+        "NodePool" node_pool: String,
+        "Parameters" parameters: Dict,
+        "PluginID" plugin_id: String,
+        "RequestedCapabilities" capabilities: List<VolumeCapability>,
+        "RequestedCapacityMaxBytes" capacity_max_bytes: i64,
+        "RequestedCapacityMinBytes" capacity_min_bytes: i64,
+        "State" state: String,
+    }
+    /// A way in which a volume may be used.
+    VolumeCapability { "AccessMode" access_mode: String, "AttachmentMode" attachment_mode: String }
+}
+
+/// Allocations of one name return to the sticky volume that the first of them had.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct VolumeClaim {
+    /// Namespace of the job.
+    pub namespace: String,
+    /// Id of the job.
+    pub job_id: String,
+    /// A job that is purged and registered again has no claims.
+    pub job_create_index: u64,
+    /// `job.group[0]`.
+    pub alloc_name: String,
+    /// Name of the volume on the node.
+    pub volume: String,
+}
+
+impl DynamicVolume {
+    /// Gives one without capabilities Nomad's default.
+    pub fn fill(&mut self) {
+        if self.capabilities.is_empty() {
+            self.capabilities
+                .push(VolumeCapability { access_mode: WRITER.into(), attachment_mode: FILE_SYSTEM.into() });
+        }
+    }
+
+    /// What is wrong with its definition.
+    pub fn faults(&self) -> Vec<String> {
+        let mut faults = Vec::new();
+        if !self.id.is_empty() && uuid::Uuid::try_parse(&self.id).is_err() {
+            faults.push(format!("invalid ID {:?}", self.id));
+        }
+        if self.name.is_empty() {
+            faults.push("missing name".to_owned());
+        }
+        let (min, max) = (self.capacity_min_bytes, self.capacity_max_bytes);
+        if max != 0 && max < min {
+            faults.push(format!("capacity_max ({max}) must be larger than capacity_min ({min})"));
+        }
+        for VolumeCapability { access_mode, attachment_mode } in self.capabilities.iter() {
+            if ![FILE_SYSTEM, "block-device"].contains(&attachment_mode.as_str()) {
+                faults.push(format!("invalid attachment mode: {attachment_mode:?}"));
+            } else if ![READER, WRITER, SINGLE_WRITER, MULTI_WRITER].contains(&access_mode.as_str()) {
+                faults.push(format!("invalid access mode: {access_mode:?}"));
+            }
+        }
+        if crate::codec::encode(self).len() > BYTES_MAX {
+            faults.push(format!("the definition is larger than {BYTES_MAX} bytes"));
+        }
+        faults
+    }
+
+    /// The access modes under which a request may have it; a mode that the request leaves out is any.
+    fn modes<'a>(&'a self, request: &'a VolumeRequest) -> impl Iterator<Item = &'a str> {
+        let fits = |asked: &str, offered: &str| asked.is_empty() || asked == offered;
+        let offered = self.capabilities.iter().filter(move |offered| {
+            fits(&request.access_mode, &offered.access_mode)
+                && fits(&request.attachment_mode, &offered.attachment_mode)
+        });
+        offered
+            .map(|offered| offered.access_mode.as_str())
+            .filter(|mode| request.read_only || *mode != READER)
+    }
+}
+
+/// The attribute of nodes that have a plugin.
+pub fn plugin_attribute(plugin: &str) -> String {
+    format!("plugins.host_volume.{plugin}.version")
+}
+
+impl TaskGroup {
+    /// The host volumes of the allocation with that index, each with its name on the node.
+    pub fn host_volumes(&self, index: u64) -> impl Iterator<Item = (String, &VolumeRequest)> {
+        let requests = self.volumes.values().filter(|request| request.kind == "host");
+        requests.map(move |request| (request.source_of(index), request))
+    }
+}
+
+impl VolumeRequest {
+    /// Name of the volume for the allocation with that index.
+    pub fn source_of(&self, index: u64) -> String {
+        if self.per_alloc { format!("{}[{index}]", self.source) } else { self.source.clone() }
+    }
+}
+
+impl Allocation {
+    /// See [`TaskGroup::host_volumes`].
+    pub fn host_volumes(&self) -> impl Iterator<Item = (String, &VolumeRequest)> {
+        self.group().into_iter().flat_map(|group| group.host_volumes(self.index().unwrap_or(0)))
+    }
+
+    /// True when it asks for the host volume of that name.
+    pub fn mounts(&self, volume: &str) -> bool {
+        self.host_volumes().any(|(name, _)| name == volume)
+    }
+}
+
+impl Node {
+    /// True when a job of that namespace may have the volume of that name as it asks for it.
+    pub fn offers_volume(&self, namespace: &str, name: &str, request: &VolumeRequest) -> bool {
+        let allowed =
+            |volume: &DynamicVolume| volume.namespace == namespace && volume.modes(request).next().is_some();
+        self.host_volumes.get(name).is_some_and(|volume| request.read_only || !volume.read_only)
+            && self.dynamic_volumes.get(name).is_none_or(allowed)
+    }
+
+    /// A volume in `wanted` that `held` writes to as well, where one of the two has to be its only writer.
+    pub fn contested_volume<'a>(
+        &self,
+        wanted: &[(String, &VolumeRequest)],
+        mut held: impl Iterator<Item = (String, &'a VolumeRequest)>,
+    ) -> Option<String> {
+        held.find_map(|(name, other)| {
+            let volume = self.dynamic_volumes.get(&name).filter(|_| !other.read_only)?;
+            let alone = |request: &VolumeRequest| volume.modes(request).all(|mode| mode == SINGLE_WRITER);
+            let mut writers = wanted.iter().filter(|(wanted, request)| *wanted == name && !request.read_only);
+            writers.any(|(_, request)| alone(request) || alone(other)).then_some(name)
+        })
+    }
+}

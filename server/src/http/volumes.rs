@@ -1,0 +1,85 @@
+//! Dynamic host volumes. Their nodes hold them (`docs/design/client-agent.md`); the servers ask and show.
+
+mod change;
+mod definition;
+
+use std::sync::Arc;
+
+use api::allocations::AllocStub;
+use api::volumes::HostVolume;
+use model::node::DynamicVolume;
+use model::{Allocation, Node};
+use state::{State, Table};
+
+use super::absent;
+use super::blocking::{self, Found};
+use super::error::ApiError;
+use super::message::{Request, Response};
+use super::page::{self, Page, Token};
+use super::stored::{self, Stored};
+use crate::app::App;
+use crate::app::jobs::namespace_or_default;
+pub(super) use change::{create, delete, register};
+
+pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    if request.param("type") != "host" {
+        return absent::volumes(app, request).await;
+    }
+    let namespace = namespace_or_default(request.namespace());
+    blocking::read(app, request, &[Table::Nodes], |state, options| {
+        let wanted = state.dynamic_volumes().filter(|(node, volume)| {
+            ["*", &volume.namespace].contains(&namespace)
+                && volume.node_id.starts_with(request.param("node_id"))
+                && ["", &node.node_pool].contains(&request.param("node_pool"))
+                && (volume.id.starts_with(&options.prefix) || volume.name.starts_with(&options.prefix))
+        });
+        let token = |volume: &DynamicVolume| Token::Text(format!("{}.{}", volume.namespace, volume.id));
+        let all = page::in_order(
+            wanted.map(|(node, volume)| shown(node, volume)).collect(),
+            options.reverse,
+            token,
+        );
+        let page = page::take(
+            all.into_iter(),
+            options,
+            token,
+            Stored::new("*HostVolume", |volume| stored::json(volume)),
+        );
+        Page::found(page, state.table_index(Table::Nodes).max(1), |volume| volume)
+    })
+    .await
+}
+
+pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read(app, request, &[Table::Nodes], |state, _| {
+        let Some((node, volume)) = find(state, namespace_or_default(request.namespace()), id) else {
+            return Found::missing("volume not found", state.table_index(Table::Nodes).max(1));
+        };
+        let allocations =
+            users(state, node, volume).map(|alloc| AllocStub::new(alloc, false, false)).collect();
+        Found::new(HostVolume { allocations, volume: shown(node, volume) }, node.modify_index)
+    })
+    .await
+}
+
+fn find<'a>(state: &'a State, namespace: &str, id: &str) -> Option<(&'a Arc<Node>, &'a DynamicVolume)> {
+    state
+        .dynamic_volumes()
+        .find(|(_, volume)| volume.id == id && ["*", &volume.namespace].contains(&namespace))
+}
+
+/// Allocations that use a volume and have not ended.
+fn users<'a>(
+    state: &'a State,
+    node: &Node,
+    volume: &'a DynamicVolume,
+) -> impl Iterator<Item = &'a Arc<Allocation>> + use<'a> {
+    state.allocs_of_node(node.id).filter(|alloc| alloc.occupies() && alloc.mounts(&volume.name))
+}
+
+/// A volume with what its node says of it now.
+fn shown(node: &Node, volume: &DynamicVolume) -> DynamicVolume {
+    let ready = !node.silent() && node.host_volumes.contains_key(&volume.name);
+    let state = if ready { "ready" } else { "unavailable" }.to_owned();
+    DynamicVolume { state, node_pool: node.node_pool.clone(), ..volume.clone() }
+}

@@ -1,0 +1,122 @@
+//! Has a node create, register or delete a host volume, and waits until its registration shows that.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
+use http::{Method, StatusCode};
+use model::node::DynamicVolume;
+use model::node::volume::MKDIR;
+use state::{State, Table};
+use tokio::time::Instant;
+
+use super::{definition, find, shown, users};
+use crate::app::App;
+use crate::app::jobs::namespace_or_default;
+use crate::http::client;
+use crate::http::error::ApiError;
+use crate::http::message::{Request, Response};
+
+/// How long a node may take to register what it has done.
+const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
+
+pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let mut volume = asked(request)?;
+    if volume.plugin_id.is_empty() {
+        MKDIR.clone_into(&mut volume.plugin_id);
+    }
+    put(app, request, volume).await
+}
+
+pub(in crate::http) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let volume = asked(request)?;
+    for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
+        if value.is_empty() {
+            return Err(ApiError::Server(format!("cannot register volume: {name} is required")));
+        }
+    }
+    put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }).await
+}
+
+pub(in crate::http) async fn delete(
+    app: &Arc<App>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
+    let state = app.state();
+    let found = find(&state, namespace_or_default(request.namespace()), id);
+    let (node, volume) = found.ok_or_else(|| ApiError::Server(format!("no such volume: {id}")))?;
+    let allocs: Vec<String> = users(&state, node, volume).map(|alloc| alloc.id.text()).collect();
+    if !allocs.is_empty() {
+        return Err(ApiError::Server(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));
+    }
+    if node.silent() {
+        return Err(ApiError::Server(format!(
+            "the node of volume {id} is down; if it is gone for good, PUT /v1/node/{}/purge forgets its volumes",
+            node.id
+        )));
+    }
+    let answer = ask(app, request, Method::DELETE, &format!("/v1/client/volume/{id}"), volume).await?;
+    if answer.status != StatusCode::OK {
+        return Ok(answer);
+    }
+    let index = registered(app, |state| find(state, "*", id).is_none().then(|| state.index())).await?;
+    Ok(Response::json(&HostVolumeDeleted { index }, request.params.pretty())
+        .with_header("x-nomad-index", index))
+}
+
+fn asked(request: &Request) -> Result<DynamicVolume, ApiError> {
+    let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
+    let mut volume = body.volume.ok_or_else(|| ApiError::Server("missing volume definition".into()))?;
+    if volume.namespace.is_empty() {
+        namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
+    }
+    Ok(volume)
+}
+
+async fn put(app: &Arc<App>, request: &Request, volume: DynamicVolume) -> Result<Response, ApiError> {
+    let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Server)?;
+    // An index before the node's registration: Nomad's command line waits for a change after this one.
+    let (index, now_ns) = (app.state().index(), app.clock.now_ns());
+    (volume.modify_index, volume.modify_time_ns) = (index, now_ns);
+    if volume.id.is_empty() {
+        (volume.id, volume.create_index, volume.create_time_ns) = (app.mint.id(), index, now_ns);
+    }
+    let answer = ask(app, request, Method::PUT, "/v1/client/volume", &volume).await?;
+    if answer.status != StatusCode::OK {
+        return Ok(answer);
+    }
+    let volume = registered(app, |state| {
+        let (node, found) = find(state, "*", &volume.id)?;
+        (found.modify_index >= index).then(|| shown(node, found))
+    })
+    .await?;
+    let answer = HostVolumeWritten { index, volume, warnings: String::new() };
+    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
+}
+
+async fn ask(
+    app: &Arc<App>,
+    cause: &Request,
+    method: Method,
+    path: &str,
+    volume: &DynamicVolume,
+) -> Result<Response, ApiError> {
+    let body = serde_json::to_vec(volume).map_err(|error| ApiError::Internal(error.to_string()))?;
+    let target = format!("{path}?node_id={}", volume.node_id);
+    client::of_node(app, &Request::new(method, &target, cause.headers.clone(), body.into(), 0)).await
+}
+
+async fn registered<T>(app: &App, look: impl Fn(&State) -> Option<T>) -> Result<T, ApiError> {
+    let deadline = Instant::now() + REGISTERED_LIMIT;
+    while Instant::now() < deadline {
+        let state = app.state();
+        if let Some(found) = look(&state) {
+            return Ok(found);
+        }
+        app.tables.changed(&[Table::Nodes], state.table_index(Table::Nodes), deadline).await;
+    }
+    Err(ApiError::OutcomeUnknown(
+        "the node has changed the volume and has not registered that yet".to_owned(),
+    ))
+}
