@@ -12,6 +12,7 @@ mod chaos;
 mod failover;
 mod latency;
 mod machine;
+mod pages;
 mod parse;
 mod picture;
 mod placing;
@@ -185,6 +186,15 @@ enum What {
         #[arg(long, default_value_t = 100)]
         containers: usize,
     },
+    /// Row 18: pages of lists, filters and the fuzzy search, on a cluster that it fills with jobs.
+    Pages {
+        /// HTTP address of an empty cluster.
+        #[arg(long)]
+        addr: String,
+        /// Numbers of jobs, in ascending order.
+        #[arg(long, value_delimiter = ',', default_value = "8000,80000")]
+        jobs: Vec<usize>,
+    },
     /// The load that release builds are made for; prints no figures (`bench/profile`).
     Train {
         /// The drover binary, built to write a profile.
@@ -236,6 +246,7 @@ async fn main() -> anyhow::Result<()> {
             report.add(swarm::many(&bin, &dir, servers, &swarm::Load { agents, jobs, count }).await?);
         }
         What::Tasks { bin, dir, containers } => report.add(tasks::run(&bin, &dir, containers).await?),
+        What::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         What::Train { bin, dir } => swarm::train(&bin, &dir).await?,
         What::Soak(plan) => report.add(soak::run(&plan).await?),
         What::Suite(plan) => suite::run(&plan, &mut report).await?,

@@ -68,7 +68,7 @@ pub(crate) async fn run(address: &str, plan: &Plan) -> anyhow::Result<Vec<Figure
 }
 
 /// Waits until every job has been looked at by a scheduler: reads are to be measured, and not what else is done.
-async fn settle(address: &str) -> anyhow::Result<()> {
+pub(crate) async fn settle(address: &str) -> anyhow::Result<()> {
     let mut wire = Wire::connect(address).await?;
     let since = Instant::now();
     loop {
@@ -82,7 +82,7 @@ async fn settle(address: &str) -> anyhow::Result<()> {
     }
 }
 
-async fn fill(address: &str, run: &str, jobs: usize) -> anyhow::Result<()> {
+pub(crate) async fn fill(address: &str, run: &str, jobs: usize) -> anyhow::Result<()> {
     let next = Arc::new(AtomicU64::new(0));
     let writers = (0..WRITERS.min(jobs)).map(|_| {
         let (next, address, run) = (next.clone(), address.to_owned(), run.to_owned());

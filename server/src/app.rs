@@ -89,7 +89,7 @@ impl App {
             peers: peers::Peers::default(),
             health: health::Health::default(),
             locks: Locks::default(),
-            events: Events::default(),
+            events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Keystore::new(options.keystore_dir.clone()),
             liveness: Liveness::default(),
             fragments: Fragments::default(),

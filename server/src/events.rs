@@ -12,8 +12,6 @@ use raft::Batch;
 use state::Event;
 use tokio::sync::watch;
 
-/// Commands whose events a listener gets at first who names no index.
-const FIRST_MAX: usize = 100;
 /// Commands whose events are kept for listeners that are behind, at least: all of the newest batch stay.
 const KEPT_MAX: usize = 1_024;
 
@@ -42,15 +40,15 @@ pub(crate) struct Events {
     newest: watch::Sender<u64>,
     /// Whoever waits for a smaller number hears no more.
     first: AtomicU64,
-}
-
-impl Default for Events {
-    fn default() -> Self {
-        Events { kept: Mutex::default(), newest: watch::Sender::new(0), first: AtomicU64::new(0) }
-    }
+    /// Commands whose events a listener gets at first who names no index.
+    buffer: usize,
 }
 
 impl Events {
+    pub(crate) fn new(buffer: usize) -> Self {
+        Events { kept: Mutex::default(), newest: watch::Sender::new(0), first: AtomicU64::new(0), buffer }
+    }
+
     /// Keeps what a batch of commands did.
     pub(crate) fn keep(&self, batch: &Batch) {
         let (mut rest, mut commands) = (batch.events.as_slice(), 0);
@@ -62,7 +60,7 @@ impl Events {
             self.push(index, mine.iter().map(|(_, event)| event.clone()).collect());
         }
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let superfluous = kept.len().saturating_sub(commands.max(KEPT_MAX));
+        let superfluous = kept.len().saturating_sub(commands.max(KEPT_MAX).max(self.buffer));
         kept.drain(..superfluous);
     }
 
@@ -87,7 +85,7 @@ impl Events {
     /// The number of the first thing kept at that index or later; 0 stands for the last ones.
     pub(crate) fn number_at(&self, index: u64) -> u64 {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let before = if index == 0 { kept.len().saturating_sub(FIRST_MAX) } else { 0 };
+        let before = if index == 0 { kept.len().saturating_sub(self.buffer) } else { 0 };
         let mut from = kept.iter().skip(before);
         let found = from.find(|happened| happened.index >= index).map(|happened| happened.number);
         found.unwrap_or(*self.newest.borrow() + 1)
@@ -125,7 +123,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_listener_hears_everything_or_that_it_has_not() {
-        let events = Events::default();
+        let events = Events::new(100);
         events.keep(&batch(1..301));
         assert_eq!(events.number_at(0), 201);
         let first = events.number_at(7);

@@ -7,5 +7,6 @@ pub(crate) mod keys;
 pub(crate) mod liveness;
 pub(crate) mod locks;
 pub(crate) mod periodic;
+mod settings;
 pub(crate) mod tenure;
 pub(crate) mod worker;

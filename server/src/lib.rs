@@ -8,6 +8,7 @@ mod events;
 mod http;
 mod keystore;
 mod leader;
+mod limits;
 mod options;
 mod rpc;
 mod sessions;
@@ -24,6 +25,7 @@ use tokio_util::task::TaskTracker;
 
 pub use crate::app::App;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
+pub use crate::limits::{Limits, SearchLimits};
 pub use crate::options::{Listeners, LocalAgent, Options, StartError};
 pub use controllers::gc::Thresholds;
 pub use controllers::heartbeat::HeartbeatTimes;

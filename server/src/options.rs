@@ -18,6 +18,10 @@ pub struct Options {
     pub serf_port: u16,
     /// Where private keys are kept, mode 0700.
     pub keystore_dir: PathBuf,
+    /// What jobs, searches and the event stream may be.
+    pub limits: crate::Limits,
+    /// How jobs are scheduled until an operator says otherwise.
+    pub scheduler: model::SchedulerConfiguration,
     /// How long nodes may be silent.
     pub heartbeats: HeartbeatTimes,
     /// How long ended things are kept.

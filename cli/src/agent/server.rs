@@ -3,8 +3,11 @@
 use super::data_dir::DataDir;
 use super::proxy::Local;
 use super::sockets::Addresses;
+use model::SchedulerConfiguration;
+use model::operator::{PreemptionConfig, SchedulerAlgorithm};
+use runtime::config::{Server, bytes};
 use runtime::{COMPAT_VERSION, Config};
-use server::{HeartbeatTimes, Options, RaftOptions, Thresholds};
+use server::{HeartbeatTimes, Limits, Options, RaftOptions, SearchLimits, Thresholds};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,6 +25,8 @@ pub(super) fn options(
     Options {
         raft: raft(config, data_dir, addresses),
         serf_port: config.ports.serf,
+        limits: limits(server),
+        scheduler: scheduler(server),
         keystore_dir: data_dir.server.join("keystore"),
         heartbeats: HeartbeatTimes {
             ttl_ms: ms(server.min_heartbeat_ttl),
@@ -50,10 +55,61 @@ pub(super) fn options(
     }
 }
 
+fn limits(server: &Server) -> Limits {
+    let (usual, search) = (Limits::default(), &server.search);
+    let source_max = bytes(&server.job_max_source_size).and_then(|bytes| bytes.try_into().ok());
+    if source_max.is_none() {
+        tracing::warn!("server.job_max_source_size is no size such as \"2M\" and has no effect");
+    }
+    Limits {
+        default_priority: server.job_default_priority.into(),
+        priority_max: server.job_max_priority.into(),
+        count_max: server.job_max_count.into(),
+        source_max: source_max.unwrap_or(usual.source_max),
+        event_buffer: server.enable_event_broker.then_some(server.event_buffer_size as usize),
+        search: SearchLimits {
+            fuzzy: search.fuzzy_enabled,
+            text_min: search.min_term_length.max(1) as usize,
+            objects_max: search
+                .limit_query
+                .filter(|max| *max > 0)
+                .map_or(usual.search.objects_max, |max| max as usize),
+            matches_max: search
+                .limit_results
+                .filter(|max| *max > 0)
+                .map_or(usual.search.matches_max, |max| max as usize),
+        },
+    }
+}
+
+fn scheduler(server: &Server) -> SchedulerConfiguration {
+    let config = &server.default_scheduler_config;
+    let preempts = &config.preemption_config;
+    let tracked = server.job_tracked_versions;
+    SchedulerConfiguration {
+        algorithm: if config.scheduler_algorithm == "spread" {
+            SchedulerAlgorithm::Spread
+        } else {
+            SchedulerAlgorithm::Binpack
+        },
+        preemption: PreemptionConfig {
+            system: preempts.system_scheduler_enabled,
+            sysbatch: preempts.sysbatch_scheduler_enabled,
+            batch: preempts.batch_scheduler_enabled,
+            service: preempts.service_scheduler_enabled,
+        },
+        memory_oversubscription: config.memory_oversubscription_enabled,
+        reject_job_registration: config.reject_job_registration,
+        pause_eval_broker: config.pause_eval_broker,
+        tracked_versions: if tracked == Server::default().job_tracked_versions { 0 } else { tracked },
+        ..SchedulerConfiguration::default()
+    }
+}
+
 fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptions {
     let (server, timing) = (&config.server, config.server.raft_timing());
     let join = server.join();
-    let usual = runtime::config::Server::default();
+    let usual = Server::default();
     let core = RaftOptions::default();
     // The keys' own defaults are the original's; the core has measured ones, which hold until somebody sets the keys.
     let chosen = |set: u64, default: u64, core: u64| if set == default { core } else { set };

@@ -6,6 +6,7 @@ use crate::parse;
 use crate::shape::{Shape, Shapes};
 use crate::syntax::Expression;
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// The longest expression accepted, in bytes.
 pub const MAX_LENGTH: usize = 16 * 1024;
@@ -23,6 +24,22 @@ pub const MAX_STEPS: usize = 1_000_000;
 #[derive(Debug, Clone)]
 pub struct Filter {
     expression: Expression,
+    fields: BTreeSet<String>,
+}
+
+fn gather_fields(expression: &Expression, fields: &mut BTreeSet<String>) {
+    let selector = match expression {
+        Expression::And(parts) | Expression::Or(parts) => {
+            return parts.iter().for_each(|part| gather_fields(part, fields));
+        }
+        Expression::Not(inner) => return gather_fields(inner, fields),
+        Expression::Match(one) => &one.selector,
+        Expression::Collection(collection) => {
+            gather_fields(&collection.inner, fields);
+            &collection.selector
+        }
+    };
+    fields.insert(selector.path.first().cloned().unwrap_or_default());
 }
 
 impl Filter {
@@ -32,7 +49,14 @@ impl Filter {
     /// The text breaks the grammar (message `line:column (offset): …`), is longer than [`MAX_LENGTH`] bytes or nested
     /// deeper than [`MAX_DEPTH`], or has more than [`MAX_PATTERNS`] patterns.
     pub fn parse(text: &str) -> Result<Self, ParseError> {
-        parse::expression(text).map(|expression| Self { expression })
+        let (expression, mut fields) = (parse::expression(text)?, BTreeSet::new());
+        gather_fields(&expression, &mut fields);
+        Ok(Self { expression, fields })
+    }
+
+    /// The first name of each selector: a verdict depends on no other field of a datum.
+    pub fn fields(&self) -> &BTreeSet<String> {
+        &self.fields
     }
 
     /// Decides about a datum of no declared type: objects are maps with any values, whole numbers are integers.

@@ -31,6 +31,8 @@ pub struct SchedulerConfiguration {
     pub pause_eval_broker: bool,
     /// Nodes that are looked at for one placement; 0 for as many as the scheduler thinks right.
     pub node_limit_for_feasibility_checks: u64,
+    /// `job_tracked_versions` of the leader's configuration, which all servers have to apply alike; 0 for the default.
+    pub tracked_versions: u32,
     /// Index of its creation.
     pub create_index: u64,
     /// Index of its last change.

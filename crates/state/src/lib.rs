@@ -24,5 +24,6 @@ pub use outcome::{Outcome, Refusal};
 pub use row::load::DecodedRow;
 pub use row::{RowError, RowKey};
 pub use snapshot::State;
+pub use snapshot::seek::{Rows, Seek};
 pub use table::Table;
 pub use table::jobs::JobSummary;

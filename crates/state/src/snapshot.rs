@@ -2,6 +2,7 @@
 
 mod cluster;
 mod rooms;
+pub(crate) mod seek;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -155,8 +156,14 @@ impl State {
         let shown = versions
             .iter()
             .enumerate()
-            .filter(|(at, job)| *at < TRACKED_VERSIONS || Some(*at) == stable || tagged(job));
+            .filter(|(at, job)| *at < self.tracked_versions() || Some(*at) == stable || tagged(job));
         shown.map(|(_, job)| job.clone()).collect()
+    }
+
+    /// How many untagged versions are kept of a job.
+    pub(crate) fn tracked_versions(&self) -> usize {
+        let set = self.cluster.scheduler.as_ref().map_or(0, |config| config.tracked_versions);
+        if set == 0 { TRACKED_VERSIONS } else { set as usize }
     }
 
     /// The version of its job that a placement is of.
@@ -196,11 +203,6 @@ impl State {
     /// All evaluations, oldest first.
     pub fn evals(&self) -> impl Iterator<Item = &Arc<Evaluation>> {
         self.evals.all()
-    }
-
-    /// All evaluations, by id.
-    pub fn evals_by_id(&self) -> impl Iterator<Item = &Arc<Evaluation>> {
-        self.evals.all_by_id()
     }
 
     /// Evaluations of a job, by id.

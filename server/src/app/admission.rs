@@ -13,11 +13,7 @@ impl App {
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Server(text));
         }
-        let mut lines = self.place_faults(job);
-        if let Err(faults) = job.validate() {
-            lines.extend(faults.lines().iter().cloned());
-        }
-        lines.extend(job.needs_consul());
+        let lines = self.faults(job);
         if lines.is_empty() { Ok(()) } else { Err(ApiError::Server(Faults::from_lines(lines).to_string())) }
     }
 
@@ -34,7 +30,7 @@ impl App {
         }
         let nowhere = job.region.as_deref() == Some("");
         let named = job.namespace.is_some();
-        let mut job = match job.into_model() {
+        let mut job = match self.options.limits.with_priority(job).into_model() {
             Ok(job) => job,
             Err(faults) => return Ok((faults, Vec::new())),
         };
@@ -47,10 +43,19 @@ impl App {
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Server(text));
         }
-        let mut lines = self.place_faults(&job);
-        lines.extend(job.validate().err().iter().flat_map(|faults| faults.lines().to_vec()));
-        lines.extend(job.needs_consul());
+        let lines = self.faults(&job);
         Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
+    }
+
+    fn faults(&self, job: &Job) -> Vec<String> {
+        let limits = &self.options.limits;
+        let mut lines = self.place_faults(job);
+        lines.extend(
+            job.validate_up_to(limits.priority_max).err().iter().flat_map(|faults| faults.lines().to_vec()),
+        );
+        lines.extend(limits.count_fault(job.task_groups.iter().map(|group| group.count)));
+        lines.extend(job.needs_consul());
+        lines
     }
 
     /// Tasks may use more memory than they reserve: warnings say so where they may not.

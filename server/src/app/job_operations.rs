@@ -151,6 +151,12 @@ impl App {
             return Err(ApiError::NotFound(format!("job \"{}\" not found", key.id())));
         };
         check_scaling(job, &group, &request).map_err(ApiError::BadRequest)?;
+        let others = job.task_groups.iter().filter(|other| other.name != group).map(|other| other.count);
+        if let Some(fault) =
+            request.count.and_then(|count| self.options.limits.count_fault(others.chain([count])))
+        {
+            return Err(ApiError::BadRequest(fault));
+        }
         let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());
         if request.count.is_some() && busy {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));

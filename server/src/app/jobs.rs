@@ -4,7 +4,7 @@ use api::jobs::RegisterRequest;
 use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
 use model::job::JobSubmission;
 use model::job::admission::warnings_text;
-use model::job::submission::{SOURCE_MAX, human_size};
+use model::job::submission::human_size;
 use model::planted::{self, Bug};
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
@@ -44,7 +44,8 @@ impl App {
         if job.dispatched {
             return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
         }
-        let (submission, too_large) = kept(request.submission);
+        let (submission, too_large) = kept(request.submission, self.options.limits.source_max);
+        let job = self.options.limits.with_priority(job);
         let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
         let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
         if let Some(namespace) = namespace.or(body_namespace) {
@@ -134,18 +135,18 @@ impl App {
 }
 
 /// The text that a job was made from, unless it is too long to be kept: then a warning says so.
-fn kept(submission: Option<JobSubmission>) -> (Option<Box<JobSubmission>>, Option<String>) {
+fn kept(submission: Option<JobSubmission>, size_max: usize) -> (Option<Box<JobSubmission>>, Option<String>) {
     let Some(submission) = submission.filter(|submission| !submission.source.is_empty()) else {
         return (None, None);
     };
     let size = submission.source.len() + submission.variables.len();
-    if size <= SOURCE_MAX {
+    if size <= size_max {
         return (Some(Box::new(submission)), None);
     }
     let warning = format!(
         "job source size of {} exceeds maximum of {} and will be discarded",
         human_size(size),
-        human_size(SOURCE_MAX)
+        human_size(size_max)
     );
     (None, Some(warning))
 }

@@ -48,6 +48,7 @@ impl App {
         let Some(job) = request.job else {
             return Err(ApiError::BadRequest("Job must be specified".into()));
         };
+        let job = self.options.limits.with_priority(job);
         let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
         if let Some(namespace) = namespace {
             job.namespace = namespace.to_owned();

@@ -135,6 +135,7 @@ impl Imagined<'_> {
     }
 
     fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
+        let job = self.app.options.limits.with_priority(job);
         let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
         self.app.admit(&mut job)?;
         let eval = self.app.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);

@@ -12,7 +12,7 @@ use super::blocking::{self, Found};
 use super::error::ApiError;
 use super::jobs::key_of;
 use super::message::{Request, Response};
-use super::page::{self, Page};
+use super::page::{self, Page, seek};
 use super::stored::{self, Stored};
 use super::{client, lookup};
 use crate::app::App;
@@ -25,13 +25,11 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     let (resources, states) = shown(request)?;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
-        let wanted = |alloc: &&Arc<model::Allocation>| {
-            (namespace == "*" || alloc.namespace == namespace) && lookup::begins(&alloc.id.0, &options.prefix)
-        };
+        let wanted = |alloc: &&Arc<model::Allocation>| namespace == "*" || alloc.namespace == namespace;
         let token =
             |alloc: &Arc<model::Allocation>| page::created(options, alloc.create_index, alloc.id.text());
-        let allocs = page::in_order(state.allocs().filter(wanted).cloned().collect(), options.reverse, token);
-        let page = page::take(allocs.into_iter(), options, token, stored(&options.filter));
+        let allocs = seek::directed(state.seek_allocs(&seek::created(options)), options);
+        let page = page::take(allocs.filter(wanted).cloned(), options, token, stored(&options.filter));
         Page::found(page, state.table_index(Table::Allocs), |alloc| AllocStub::new(&alloc, resources, states))
     })
     .await

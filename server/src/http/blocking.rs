@@ -152,6 +152,8 @@ mod tests {
         };
         let options = Options {
             serf_port: 0,
+            limits: crate::Limits::default(),
+            scheduler: model::SchedulerConfiguration::initial(),
             keystore_dir: dir.join("keys"),
             heartbeats: controllers::heartbeat::HeartbeatTimes::default(),
             gc: controllers::gc::Thresholds::default(),

@@ -11,7 +11,7 @@ use super::error::ApiError;
 use super::jobs::key_of;
 use super::lookup;
 use super::message::{Request, Response};
-use super::page::{self, Page};
+use super::page::{self, Page, seek};
 use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
@@ -22,16 +22,13 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     lookup::bare_prefix(request.params.get("prefix").unwrap_or_default())?;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
-        let wanted = |deployment: &&Arc<model::Deployment>| {
-            (namespace == "*" || deployment.namespace == namespace)
-                && lookup::begins(&deployment.id.0, &options.prefix)
-        };
+        let wanted =
+            |deployment: &&Arc<model::Deployment>| namespace == "*" || deployment.namespace == namespace;
         let token = |deployment: &Arc<model::Deployment>| {
             page::created(options, deployment.create_index, deployment.id.text())
         };
-        let found =
-            page::in_order(state.deployments().filter(wanted).cloned().collect(), options.reverse, token);
-        let page = page::take(found.into_iter(), options, token, stored());
+        let found = seek::directed(state.seek_deployments(&seek::created(options)), options);
+        let page = page::take(found.filter(wanted).cloned(), options, token, stored());
         Page::found(page, state.table_index(Table::Deployments), |deployment| Deployment::from(&*deployment))
     })
     .await

@@ -11,7 +11,7 @@ use super::error::ApiError;
 use super::jobs::key_of;
 use super::lookup;
 use super::message::{Request, Response};
-use super::page::{self, Page};
+use super::page::{self, Page, seek};
 use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
@@ -33,11 +33,10 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
             (namespace == "*" || eval.namespace == namespace)
                 && (job.is_empty() || eval.job_id == job)
                 && (status.is_empty() || eval.status.as_str() == status)
-                && lookup::begins(&eval.id.0, &options.prefix)
         };
         let token = |eval: &Arc<model::Evaluation>| page::created(options, eval.create_index, eval.id.text());
-        let evals = page::in_order(state.evals().filter(wanted).cloned().collect(), options.reverse, token);
-        let page = page::take(evals.into_iter(), options, token, stored());
+        let evals = seek::directed(state.seek_evals(&seek::created(options)), options);
+        let page = page::take(evals.filter(wanted).cloned(), options, token, stored());
         Page::found(page, state.table_index(Table::Evals), |eval| Evaluation::from(&*eval))
     })
     .await

@@ -73,6 +73,9 @@ impl Listener {
 }
 
 pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    if app.options.limits.event_buffer.is_none() {
+        return Err(ApiError::Server("the event stream is off: server.enable_event_broker is false".into()));
+    }
     let topics = topics(request).map_err(|fault| {
         ApiError::BadRequest(format!("Invalid topic query: error parsing topics: {fault}"))
     })?;

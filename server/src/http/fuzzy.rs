@@ -10,21 +10,24 @@ use state::{State, Table};
 use super::blocking::{self, Found};
 use super::error::ApiError;
 use super::message::{Request, Response};
-use super::search::{MATCHES_MAX, contexts, in_context};
+use super::search::{contexts, in_context};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::limits::SearchLimits;
 
-/// Shortest text that is searched for, bytes.
-const TEXT_MIN: usize = 2;
 /// Things that only have an id are searched by its prefix.
 const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy", "host_volumes"];
 
 pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: FuzzySearchRequest = api::json::from_slice(&request.body)?;
     let contexts = contexts(&body.context)?;
-    if body.text.len() < TEXT_MIN {
+    let SearchLimits { fuzzy, text_min, objects_max, matches_max } = app.options.limits.search;
+    if !fuzzy {
+        return Err(ApiError::Server("fuzzy search is not enabled".to_owned()));
+    }
+    if body.text.len() < text_min {
         let fault = "fuzzy search query must be at least";
-        return Err(ApiError::Server(format!("{fault} {TEXT_MIN} characters, got {}", body.text.len())));
+        return Err(ApiError::Server(format!("{fault} {text_min} characters, got {}", body.text.len())));
     }
     let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();
     let text = body.text.to_lowercase();
@@ -35,20 +38,23 @@ pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Respon
         for (context, _) in &contexts {
             truncations.insert((*context).to_owned(), false);
             if BY_PREFIX.contains(context) {
-                let ids = in_context(state, context, namespace, &body.text, MATCHES_MAX + 1);
+                let ids = in_context(state, context, namespace, &body.text, matches_max + 1);
                 let found = ids.into_iter().map(|id| FuzzyMatch { id, scope: None });
                 matches.insert((*context).to_owned(), found.collect());
                 continue;
             }
-            let mut finder = Finder { text: &text, found: BTreeMap::new() };
-            finder.look(state, context, namespace);
+            let mut finder = Finder { text: &text, objects_max, matches_max, found: BTreeMap::new() };
+            truncations.insert((*context).to_owned(), finder.look(state, context, namespace));
             for (kind, found) in finder.found {
-                matches.insert(kind.to_owned(), ranked(found));
+                matches.insert(
+                    kind.to_owned(),
+                    found.into_iter().map(|(.., id, scope)| FuzzyMatch { id, scope }).collect(),
+                );
             }
         }
         for (kind, found) in &mut matches {
-            if found.len() > MATCHES_MAX {
-                found.truncate(MATCHES_MAX);
+            if found.len() > matches_max {
+                found.truncate(matches_max);
                 truncations.insert(kind.clone(), true);
             }
         }
@@ -60,61 +66,79 @@ pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Respon
     .await
 }
 
-/// Early matches first, then short ones.
-fn ranked(mut found: Vec<(usize, FuzzyMatch)>) -> Vec<FuzzyMatch> {
-    found.sort_by(|(at, left), (other, right)| {
-        (at, left.id.len(), &left.id, &left.scope).cmp(&(other, right.id.len(), &right.id, &right.scope))
-    });
-    found.into_iter().map(|(_, found)| found).collect()
-}
+/// A match as it is ranked: early ones first, then short ones.
+type Ranked = (usize, usize, String, Option<Vec<String>>);
 
 struct Finder<'a> {
+    /// In lower case.
     text: &'a str,
-    found: BTreeMap<&'static str, Vec<(usize, FuzzyMatch)>>,
+    objects_max: usize,
+    matches_max: usize,
+    /// The best of each kind in their order; one more than is shown.
+    found: BTreeMap<&'static str, Vec<Ranked>>,
 }
 
 impl Finder<'_> {
+    fn position(&self, name: &str) -> Option<usize> {
+        if !name.is_ascii() || self.text.is_empty() {
+            return name.to_lowercase().find(self.text);
+        }
+        name.as_bytes()
+            .windows(self.text.len())
+            .position(|part| part.eq_ignore_ascii_case(self.text.as_bytes()))
+    }
+
     fn offer(&mut self, kind: &'static str, name: &str, scope: &[&str]) {
-        if let Some(at) = name.to_lowercase().find(self.text) {
+        let Some(at) = self.position(name) else { return };
+        let best = self.found.entry(kind).or_default();
+        // Of equal ones the first stays: tables are read in the order of their scopes.
+        let place =
+            best.partition_point(|other| (other.0, other.1, other.2.as_str()) <= (at, name.len(), name));
+        if place <= self.matches_max {
             let scope = (!scope.is_empty()).then(|| scope.iter().map(|part| (*part).to_owned()).collect());
-            self.found.entry(kind).or_default().push((at, FuzzyMatch { id: name.to_owned(), scope }));
+            best.truncate(self.matches_max);
+            best.insert(place, (at, name.len(), name.to_owned(), scope));
         }
     }
 
-    fn look(&mut self, state: &State, context: &str, namespace: &str) {
+    /// Looks at as many objects as it may; true when there are more.
+    fn each<T>(&mut self, mut objects: impl Iterator<Item = T>, look: impl Fn(&mut Self, T)) -> bool {
+        objects.by_ref().take(self.objects_max).for_each(|object| look(self, object));
+        objects.next().is_some()
+    }
+
+    /// True when not all of the context was looked at.
+    fn look(&mut self, state: &State, context: &str, namespace: &str) -> bool {
         let mine = |other: &str| namespace == "*" || other == namespace;
         match context {
-            "jobs" => {
-                for (_, job, _) in state.jobs().filter(|(key, ..)| mine(key.namespace())) {
-                    self.job(job);
-                }
-            }
-            "allocs" => {
-                for alloc in state.allocs().filter(|alloc| mine(&alloc.namespace)) {
-                    self.offer("allocs", &alloc.name, &[&alloc.namespace, &alloc.id.text()]);
-                }
-            }
+            "jobs" => self
+                .each(state.jobs().filter(|(key, ..)| mine(key.namespace())), |finder, (_, job, _)| {
+                    finder.job(job)
+                }),
+            "allocs" => self.each(state.allocs().filter(|alloc| mine(&alloc.namespace)), |finder, alloc| {
+                let mut id = uuid::Uuid::encode_buffer();
+                finder.offer(
+                    "allocs",
+                    &alloc.name,
+                    &[&alloc.namespace, alloc.id.0.as_hyphenated().encode_lower(&mut id)],
+                );
+            }),
             "nodes" => {
-                for node in state.nodes() {
-                    self.offer("nodes", &node.name, &[&node.id.text()]);
-                }
+                self.each(state.nodes(), |finder, node| finder.offer("nodes", &node.name, &[&node.id.text()]))
             }
             "node_pools" => {
-                for pool in state.node_pools("") {
-                    self.offer("node_pools", &pool.name, &[]);
-                }
+                self.each(state.node_pools(""), |finder, pool| finder.offer("node_pools", &pool.name, &[]))
             }
             "namespaces" => {
-                for one in state.namespaces("") {
-                    self.offer("namespaces", &one.name, &[]);
-                }
+                self.each(state.namespaces(""), |finder, one| finder.offer("namespaces", &one.name, &[]))
             }
             "vars" => {
-                for variable in state.variables_with_prefix((namespace != "*").then_some(namespace), "") {
-                    self.offer("vars", &variable.path, &[&variable.namespace, &variable.path]);
-                }
+                let variables = state.variables_with_prefix((namespace != "*").then_some(namespace), "");
+                self.each(variables.into_iter(), |finder, variable| {
+                    finder.offer("vars", &variable.path, &[&variable.namespace, &variable.path])
+                })
             }
-            _ => {}
+            _ => false,
         }
     }
 
@@ -145,8 +169,6 @@ impl Finder<'_> {
             "java" => ("classes", "class"),
             _ => return,
         };
-        if !told(key).is_empty() {
-            self.offer(kind, told(key), &inside);
-        }
+        self.offer(kind, told(key), &inside);
     }
 }

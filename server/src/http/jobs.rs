@@ -17,7 +17,7 @@ use super::error::ApiError;
 use super::fragments;
 use super::message::{Request, Response};
 use super::numbers;
-use super::page::{self, Page, Token};
+use super::page::{self, Page, Token, seek};
 use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::{JobWritten, namespace_or_default};
@@ -45,17 +45,8 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 /// The page of jobs that was asked for.
 fn listed<'a>(state: &'a State, options: &'a ReadOptions) -> Result<Page<Listed<'a>>, ApiError> {
     let namespace = namespace_or_default(options.namespace.as_deref());
-    let jobs: Box<dyn Iterator<Item = Listed<'a>> + 'a> = if namespace == "*" {
-        let jobs = state.jobs().map(|(_, job, summary)| (job, summary));
-        Box::new(jobs.filter(|(job, _)| job.id.starts_with(&options.prefix)))
-    } else {
-        Box::new(state.jobs_with_prefix(namespace, &options.prefix))
-    };
-    if options.reverse {
-        let jobs: Vec<_> = jobs.collect();
-        return page::take(jobs.into_iter().rev(), options, token, stored());
-    }
-    page::take(jobs, options, token, stored())
+    let jobs = seek::directed(state.seek_jobs(seek::jobs(namespace, options)), options);
+    page::take(jobs.filter(|(job, _)| job.id.starts_with(&options.prefix)), options, token, stored())
 }
 
 /// A job in a list, with its summary.
@@ -63,12 +54,13 @@ pub(super) type Listed<'a> = (&'a Arc<model::Job>, &'a Arc<state::JobSummary>);
 
 /// Where a job stands in lists.
 pub(super) fn token((job, _): &Listed<'_>) -> Token {
-    Token::Text(format!("{}.{}", job.namespace, job.id))
+    Token::Named(job.namespace.clone(), job.id.clone())
 }
 
 /// Jobs as filters see them.
 pub(super) fn stored<'a>() -> Stored<Listed<'a>> {
-    Stored::new("*Job", |(job, _)| stored::json(Job::from(&***job)))
+    Stored::<Listed<'a>>::new("*Job", |(job, _)| stored::json(Job::from(&***job)))
+        .with_fields(|(job, _), name| stored::job_field(job, name))
 }
 
 /// Registers the job in the body.

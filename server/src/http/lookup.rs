@@ -42,6 +42,13 @@ pub(super) fn begins(id: &Uuid, prefix: &str) -> bool {
     id.as_simple().encode_lower(&mut buffer).starts_with(&digits)
 }
 
+/// The ids that begin so. For a text that no id begins with, that is the nil id, which names nothing.
+pub(super) fn ids_with(prefix: &str) -> std::ops::RangeInclusive<Uuid> {
+    let digits = prefix.replace('-', "");
+    let id = |text: String| Uuid::parse_str(&text).unwrap_or_default();
+    id(format!("{digits:0<32}"))..=id(format!("{digits:f<32}"))
+}
+
 /// Looks at the prefix of an id: hexadecimal digits, and an even number of them without the hyphens.
 pub(super) fn prefix(text: &str, noun: &str) -> Result<(), ApiError> {
     if text.len() > 36 {

@@ -10,7 +10,7 @@ use super::blocking::{self, Found};
 use super::error::ApiError;
 use super::lookup;
 use super::message::{Request, Response};
-use super::page::{self, Page, Token};
+use super::page::{self, Page, Token, seek};
 use super::stored::{self, Stored};
 use crate::app::App;
 
@@ -20,12 +20,8 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     let (shown, prefix) = (Shown::of(request)?, request.params.get("prefix").unwrap_or_default());
     lookup::prefix(prefix, "node")?;
     blocking::read(app, request, &TABLES, |state, options| {
-        let mut nodes: Vec<_> =
-            state.nodes().filter(|node| lookup::begins(&node.id.0, &options.prefix)).cloned().collect();
-        if options.reverse {
-            nodes.reverse();
-        }
-        let page = page::take(nodes.into_iter(), options, |node| Token::Text(node.id.text()), stored());
+        let nodes = seek::directed(state.seek_nodes(&seek::ids(options)), options);
+        let page = page::take(nodes.cloned(), options, |node| Token::Text(node.id.text()), stored());
         Page::found(page, state.table_index(Table::Nodes), |node| shown.stub(&node))
     })
     .await

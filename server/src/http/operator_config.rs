@@ -30,7 +30,8 @@ pub(super) async fn scheduler(app: &Arc<App>, request: &Request) -> Result<Respo
 pub(super) async fn set_scheduler(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let parsing = |error: JsonError| ApiError::BadRequest(format!("Error parsing scheduler config: {error}"));
     let body: SchedulerConfiguration = api::json::from_slice(&request.body).map_err(parsing)?;
-    let config = Box::new(body.into_model().map_err(ApiError::BadRequest)?);
+    let mut config = Box::new(body.into_model().map_err(ApiError::BadRequest)?);
+    config.tracked_versions = app.options.scheduler.tracked_versions;
     let cas = cas(request)?;
     let done = app.operate(Operation::SetSchedulerConfiguration { config, cas }).await?;
     let answer = SchedulerUpdated { index: done.index, updated: done.answer == Answer::Updated(true) };

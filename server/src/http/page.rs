@@ -1,5 +1,7 @@
 //! Pages of a list: `filter`, `per_page`, `next_token`, `reverse`.
 
+pub(super) mod seek;
+
 use std::cmp::Ordering;
 
 use api::query::ReadOptions;
@@ -49,11 +51,13 @@ pub(super) fn take<T>(
     })?;
     let begin = options.next_token.as_str();
     let mut page = Vec::new();
+    let before = if options.reverse { Ordering::Greater } else { Ordering::Less };
     for item in items {
-        let token = token_of(&item);
-        let place = token.cmp(&token.read_as(begin));
-        if !begin.is_empty() && place == if options.reverse { Ordering::Greater } else { Ordering::Less } {
-            continue;
+        if !begin.is_empty() {
+            let token = token_of(&item);
+            if token.cmp(&token.read_as(begin)) == before {
+                continue;
+            }
         }
         if let Some(filter) = &filter {
             let passes = stored.passes(filter, &item);
@@ -65,7 +69,7 @@ pub(super) fn take<T>(
         }
         let full = i32::try_from(page.len()).unwrap_or(i32::MAX) >= options.per_page;
         if options.per_page != 0 && full {
-            return Ok(Page { items: page, next_token: Some(token.to_string()) });
+            return Ok(Page { items: page, next_token: Some(token_of(&item).to_string()) });
         }
         page.push(item);
     }
@@ -83,6 +87,8 @@ pub(super) enum Token {
     Text(String),
     Indexed(u64, String),
     Number(u64),
+    /// Namespace and id. As one text, `a-b.x` would come before `a.x`.
+    Named(String, String),
 }
 
 impl Token {
@@ -90,6 +96,10 @@ impl Token {
     fn read_as(&self, text: &str) -> Token {
         let indexed = match self {
             Token::Text(_) => None,
+            Token::Named(..) => {
+                let (namespace, id) = text.split_once('.').unwrap_or((text, ""));
+                Some(Token::Named(namespace.to_owned(), id.to_owned()))
+            }
             Token::Number(_) => text.parse().ok().map(Token::Number),
             Token::Indexed(..) => text
                 .split_once('.')
@@ -105,6 +115,7 @@ impl std::fmt::Display for Token {
             Token::Text(text) => f.write_str(text),
             Token::Indexed(index, id) => write!(f, "{index}.{id}"),
             Token::Number(number) => number.fmt(f),
+            Token::Named(namespace, id) => write!(f, "{namespace}.{id}"),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::search::{SearchRequest, SearchResponse};
-use state::{State, Table};
+use state::{Seek, State, Table};
 
 use super::blocking::{self, Found};
 use super::error::ApiError;
@@ -90,6 +90,7 @@ pub(super) fn in_context(
     let mine = |other: &str| namespace == "*" || other == namespace;
     let prefix_lower = prefix.to_ascii_lowercase();
     let fits = |id: &String| id.starts_with(&prefix_lower);
+    let ids = Seek::Ids(lookup::ids_with(prefix));
     match context {
         "jobs" if namespace == "*" => {
             let jobs = state.jobs().filter(|(key, ..)| key.id().starts_with(prefix));
@@ -100,15 +101,15 @@ pub(super) fn in_context(
             jobs.map(|(job, _)| job.id.clone()).take(limit).collect()
         }
         "allocs" => {
-            let allocs = state.allocs().filter(|alloc| mine(&alloc.namespace));
+            let allocs = state.seek_allocs(&ids).filter(|alloc| mine(&alloc.namespace));
             allocs.map(|alloc| alloc.id.text()).filter(fits).take(limit).collect()
         }
         "evals" => {
-            let evals = state.evals_by_id().filter(|eval| mine(&eval.namespace));
+            let evals = state.seek_evals(&ids).filter(|eval| mine(&eval.namespace));
             evals.map(|eval| eval.id.text()).filter(fits).take(limit).collect()
         }
         "deployment" => {
-            let deployments = state.deployments().filter(|deployment| mine(&deployment.namespace));
+            let deployments = state.seek_deployments(&ids).filter(|deployment| mine(&deployment.namespace));
             deployments.map(|deployment| deployment.id.text()).filter(fits).take(limit).collect()
         }
         "nodes" => state.nodes().map(|node| node.id.text()).filter(fits).take(limit).collect(),

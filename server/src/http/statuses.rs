@@ -13,7 +13,7 @@ use super::blocking;
 use super::error::ApiError;
 use super::message::{Request, Response};
 use super::numbers::parse_bool;
-use super::page::{self, Page, Token};
+use super::page::{self, Page, Token, seek};
 use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
@@ -36,8 +36,8 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
                 && job.id.starts_with(&options.prefix)
                 && (children || job.parent_id.is_empty())
         };
-        let jobs = state.jobs().filter(|(_, job, _)| wanted(job)).map(|(_, job, _)| job.clone());
-        page::in_order(jobs.collect(), options.reverse, token)
+        let jobs = seek::directed(state.seek_jobs_by_change(&seek::indexes(options)), options);
+        take(jobs.filter(|job| wanted(job)).cloned(), options)
     })
     .await
 }
@@ -56,7 +56,7 @@ pub(super) async fn some(app: &Arc<App>, request: &Request) -> Result<Response, 
             let namespace = if name.namespace.is_empty() { default } else { &name.namespace };
             JobKey::new(namespace, &name.id)
         };
-        named.iter().filter_map(|name| state.job(&key(name)).cloned()).collect()
+        take(named.iter().filter_map(|name| state.job(&key(name)).cloned()), options)
     })
     .await
 }
@@ -64,11 +64,10 @@ pub(super) async fn some(app: &Arc<App>, request: &Request) -> Result<Response, 
 async fn answer(
     app: &Arc<App>,
     request: &Request,
-    choose: impl Fn(&State, &ReadOptions) -> Vec<Arc<Job>>,
+    choose: impl Fn(&State, &ReadOptions) -> Result<Page<Arc<Job>>, ApiError>,
 ) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
-        let stored = Stored::new("*Job", |job: &Arc<Job>| stored::json(api::job::Job::from(&**job)));
-        let page = page::take(choose(state, options).into_iter(), options, token, stored);
+        let page = choose(state, options);
         // Blocking readers wait for the newest change of what they are shown.
         let mut index = 0;
         let mut found = Page::found(page, 0, |job| {
@@ -82,8 +81,10 @@ async fn answer(
     .await
 }
 
-fn token(job: &Arc<Job>) -> Token {
-    Token::Number(job.modify_index)
+fn take(jobs: impl Iterator<Item = Arc<Job>>, options: &ReadOptions) -> Result<Page<Arc<Job>>, ApiError> {
+    let stored = Stored::new("*Job", |job: &Arc<Job>| stored::json(api::job::Job::from(&**job)));
+    let stored = stored.with_fields(|job, name| stored::job_field(job, name));
+    page::take(jobs, options, |job| Token::Number(job.modify_index), stored)
 }
 
 fn status(state: &State, job: &Job) -> (JobStatus, u64) {

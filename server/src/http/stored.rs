@@ -20,19 +20,47 @@ type Struct = (&'static str, &'static str);
 pub(super) struct Stored<T> {
     shape: Shape,
     json: fn(&T) -> Value,
+    /// Single fields that are cheap to make.
+    field: fn(&T, &str) -> Option<Value>,
 }
 
 impl<T> Stored<T> {
     /// Items of the declared type `name`, whose JSON `json` makes.
     pub(super) fn new(name: &str, json: fn(&T) -> Value) -> Self {
         // A name that is no type would be a struct without fields: every selector is refused.
-        Stored { shape: Shape::parse(name).unwrap_or(Shape::Any), json }
+        Stored { shape: Shape::parse(name).unwrap_or(Shape::Any), json, field: |_, _| None }
+    }
+
+    /// Spares the whole JSON of each item for filters that ask only for fields that `field` knows.
+    pub(super) fn with_fields(self, field: fn(&T, &str) -> Option<Value>) -> Self {
+        Stored { field, ..self }
     }
 
     /// True when the filter lets an item pass.
     pub(super) fn passes(&self, filter: &Filter, item: &T) -> Result<bool, EvalError> {
-        filter.matches_as(&(self.json)(item), &SHAPES, &self.shape)
+        let fields = filter.fields().iter().map(|name| Some((name.clone(), (self.field)(item, name)?)));
+        let datum = fields.collect::<Option<_>>().map_or_else(|| (self.json)(item), Value::Object);
+        filter.matches_as(&datum, &SHAPES, &self.shape)
     }
+}
+
+/// The fields of a job that most filters ask for.
+pub(super) fn job_field(job: &model::Job, name: &str) -> Option<Value> {
+    Some(match name {
+        "ID" => json(&job.id),
+        "Name" => json(&job.name),
+        "Namespace" => json(&job.namespace),
+        "ParentID" => json(&job.parent_id),
+        "NodePool" => json(&job.node_pool),
+        "Datacenters" => json(&job.datacenters),
+        "Type" => json(job.kind.as_str()),
+        "Status" => json(job.status.as_str()),
+        "Stop" => json(job.stop),
+        "Priority" => json(job.priority),
+        "Version" => json(job.version),
+        "Meta" => json(Some(&job.meta).filter(|meta| !meta.is_empty())),
+        _ => return None,
+    })
 }
 
 /// A documented object as JSON.
@@ -74,6 +102,14 @@ mod tests {
                     kind.0
                 );
             }
+        }
+    }
+
+    #[test]
+    fn single_fields_of_a_job_are_those_of_its_json() {
+        let job = model::Job { id: "a".into(), name: "b".into(), priority: 7, ..model::Job::default() };
+        for (name, whole) in json(api::job::Job::from(&job)).as_object().unwrap() {
+            assert!(job_field(&job, name).is_none_or(|single| single == *whole), "{name}");
         }
     }
 

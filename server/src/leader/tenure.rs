@@ -83,7 +83,7 @@ async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
     let committed = app.propose(Command::BeginTenure { tenure }).await?;
     match committed.outcome {
         Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),
-        _ => Ok(tenure),
+        _ => super::settings::write(app).await.map(|()| tenure),
     }
 }
 

@@ -58,9 +58,17 @@ impl std::fmt::Display for Faults {
     }
 }
 
+/// The highest priority, unless servers are configured otherwise.
+pub const PRIORITY_MAX: i64 = 100;
+
 impl Job {
     /// Finds what is wrong with a canonical job.
     pub fn validate(&self) -> Result<(), Faults> {
+        self.validate_up_to(PRIORITY_MAX)
+    }
+
+    /// The same with another highest priority.
+    pub fn validate_up_to(&self, priority_max: i64) -> Result<(), Faults> {
         let mut faults = Faults::default();
         self.validate_mesh(&mut faults);
         self.validate_clusters(&mut faults);
@@ -84,8 +92,8 @@ impl Job {
         constraint::collect(&self.constraints, Place::Wide, &mut faults);
         self.validate_preferences(&mut faults);
         self.validate_groups(&mut faults);
-        if !(1..=100).contains(&self.priority) {
-            faults.add("job priority must be between [1, 100]");
+        if !(1..=priority_max).contains(&self.priority) {
+            faults.add(format!("job priority must be between [1, {priority_max}]"));
         }
         self.validate_launching(&mut faults);
         self.validate_licence(&mut faults);

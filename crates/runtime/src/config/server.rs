@@ -250,16 +250,23 @@ impl Default for PreemptionConfig {
 pub struct Search {
     /// Default true.
     pub fuzzy_enabled: bool,
-    /// Default 20.
-    pub limit_query: u32,
-    /// Default 100.
-    pub limit_results: u32,
+    /// Objects of each kind that a fuzzy search looks at. Default: all (Nomad: 20).
+    #[serde(serialize_with = "shown_or::<20, _>")]
+    pub limit_query: Option<u32>,
+    /// Matches of each kind in an answer. Default 20 (Nomad: 100).
+    #[serde(serialize_with = "shown_or::<100, _>")]
+    pub limit_results: Option<u32>,
     /// Default 2.
     pub min_term_length: u32,
 }
 
 impl Default for Search {
     fn default() -> Self {
-        Search { fuzzy_enabled: true, limit_query: 20, limit_results: 100, min_term_length: 2 }
+        Search { fuzzy_enabled: true, limit_query: None, limit_results: None, min_term_length: 2 }
     }
+}
+
+/// The API shows Nomad's default for a limit that is not set.
+fn shown_or<const DEFAULT: u32, S: serde::Serializer>(limit: &Option<u32>, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_u32(limit.unwrap_or(DEFAULT))
 }

@@ -111,23 +111,15 @@ const UNREAD: &[&str] = &[
     "limits.rpc_handshake_timeout",
     "limits.rpc_max_conns_per_client",
     "server.authoritative_region",
-    "server.default_scheduler_config",
-    "server.event_buffer_size",
-    "server.job_default_priority",
-    "server.job_max_count",
-    "server.job_max_priority",
-    "server.job_max_source_size",
-    "server.job_tracked_versions",
     "server.max_heartbeats_per_second",
     "server.rejoin_after_leave",
-    "server.search",
     "telemetry.collection_interval",
     "telemetry.publish_allocation_metrics",
     "telemetry.publish_node_metrics",
 ];
 
 /// The same for switches that are on by default: a warning when one is switched off.
-const UNREAD_SWITCHES: &[&str] = &["client.nomad_service_discovery", "server.enable_event_broker"];
+const UNREAD_SWITCHES: &[&str] = &["client.nomad_service_discovery"];
 
 /// An error when the key has a value that means anything (not empty, `false` or 0).
 const REFUSED_WHEN_SET: &[&str] = &[

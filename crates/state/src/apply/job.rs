@@ -12,7 +12,6 @@ use crate::event::Event;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
 use crate::table::Table;
-use crate::table::jobs::TRACKED_VERSIONS;
 
 impl Tx<'_> {
     pub(super) fn register_job(
@@ -136,18 +135,19 @@ impl Tx<'_> {
         });
     }
 
-    /// Forgets versions beyond [`TRACKED_VERSIONS`], except the newest stable one and those that still run.
+    /// Forgets versions beyond the tracked ones, except the newest stable one and those that still run.
     pub(super) fn forget_old_versions(&mut self, key: &JobKey) {
         let Some(current) = self.state.job(key) else {
             return;
         };
         let incarnation = current.create_index;
         let versions: Vec<_> = self.state.jobs.versions_of(key, incarnation).cloned().collect();
-        if versions.len() <= TRACKED_VERSIONS {
+        let tracked = self.state.tracked_versions();
+        if versions.len() <= tracked {
             return;
         }
         let stable = versions.iter().rev().find(|job| job.stable).map(|job| job.version);
-        for old in &versions[..versions.len() - TRACKED_VERSIONS] {
+        for old in &versions[..versions.len() - tracked] {
             if Some(old.version) != stable && old.version_tag.is_none() {
                 self.forget_version(key, incarnation, old.version);
             }

@@ -199,6 +199,10 @@ impl State {
             allocs.push(alloc);
         }
         names.share(&mut self.allocs.by_job, of_jobs);
+        extend_sorted(
+            &mut self.allocs.by_creation,
+            allocs.iter().map(|alloc| (alloc.create_index, alloc.id)),
+        );
         extend_sorted(&mut self.allocs.by_node, allocs.iter().map(|alloc| (alloc.node_id, alloc.id)));
         extend_sorted(&mut self.allocs.by_eval, allocs.iter().map(|alloc| (alloc.eval_id, alloc.id)));
         allocs.sort_unstable_by_key(|alloc| alloc.id);

@@ -1,4 +1,4 @@
-//! Allocations, by id, job, node and evaluation.
+//! Allocations, by id, creation, job, node and evaluation.
 
 use std::sync::Arc;
 
@@ -10,6 +10,7 @@ use model::id::{AllocId, EvalId, JobKey, NodeId};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Allocs {
     pub(crate) by_id: OrdMap<AllocId, Arc<Allocation>>,
+    pub(crate) by_creation: OrdSet<(u64, AllocId)>,
     pub(crate) by_job: OrdSet<(JobKey, AllocId)>,
     pub(crate) by_node: OrdSet<(NodeId, AllocId)>,
     pub(crate) by_eval: OrdSet<(EvalId, AllocId)>,
@@ -24,6 +25,7 @@ impl Allocs {
         let old = self.by_id.insert(alloc.id, alloc.clone());
         match &old {
             None => {
+                self.by_creation.insert((alloc.create_index, alloc.id));
                 self.by_job.insert((alloc.job_key(), alloc.id));
                 self.by_node.insert((alloc.node_id, alloc.id));
                 self.by_eval.insert((alloc.eval_id, alloc.id));
@@ -40,6 +42,7 @@ impl Allocs {
 
     pub(crate) fn remove(&mut self, id: AllocId) -> Option<Arc<Allocation>> {
         let old = self.by_id.remove(&id)?;
+        self.by_creation.remove(&(old.create_index, id));
         self.by_job.remove(&(old.job_key(), id));
         self.by_node.remove(&(old.node_id, id));
         self.by_eval.remove(&(old.eval_id, id));

@@ -9,6 +9,9 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use model::id::{DeploymentId, EvalId};
 use model::{Deployment, Evaluation};
+use uuid::Uuid;
+
+use crate::snapshot::seek::{self, Rows, Seek};
 
 /// What such a table can hold.
 pub(crate) trait Created {
@@ -77,6 +80,15 @@ impl<T: Created> ByCreation<T> {
 
     pub(crate) fn all_by_id(&self) -> impl Iterator<Item = &Arc<T>> {
         self.named(&self.by_id)
+    }
+
+    pub(crate) fn seek(&self, seek: &Seek, id: fn(Uuid) -> T::Id) -> Rows<'_, T> {
+        match seek {
+            Seek::Ids(range) => Box::new(
+                self.by_id.range(seek::ids(range, id)).filter_map(|(id, index)| self.at(*index, *id)),
+            ),
+            Seek::Created(range) => Box::new(self.rows.range(seek::created(range, id)).map(|(_, row)| row)),
+        }
     }
 
     /// Answers the row that was there before.

@@ -190,6 +190,10 @@ pub(crate) struct Jobs {
     pub(crate) scaling_events: OrdMap<JobKey, Arc<ScalingEvents>>,
     /// Jobs that run on every node: a node that comes concerns all of them.
     pub(crate) on_every_node: OrdSet<JobKey>,
+    /// Jobs with scaling policies.
+    pub(crate) scaled: OrdSet<JobKey>,
+    /// Current jobs by the index of their last change.
+    pub(crate) by_change: OrdSet<(u64, JobKey)>,
     /// Of periodic jobs whose clock runs.
     pub(crate) launches: OrdMap<JobKey, PeriodicLaunch>,
 }
@@ -212,12 +216,24 @@ impl Jobs {
         } else {
             self.on_every_node.remove(key);
         }
-        let new = self.change(key, |record| {
+        if job.scaling_policies().next().is_some() {
+            self.scaled.insert(key.clone());
+        } else {
+            self.scaled.remove(key);
+        }
+        let changed = job.modify_index;
+        let before = self.change(key, |record| {
             record.put_version(job.clone());
             let summary = record.entry.as_ref().map(|entry| entry.summary.clone()).unwrap_or_default();
-            record.entry.replace(JobEntry { job, summary }).is_none()
+            record.entry.replace(JobEntry { job, summary }).map(|old| old.job.modify_index)
         });
-        self.count += usize::from(new);
+        self.count += usize::from(before.is_none());
+        if before != Some(changed) {
+            if let Some(before) = before {
+                self.by_change.remove(&(before, key.clone()));
+            }
+            self.by_change.insert((changed, key.clone()));
+        }
     }
 
     /// Gives the current job of a name another summary.
@@ -232,8 +248,11 @@ impl Jobs {
     /// Forgets the current job of a name; its versions stay.
     pub(crate) fn remove(&mut self, key: &JobKey) {
         self.on_every_node.remove(key);
-        let gone = self.change(key, |record| record.entry.take().is_some());
-        self.count -= usize::from(gone);
+        self.scaled.remove(key);
+        if let Some(gone) = self.change(key, |record| record.entry.take()) {
+            self.count -= 1;
+            self.by_change.remove(&(gone.job.modify_index, key.clone()));
+        }
     }
 
     /// Changes what is kept under a name.

@@ -51,6 +51,12 @@ impl State {
         let everywhere = |job: &Job| matches!(job.kind, JobType::System | JobType::Sysbatch);
         let on_every_node = entries.iter().filter(|(_, entry): &&(JobKey, JobEntry)| everywhere(&entry.job));
         self.jobs.on_every_node = on_every_node.map(|(key, _)| key.clone()).collect();
+        let scaled = entries.iter().filter(|(_, entry)| entry.job.scaling_policies().next().is_some());
+        self.jobs.scaled = scaled.map(|(key, _)| key.clone()).collect();
+        super::extend_sorted(
+            &mut self.jobs.by_change,
+            entries.iter().map(|(key, entry)| (entry.job.modify_index, key.clone())),
+        );
         self.jobs.count = entries.len();
         let mut entries = entries.into_iter().peekable();
         for mine in versions.chunk_by(|((one, ..), _), ((other, ..), _)| one == other) {

@@ -1,0 +1,84 @@
+//! Parts of the large tables in each order that lists have, found without a look at what comes before them.
+
+use std::ops::{Bound, RangeInclusive};
+use std::sync::Arc;
+
+use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
+use model::{Allocation, Deployment, Evaluation, Job, Node};
+use uuid::Uuid;
+
+use super::State;
+use crate::table::jobs::JobSummary;
+
+/// Rows, to be read from either end.
+pub type Rows<'a, T> = Box<dyn DoubleEndedIterator<Item = &'a Arc<T>> + 'a>;
+
+/// Which rows, and in which order.
+#[derive(Debug, Clone)]
+pub enum Seek {
+    /// By id.
+    Ids(RangeInclusive<Uuid>),
+    /// By create index.
+    Created(RangeInclusive<u64>),
+}
+
+/// The keys of a table by id.
+pub(crate) fn ids<I>(range: &RangeInclusive<Uuid>, id: fn(Uuid) -> I) -> RangeInclusive<I> {
+    id(*range.start())..=id(*range.end())
+}
+
+/// The keys of a table by create index and id.
+pub(crate) fn created<I>(range: &RangeInclusive<u64>, id: fn(Uuid) -> I) -> RangeInclusive<(u64, I)> {
+    (*range.start(), id(Uuid::nil()))..=(*range.end(), id(Uuid::max()))
+}
+
+impl State {
+    /// Some of the evaluations.
+    pub fn seek_evals(&self, seek: &Seek) -> Rows<'_, Evaluation> {
+        self.evals.seek(seek, EvalId)
+    }
+
+    /// Some of the deployments.
+    pub fn seek_deployments(&self, seek: &Seek) -> Rows<'_, Deployment> {
+        self.deployments.seek(seek, DeploymentId)
+    }
+
+    /// Some of the allocations.
+    pub fn seek_allocs(&self, seek: &Seek) -> Rows<'_, Allocation> {
+        match seek {
+            Seek::Ids(range) => {
+                Box::new(self.allocs.by_id.range(ids(range, AllocId)).map(|(_, alloc)| alloc))
+            }
+            Seek::Created(range) => Box::new(
+                self.allocs.by_creation.range(created(range, AllocId)).filter_map(|(_, id)| self.alloc(*id)),
+            ),
+        }
+    }
+
+    /// Some of the nodes, by id.
+    pub fn seek_nodes(&self, range: &RangeInclusive<Uuid>) -> Rows<'_, Node> {
+        Box::new(self.nodes.by_id.range(ids(range, NodeId)).map(|(_, node)| node))
+    }
+
+    /// The jobs between two names, both included.
+    pub fn seek_jobs(
+        &self,
+        range: RangeInclusive<JobKey>,
+    ) -> impl DoubleEndedIterator<Item = (&Arc<Job>, &Arc<JobSummary>)> {
+        let entries = self.jobs.records.range(range).filter_map(|(_, record)| record.entry.as_ref());
+        entries.map(|entry| (&entry.job, &entry.summary))
+    }
+
+    /// The jobs whose last change has one of these indexes, by that index.
+    pub fn seek_jobs_by_change(&self, range: &RangeInclusive<u64>) -> Rows<'_, Job> {
+        let before = |index| (index, JobKey::default());
+        let end = range.end().checked_add(1).map_or(Bound::Unbounded, |next| Bound::Excluded(before(next)));
+        let keys = self.jobs.by_change.range((Bound::Included(before(*range.start())), end));
+        Box::new(keys.filter_map(|(_, key)| self.job(key)))
+    }
+
+    /// The jobs that have scaling policies, by name.
+    pub fn scaled_jobs(&self) -> impl Iterator<Item = &Arc<Job>> {
+        self.jobs.scaled.iter().filter_map(|key| self.job(key))
+    }
+}

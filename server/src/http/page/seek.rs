@@ -1,0 +1,62 @@
+//! Where in its table a page begins. A token that cannot be read narrows nothing: `take` still compares each item with it.
+
+use std::ops::RangeInclusive;
+
+use api::query::ReadOptions;
+use model::id::JobKey;
+use state::Seek;
+use uuid::Uuid;
+
+use crate::http::lookup;
+
+/// Items in the direction that was asked for.
+pub(in crate::http) fn directed<T>(
+    mut items: impl DoubleEndedIterator<Item = T>,
+    options: &ReadOptions,
+) -> impl Iterator<Item = T> {
+    std::iter::from_fn(move || if options.reverse { items.next_back() } else { items.next() })
+}
+
+/// For a list in the order of [`super::created`].
+pub(in crate::http) fn created(options: &ReadOptions) -> Seek {
+    if options.prefix.is_empty() { Seek::Created(indexes(options)) } else { Seek::Ids(ids(options)) }
+}
+
+/// For a list whose tokens begin with an index.
+pub(in crate::http) fn indexes(options: &ReadOptions) -> RangeInclusive<u64> {
+    from_token(
+        0..=u64::MAX,
+        options.next_token.split('.').next().and_then(|index| index.parse().ok()),
+        options,
+    )
+}
+
+/// For a list by id.
+pub(in crate::http) fn ids(options: &ReadOptions) -> RangeInclusive<Uuid> {
+    from_token(lookup::ids_with(&options.prefix), options.next_token.parse().ok(), options)
+}
+
+/// For the jobs of a namespace or of all. In all namespaces the prefix narrows nothing.
+pub(in crate::http) fn jobs(namespace: &str, options: &ReadOptions) -> RangeInclusive<JobKey> {
+    let after = |text: &str| format!("{text}{0}{0}", char::MAX);
+    let all = match namespace {
+        "*" => JobKey::default()..=JobKey::new(&after(""), ""),
+        _ => JobKey::new(namespace, &options.prefix)..=JobKey::new(namespace, &after(&options.prefix)),
+    };
+    from_token(
+        all,
+        options.next_token.split_once('.').map(|(namespace, id)| JobKey::new(namespace, id)),
+        options,
+    )
+}
+
+fn from_token<K: Ord + Clone>(
+    all: RangeInclusive<K>,
+    token: Option<K>,
+    options: &ReadOptions,
+) -> RangeInclusive<K> {
+    let Some(token) = token else { return all };
+    let (first, last) = all.into_inner();
+    let token = token.clamp(first.clone(), last.clone());
+    if options.reverse { first..=token } else { token..=last }
+}

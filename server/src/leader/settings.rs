@@ -1,0 +1,25 @@
+//! Writes what the leader's configuration file says about scheduling into the state, before anything is scheduled.
+
+use model::SchedulerConfiguration;
+use state::{Command, Operation};
+
+use crate::app::{App, CommandError};
+
+/// `default_scheduler_config` counts only as long as the stored configuration was never changed.
+pub(super) async fn write(app: &App) -> Result<(), CommandError> {
+    let (stored, file) = (app.state().scheduler_configuration(), &app.options.scheduler);
+    let SchedulerConfiguration { create_index, modify_index, .. } = *stored;
+    let base = if create_index == modify_index { file } else { &*stored };
+    let wanted = SchedulerConfiguration {
+        tracked_versions: file.tracked_versions,
+        create_index,
+        modify_index,
+        ..base.clone()
+    };
+    if wanted != *stored {
+        let operation =
+            Operation::SetSchedulerConfiguration { config: Box::new(wanted), cas: Some(modify_index) };
+        app.propose(Command::Operate { operation }).await?;
+    }
+    Ok(())
+}
