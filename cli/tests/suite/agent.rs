@@ -22,7 +22,11 @@ pub(crate) fn drover(temporary: &Path) -> Command {
             command.env_remove(&name);
         }
     }
-    command.env("TMPDIR", temporary).env("TZ", "UTC").stdin(Stdio::null());
+    command
+        .env("TMPDIR", temporary)
+        .env("XDG_CONFIG_HOME", env!("CARGO_TARGET_TMPDIR"))
+        .env("TZ", "UTC")
+        .stdin(Stdio::null());
     command
 }
 

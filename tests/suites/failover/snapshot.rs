@@ -27,7 +27,7 @@ const LISTS: [&str; 10] = [
 ];
 
 fn drover(args: &[&str]) -> Output {
-    Command::new(bin()).args(args).output().unwrap()
+    Command::new(bin()).args(args).env("XDG_CONFIG_HOME", env!("CARGO_TARGET_TMPDIR")).output().unwrap()
 }
 
 fn snapshot(cluster: &Cluster, server: usize, verb: &str, file: &Path) -> Output {
