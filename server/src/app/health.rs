@@ -42,6 +42,9 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
             let mut fault = answer.err();
             if let Ok(Some(condition)) = answer {
                 let Condition { applied, last_contact_ms, disk_full, .. } = condition;
+                // Where raft's timings are stretched, heartbeats are further apart than any threshold.
+                let last_contact_ms =
+                    if last_contact_ms > app.options.raft.election_max_ms { last_contact_ms } else { 0 };
                 let report = Report { applied, last_contact_ms, disk_full };
                 fault = health::fault(server.id, &report, &before, &config);
                 reports.insert(server.id, report);

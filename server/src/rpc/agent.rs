@@ -15,7 +15,7 @@ use proto::v1::{
     AgentMessage, AllocRef, Bodies, DesiredSet, Hello, Refused, ServerMessage, StatusAck, StatusBatch, Want,
     Welcome,
 };
-use state::State;
+use state::{Refusal, State};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
@@ -143,9 +143,15 @@ async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
     let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
     match app.register_node(node).await {
         Ok(_) => Ok(Agent { node_id, secret_hash }),
-        Err(CommandError::Refused(reason)) => Err(refuse(reason, true)),
-        Err(error) => Err(refuse(error.to_string(), false)),
+        Err(error) => Err(not_registered(&error)),
     }
+}
+
+/// Only a wrong secret is fatal. An agent pauses after that for as long as its node may be away, and whatever else a
+/// leader answers (a full disk, an outcome that it does not know) is over sooner.
+fn not_registered(error: &CommandError) -> Refused {
+    let reason = error.to_string();
+    Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason }
 }
 
 /// Refuses an agent of another cluster: this one would stop all of its tasks.
@@ -302,4 +308,18 @@ pub(super) async fn send(to_agent: &mpsc::Sender<ServerMessage>, body: ToAgent) 
     let traceparent = runtime::trace::current_traceparent();
     let message = ServerMessage { traceparent, body: Some(body) };
     to_agent.send(message).await.map_err(|_| Status::cancelled("the agent went away"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::app::nodes::{reply, settled};
+
+    #[test]
+    fn a_leader_in_trouble_sends_no_agent_away_for_long() {
+        let fatal_at_a_follower = |error| not_registered(&settled(reply(Err(error))).unwrap_err()).fatal;
+        assert!(!fatal_at_a_follower(CommandError::Unknown("not committed in time".into())));
+        assert!(!fatal_at_a_follower(CommandError::Busy));
+        assert!(fatal_at_a_follower(CommandError::Refused(Refusal::WrongNodeSecret.to_string())));
+    }
 }
