@@ -18,6 +18,8 @@ pub struct Options {
     pub serf_port: u16,
     /// Where private keys are kept, mode 0700.
     pub keystore_dir: PathBuf,
+    /// The operator's key for backups, where servers are given it.
+    pub snapshot_key_file: Option<PathBuf>,
     /// What jobs, searches and the event stream may be.
     pub limits: crate::Limits,
     /// How jobs are scheduled until an operator says otherwise.

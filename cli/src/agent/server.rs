@@ -25,6 +25,7 @@ pub(super) fn options(
     Options {
         raft: raft(config, data_dir, addresses),
         serf_port: config.ports.serf,
+        snapshot_key_file: Some(&server.snapshot_key_file).filter(|path| !path.is_empty()).map(Into::into),
         limits: limits(server),
         scheduler: scheduler(server),
         keystore_dir: data_dir.server.join("keystore"),

@@ -67,6 +67,9 @@ async fn save(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
             "Its root keys are sealed with the key in {}. Keep a copy of that file away from the servers.",
             key.path
         ),
+        None if has_root_keys(&name) => {
+            "Its root keys are sealed with the server's snapshot_key_file.".to_owned()
+        }
         None => "It holds no root keys: new servers could not read its variables. See -key-file.".to_owned(),
     });
     Ok(0)

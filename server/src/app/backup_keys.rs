@@ -1,6 +1,6 @@
 //! Root keys on their way into a backup and out of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use state::State;
@@ -10,10 +10,11 @@ use crate::http::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 
 impl App {
-    /// The root keys of a state that this server holds, sealed.
-    pub(crate) fn seal_root_keys(&self, state: &State, key: &SnapshotKey) -> io::Result<Vec<String>> {
+    /// The root keys of a state that this server holds, sealed with each of the operator's keys.
+    pub(crate) fn seal_root_keys(&self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
         let held = state.root_keys().filter_map(|root_key| self.keystore.get(&root_key.id));
-        let sealed: Option<_> = held.map(|secrets| key.seal(&self.mint, &secrets)).collect();
+        let sealed: Option<_> =
+            held.flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.mint, &secrets))).collect();
         sealed.ok_or_else(|| io::Error::other("a root key could not be sealed"))
     }
 
@@ -23,10 +24,11 @@ impl App {
         &self,
         saved: State,
         sealed: &[String],
-        key: Option<&SnapshotKey>,
+        keys: &[SnapshotKey],
     ) -> Result<usize, ApiError> {
-        let opened: Vec<_> = sealed.iter().filter_map(|sealed| key?.open(sealed)).collect();
-        let wrong_key = key.is_some() && opened.len() < sealed.len();
+        let opened: BTreeSet<_> =
+            sealed.iter().filter_map(|sealed| keys.iter().find_map(|key| key.open(sealed))).collect();
+        let wrong_key = !keys.is_empty() && !sealed.is_empty() && opened.is_empty();
         for file in opened {
             let failed = |error| ApiError::Server(format!("{}: {error}", self.keystore.dir().display()));
             self.share_key(&*self.keystore.store(file).map_err(failed)?).await?;

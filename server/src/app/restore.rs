@@ -43,7 +43,7 @@ impl App {
     pub(crate) async fn restore(
         self: &Arc<Self>,
         file: Arc<File>,
-        key: Option<SnapshotKey>,
+        keys: &[SnapshotKey],
     ) -> Result<(u64, usize), ApiError> {
         let archive = SnapshotArchive::of(file);
         let checked = archive.clone();
@@ -51,7 +51,7 @@ impl App {
         let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
         let (saved, sealed) =
             check.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
-        let unreadable = self.take_root_keys(saved, &sealed, key.as_ref()).await?;
+        let unreadable = self.take_root_keys(saved, &sealed, keys).await?;
         let app = self.clone();
         let work = tokio::spawn(async move { app.restore_checked(archive).await });
         let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;

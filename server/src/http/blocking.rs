@@ -152,6 +152,7 @@ mod tests {
         };
         let options = Options {
             serf_port: 0,
+            snapshot_key_file: None,
             limits: crate::Limits::default(),
             scheduler: model::SchedulerConfiguration::initial(),
             keystore_dir: dir.join("keys"),

@@ -27,14 +27,15 @@ pub(super) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
     if !stale {
         barrier(app).await?;
     }
-    let (key, holder) = (key(request)?, app.clone());
-    if key.is_some() {
+    let (keys, holder) = (keys(app, request)?, app.clone());
+    if keys.is_empty() {
+        tracing::warn!(
+            "a snapshot is saved without root keys; set server.snapshot_key_file to back up variables"
+        );
+    } else {
         app.fetch_missing_keys().await;
     }
-    let saved = app
-        .raft
-        .save_snapshot(move |state| key.map_or(Ok(Vec::new()), |key| holder.seal_root_keys(state, &key)))
-        .await;
+    let saved = app.raft.save_snapshot(move |state| holder.seal_root_keys(state, &keys)).await;
     let saved =
         saved.map_err(|error| ApiError::Internal(format!("the snapshot was not written: {error}")))?;
     let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
@@ -50,12 +51,20 @@ pub(super) async fn restore(app: &Arc<App>, request: &Request) -> Result<Respons
     let Some(upload) = &request.upload else {
         return Err(ApiError::BadRequest("a snapshot is restored from the body of the request".to_owned()));
     };
-    let (index, unreadable) = app.restore(upload.file(), key(request)?).await?;
+    let (index, unreadable) = app.restore(upload.file(), &keys(app, request)?).await?;
     Ok(Response::written(index).with_header(UNREADABLE_HEADER, unreadable))
 }
 
-/// The operator's key, if the request has one.
-fn key(request: &Request) -> Result<Option<SnapshotKey>, ApiError> {
-    let key = request.headers.get(KEY_HEADER).map(|text| SnapshotKey::new(text.as_bytes()));
-    key.transpose().map_err(ApiError::BadRequest)
+/// The operator's keys: that of the request and that of the configuration.
+fn keys(app: &App, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
+    let sent = request
+        .headers
+        .get(KEY_HEADER)
+        .map(|text| SnapshotKey::new(text.as_bytes()).map_err(ApiError::BadRequest));
+    let configured = app.options.snapshot_key_file.as_ref().map(|path| {
+        let key =
+            std::fs::read(path).map_err(|error| error.to_string()).and_then(|text| SnapshotKey::new(&text));
+        key.map_err(|why| ApiError::Server(format!("server.snapshot_key_file {}: {why}", path.display())))
+    });
+    sent.into_iter().chain(configured).collect()
 }

@@ -1,4 +1,4 @@
-//! The operator's key, which seals the root keys in a backup. No server stores it.
+//! The operator's key, which seals the root keys in a backup.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -15,8 +15,9 @@ pub(crate) struct SnapshotKey([u8; 32]);
 impl SnapshotKey {
     /// The error says why the text is no key.
     pub(crate) fn new(text: &[u8]) -> Result<Self, String> {
-        api::snapshot::check_key(text)?;
-        Ok(SnapshotKey(model::codec::digest(text)))
+        Ok(SnapshotKey(model::codec::digest(
+            api::snapshot::key_in(&String::from_utf8_lossy(text))?.as_bytes(),
+        )))
     }
 
     pub(crate) fn seal(&self, mint: &Mint, root_key: &Secrets) -> Option<String> {

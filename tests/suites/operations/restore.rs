@@ -1,7 +1,7 @@
 //! A backup brings back a cluster whose servers are all lost.
 
 use serde_json::json;
-use tests::cluster::Cluster;
+use tests::cluster::{Cluster, Setup};
 use tests::eventually::eventually;
 
 use super::tasks::{self, processes};
@@ -61,5 +61,19 @@ async fn variables_come_back_with_the_operators_key() {
     // As an editor on Windows saves it.
     std::fs::write(&key, format!("\u{feff}{}\r\n", std::fs::read_to_string(&key).unwrap().trim())).unwrap();
     assert!(restore(&[]).unwrap().contains(&key));
+    assert_eq!(cluster.get(0, "/v1/var/db").await.unwrap()["Items"]["password"], "hunter2");
+}
+
+#[tokio::test]
+async fn clients_that_send_no_key_use_the_servers() {
+    let key = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&key, "k".repeat(40) + "\n").unwrap();
+    let setup = Setup { server_lines: format!("snapshot_key_file = {:?}\n", key.path()), ..Setup::default() };
+    let mut cluster = Cluster::start_with(super::bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
+    cluster.put(0, "/v1/var/db", &json!({ "Items": { "password": "hunter2" } })).await.unwrap();
+    let url = format!("{}/v1/operator/snapshot", cluster.address(0));
+    let backup = reqwest::get(&url).await.unwrap().bytes().await.unwrap();
+    lose_the_server(&mut cluster).await;
+    reqwest::Client::new().put(url).body(backup).send().await.unwrap().error_for_status().unwrap();
     assert_eq!(cluster.get(0, "/v1/var/db").await.unwrap()["Items"]["password"], "hunter2");
 }

@@ -46,8 +46,7 @@ fn path(args: &SnapshotKey) -> Option<String> {
 fn read(path: String) -> Result<Key, Failure> {
     let failed = |why: &str| Failure::new(format!("Error reading the key file {path}: {why}"));
     let text = spec::text(&path).map_err(|why| failed(&why))?;
-    let text = text.trim_start_matches('\u{feff}').trim().to_owned();
-    api::snapshot::check_key(text.as_bytes()).map_err(failed)?;
+    let text = api::snapshot::key_in(&text).map_err(failed)?.to_owned();
     Ok(Key { text, path })
 }
 

@@ -22,6 +22,9 @@ pub struct Server {
     pub data_dir: String,
     /// The region whose ACL is authoritative. Kept for the API, federation is not built.
     pub authoritative_region: String,
+    /// File with a key that seals the root keys in every snapshot, for clients that cannot send one. Nomad has no such key.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub snapshot_key_file: String,
     /// How to find the other servers.
     pub server_join: ServerJoin,
     /// Older form of `server_join.retry_join`; both are used.
@@ -154,6 +157,7 @@ impl Default for Server {
             bootstrap_expect: 0,
             data_dir: String::new(),
             authoritative_region: String::new(),
+            snapshot_key_file: String::new(),
             server_join: ServerJoin::default(),
             retry_join: Vec::new(),
             start_join: Vec::new(),
