@@ -1,8 +1,9 @@
-//! The agent's own `/v1/client` paths, asked over its session or by its own HTTP server. Access is decided before.
+//! The agent's own `/v1/client` paths and its log, asked over its session or by its own HTTP server. Access is decided before.
 //!
 //! What is not built says so with status 501.
 
 mod alloc;
+mod monitor;
 mod node;
 pub(crate) mod query;
 pub(crate) mod responder;
@@ -64,6 +65,9 @@ pub(crate) async fn answer(
     body: &[u8],
 ) -> HttpAnswer {
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    if path == "/v1/agent/monitor" {
+        return monitor::answer(responder, &Query::parse(query)).unwrap_or_else(|refusal| refusal);
+    }
     let Some(rest) = path.strip_prefix("/v1/client/") else {
         return HttpAnswer::text(404, "");
     };
