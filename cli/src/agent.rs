@@ -54,6 +54,9 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         log_file: (!config.log_file.is_empty()).then(|| config.log_file.clone().into()),
         instance: config.node_name(),
     })?;
+    let process = Arc::new(runtime::metrics::Process::started());
+    Metrics::global().configure(config);
+    Metrics::global().register(&process);
     let shutdown = Shutdown::new();
     shutdown.end_on_signals().map_err(AgentError::Signals)?;
     let running = Running::start(config).await;

@@ -21,12 +21,14 @@ use crate::host::Host;
 use crate::http::responder::Responder;
 use crate::http::{HttpAnswer, answer, converse};
 use crate::identity::{Identity, IdentityError};
+use crate::metrics::ClientMetrics;
 use crate::network::Networks;
 use crate::node::LiveNode;
 use crate::options::Options;
 use crate::session::{Pace, Session};
 use crate::signing::Signing;
 use crate::stats::Stats;
+use crate::stats::recent::Recent;
 use crate::store::Store;
 use crate::task::env::host_env;
 use crate::task::hook::artifacts::Fetching;
@@ -76,6 +78,8 @@ struct Inner {
     kill_tasks: bool,
     allocs: Arc<AllocMeans>,
     responder: Arc<Responder>,
+    /// Scrapes ask it for as long as it is held.
+    _metrics: Arc<ClientMetrics>,
     tracker: TaskTracker,
     roster: mpsc::Sender<roster::Message>,
     /// Released once everything has ended.
@@ -116,6 +120,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         region: options.region.clone(),
         env: host_env(),
         cores: Default::default(),
+        tallies: Default::default(),
     });
     let answers = Arc::new(Answers::default());
     let signing = Arc::new(Signing::default());
@@ -155,6 +160,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         alloc_dir: options.alloc_dir,
         samples: Default::default(),
         cpu_times: Default::default(),
+        host_stats: Recent::new(options.collection_interval),
         cancel: cancel_parts.clone(),
     });
     let tracker = TaskTracker::new();
@@ -200,6 +206,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
     tracker.spawn(session.run());
     let inner = Arc::new(Inner {
         kill_tasks: options.dev,
+        _metrics: ClientMetrics::register(&responder, options.collection_interval),
         allocs,
         responder,
         tracker,

@@ -237,6 +237,9 @@ pub(crate) struct Consumption {
     /// Time on processors since its start, µs.
     pub(crate) user_us: u64,
     pub(crate) system_us: u64,
+    /// How often and how long a hard limit of CPU has held it back.
+    pub(crate) throttled_periods: u64,
+    pub(crate) throttled_ns: u64,
     /// Memory, bytes.
     pub(crate) rss: u64,
     pub(crate) cache: u64,

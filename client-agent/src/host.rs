@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::cores::Cores;
+use crate::metrics::tally::Tallies;
 use crate::node::LiveNode;
 
 /// This machine as tasks and requests see it.
@@ -15,6 +16,8 @@ pub(crate) struct Host {
     pub(crate) env: BTreeMap<String, String>,
     /// Cores that tasks have to themselves.
     pub(crate) cores: Cores,
+    /// Starts of tasks and kills for lack of memory.
+    pub(crate) tallies: Tallies,
 }
 
 impl Host {

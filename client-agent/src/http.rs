@@ -80,7 +80,7 @@ pub(crate) async fn answer(
     }
     let parts: Vec<&str> = rest.split('/').collect();
     match parts.as_slice() {
-        ["stats"] if read => HttpAnswer::json(&stats::host::host(responder).await),
+        ["stats"] if read => HttpAnswer::json(&*stats::host::host(responder).await),
         ["gc"] if read || write => alloc::collect_all(responder).await,
         ["metadata"] if read => HttpAnswer::json(&responder.host.node.metadata()),
         ["metadata"] if write => node::apply_metadata(responder, body).await,

@@ -21,6 +21,7 @@ mod host;
 mod http;
 mod identity;
 mod logs;
+mod metrics;
 mod mounts;
 mod network;
 mod node;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 
@@ -102,6 +103,8 @@ pub struct Options {
     pub status_gather_ms: u64,
     /// Pause between two looks at what allocations take of the disk, ms.
     pub disk_look_ms: u64,
+    /// How long measurements of the host and for metrics are used again.
+    pub collection_interval: Duration,
     /// First pause before the servers are tried again, ms; it doubles up to `reconnect_max_ms`.
     pub reconnect_min_ms: u64,
     /// Longest pause before the servers are tried again, ms.
@@ -180,6 +183,7 @@ impl Default for Options {
             compat_version: runtime::COMPAT_VERSION.to_owned(),
             status_gather_ms: 25,
             disk_look_ms: 30_000,
+            collection_interval: Duration::from_secs(1),
             reconnect_min_ms: 100,
             reconnect_max_ms: 5_000,
         }

@@ -2,6 +2,8 @@
 
 pub(crate) mod alloc;
 pub(crate) mod host;
+mod processes;
+pub(crate) mod recent;
 
 /// Figures of this client agent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

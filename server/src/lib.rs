@@ -9,6 +9,7 @@ mod http;
 mod keystore;
 mod leader;
 mod limits;
+mod metrics;
 mod options;
 mod rpc;
 mod sessions;
@@ -63,6 +64,7 @@ impl Server {
         let background = Background::start().map_err(StartError::Threads)?;
         let raft = raft::start(options.raft.clone()).await.map_err(StartError::Raft)?;
         let app = App::new(options, raft);
+        app.metrics.register(&app);
         let tasks = TaskTracker::new();
         for listener in listeners.rpc {
             tasks.spawn(rpc::serve(app.clone(), listener, cancel.clone()));

@@ -67,6 +67,7 @@ pub(super) fn options(
         max_kill_timeout_ns: i64::try_from(client.max_kill_timeout.as_nanos()).unwrap_or(i64::MAX),
         supervisor_exe: std::env::current_exe().map_err(AgentError::OwnPath)?,
         dev: config.dev_mode || is_on(client.options.get(END_TASKS_WITH_AGENT)),
+        collection_interval: config.telemetry.collection_interval,
         compat_version: COMPAT_VERSION.to_owned(),
         ..Options::default()
     })

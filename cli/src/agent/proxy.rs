@@ -1,5 +1,5 @@
 //! The client agent as the HTTP side of its process sees it: its health and figures, and for a process without a server
-//! its own `/v1/client` and `/v1/agent` paths.
+//! its own `/v1/client`, `/v1/agent` and `/v1/metrics` paths.
 
 use super::client::servers;
 use super::seeds::with_port;
@@ -8,11 +8,12 @@ use bytes::Bytes;
 use client_agent::ClientAgent;
 use futures::StreamExt;
 use futures::future::{BoxFuture, FutureExt};
-use runtime::Config;
+use runtime::{Clock, Config, Metrics};
 use serde_json::{Value, json};
 use server::{LocalAgent, Proxied, Proxy};
 use std::sync::{Arc, OnceLock};
 
+const TEXT: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
 
 /// The client agent of this process, which arrives after the server was started.
@@ -20,6 +21,7 @@ pub(super) struct Local {
     agent: OnceLock<Arc<ClientAgent>>,
     servers: Vec<String>,
     config: Value,
+    prometheus: bool,
 }
 
 impl Local {
@@ -35,6 +37,7 @@ impl Local {
         };
         Local {
             agent: OnceLock::new(),
+            prometheus: config.telemetry.prometheus_metrics,
             servers: servers(config, &nowhere).iter().map(|server| with_port(server)).collect(),
             config: serde_json::to_value(config).unwrap_or_default(),
         }
@@ -48,6 +51,7 @@ impl Local {
     async fn answer(&self, method: &str, target: &str, body: &[u8]) -> Proxied {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
         match path {
+            "/v1/metrics" => self.metrics(method, query),
             "/v1/agent/health" => self.health(query),
             "/v1/agent/self" => whole(
                 200,
@@ -61,6 +65,24 @@ impl Local {
                 Some(agent) => proxied(agent.http(method, target, body).await),
                 None => whole(500, &json!("the client agent is not there yet")),
             },
+        }
+    }
+
+    fn metrics(&self, method: &str, query: &str) -> Proxied {
+        let has = |wanted: &[&str]| query.split('&').any(|pair| wanted.contains(&pair));
+        if method != "GET" {
+            return typed(405, TEXT, "Invalid method".to_owned());
+        }
+        if has(&["format=prometheus"]) {
+            return match self.prometheus {
+                true => typed(200, "text/plain; version=0.0.4", Metrics::global().to_prometheus()),
+                false => typed(415, TEXT, "Prometheus is not enabled".to_owned()),
+            };
+        }
+        let page = json!(Metrics::global().to_json(&Clock::system()));
+        match has(&["pretty", "pretty=", "pretty=1", "pretty=true"]) {
+            true => typed(200, JSON, format!("{page:#}\n")),
+            false => whole(200, &page),
         }
     }
 
@@ -138,8 +160,12 @@ fn proxied(answer: client_agent::HttpAnswer) -> Proxied {
 }
 
 fn whole(status: u16, value: &Value) -> Proxied {
-    let body = Bytes::from(value.to_string());
-    Proxied { status, content_type: JSON.to_owned(), body: futures::stream::iter([Ok(body)]).boxed() }
+    typed(status, JSON, value.to_string())
+}
+
+fn typed(status: u16, content_type: &str, body: String) -> Proxied {
+    let body = Bytes::from(body);
+    Proxied { status, content_type: content_type.to_owned(), body: futures::stream::iter([Ok(body)]).boxed() }
 }
 
 #[cfg(test)]
@@ -158,5 +184,21 @@ mod tests {
         );
         let server = local.answer("GET", "/v1/agent/health?type=server", b"").await;
         assert_eq!(server.status, 500);
+    }
+
+    #[tokio::test]
+    async fn metrics_are_those_of_this_process() {
+        Metrics::global().gauge("nomad.own", &[]).set(7.0);
+        let (on, off) = (Local::new(&Config::dev()), Local::new(&Config::default()));
+        for (local, method, query, status, part) in [
+            (&on, "GET", "format=prometheus", 200, "nomad_own 7"),
+            (&off, "GET", "format=prometheus", 415, "not enabled"),
+            (&off, "GET", "", 200, r#""Name":"nomad.own""#),
+            (&off, "PUT", "", 405, "Invalid method"),
+        ] {
+            let mut answer = local.answer(method, &format!("/v1/metrics?{query}"), b"").await;
+            let body = answer.body.next().await.unwrap().unwrap();
+            assert!(answer.status == status && String::from_utf8_lossy(&body).contains(part), "{body:?}");
+        }
     }
 }

@@ -29,6 +29,12 @@ pub(crate) struct AllocMeans {
 }
 
 impl AllocMeans {
+    /// Takes an allocation out of what requests and metrics see.
+    pub(crate) fn unlist(&self, alloc: AllocId) {
+        self.directory.remove(alloc);
+        self.tasks.host.tallies.forget(alloc);
+    }
+
     /// The tasks of one allocation, for checks that run commands beside them.
     pub(crate) fn beside(&self, alloc: AllocId) -> Tasks {
         Tasks {

@@ -110,7 +110,7 @@ impl AllocRunner {
         }
         self.row.collected = true;
         self.keep_row().await;
-        self.means.directory.remove(self.row.alloc.id);
+        self.means.unlist(self.row.alloc.id);
         self.means.tasks.drivers.end_all(self.row.alloc.id, &self.root).await;
         let root = self.root.clone();
         let removed = tokio::task::spawn_blocking(move || dir::remove(&root)).await;

@@ -484,7 +484,7 @@ impl AllocRunner {
         if let Err(error) = self.means.tasks.store.remove_alloc(id) {
             tracing::warn!(alloc = %id, %error, "cannot forget the allocation");
         }
-        self.means.directory.remove(id);
+        self.means.unlist(id);
         self.means.outbox.remove(id);
         // The roster is gone only when the agent ends.
         let _ = self.gone.send(id).await;

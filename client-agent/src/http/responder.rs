@@ -31,6 +31,8 @@ pub(crate) struct Responder {
     pub(crate) samples: stats::alloc::Samples,
     /// Times of processors when they were last asked for.
     pub(crate) cpu_times: stats::host::CpuTimes,
+    /// The host's figures when they were last asked for.
+    pub(crate) host_stats: stats::recent::Recent<serde_json::Value>,
     /// Ends answers that go on.
     pub(crate) cancel: CancellationToken,
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use futures::StreamExt;
+use futures::{Stream, StreamExt};
 use proto::INPUT_WINDOW;
 use proto::v1;
 use proto::v1::agent_message::Body as AgentBody;
@@ -76,7 +76,7 @@ impl Requests {
                     }
                     (false, false) => answer(&responder, &frame.method, &frame.target, &frame.body).await,
                 };
-                deliver(&outgoing, number, answered).await;
+                deliver(&outgoing, number, answered, frame.conversation).await;
             };
             // A cancelled request is dropped where it stands; nobody waits for its end.
             let _ = cancel.run_until_cancelled(work).await;
@@ -113,17 +113,25 @@ fn acknowledged(mut said: mpsc::Receiver<Bytes>, outgoing: Outgoing, request: u6
     input
 }
 
-async fn deliver(outgoing: &Outgoing, request: u64, answered: HttpAnswer) {
+async fn deliver(outgoing: &Outgoing, request: u64, answered: HttpAnswer, conversation: bool) {
     let chunk = |body: Bytes, end| v1::HttpChunkFrame { request, body, end, ..v1::HttpChunkFrame::default() };
-    let first = v1::HttpChunkFrame {
+    let mut first = v1::HttpChunkFrame {
         status: u32::from(answered.status),
         content_type: answered.content_type,
         ..chunk(Bytes::new(), false)
     };
-    if !send(outgoing, message(AgentBody::Http(first))).await {
+    let mut body = std::pin::pin!(answered.body.peekable());
+    // A short answer that is complete travels in one frame: each further one wakes three tasks of the server.
+    if !conversation
+        && body.size_hint() == (1, Some(1))
+        && let Some(whole) = body.as_mut().next_if(|bytes| bytes.len() <= CHUNK_MAX).await
+    {
+        (first.body, first.end) = (whole, true);
+    }
+    let complete = first.end;
+    if !send(outgoing, message(AgentBody::Http(first))).await || complete {
         return;
     }
-    let mut body = answered.body;
     while let Some(mut bytes) = body.next().await {
         while !bytes.is_empty() {
             let part = bytes.split_to(bytes.len().min(CHUNK_MAX));

@@ -8,6 +8,7 @@ use model::{AllocId, TaskRunState};
 use nix::unistd::{SysconfVar, sysconf};
 use serde_json::{Map, Value, json};
 
+use super::processes::{self, Usage};
 use crate::alloc::dir::TaskDirs;
 use crate::clock::now_ns;
 use crate::directory::Listing;
@@ -15,7 +16,6 @@ use crate::driver::Consumption;
 use crate::http::responder::Responder;
 use crate::supervisor::files;
 use crate::supervisor::groups::Groups;
-use crate::supervisor::process::{self, Usage};
 use crate::task::config::task_of;
 
 /// Tasks whose last figures are remembered; beyond that all are forgotten.
@@ -62,9 +62,28 @@ struct Figures {
 
 impl Told {
     fn figures(&self) -> Figures {
-        let Consumption { user_us, system_us, rss, cache, swap, usage, max_usage } = self.consumption;
+        let Consumption {
+            user_us,
+            system_us,
+            rss,
+            cache,
+            swap,
+            usage,
+            max_usage,
+            throttled_periods,
+            throttled_ns,
+        } = self.consumption;
         Figures {
-            used: Used { rss, cache, swap, usage, max_usage, ..Used::default() },
+            used: Used {
+                rss,
+                cache,
+                swap,
+                usage,
+                max_usage,
+                throttled_periods,
+                throttled_ns,
+                ..Used::default()
+            },
             pids: Map::new(),
             spent: Spent { user_us, system_us },
             since: Some(Sample { at_ns: self.started_at_ns, spent: Spent::default() }),
@@ -81,6 +100,9 @@ struct Used {
     /// All that its control group is charged with; its processes' memory where there is no group.
     usage: u64,
     max_usage: u64,
+    /// Only containers can have a hard limit of CPU.
+    throttled_periods: u64,
+    throttled_ns: u64,
     user_percent: f64,
     system_percent: f64,
     total_ticks: f64,
@@ -93,6 +115,8 @@ impl Used {
         self.swap += other.swap;
         self.usage += other.usage;
         self.max_usage += other.max_usage;
+        self.throttled_periods += other.throttled_periods;
+        self.throttled_ns += other.throttled_ns;
         self.user_percent += other.user_percent;
         self.system_percent += other.system_percent;
         self.total_ticks += other.total_ticks;
@@ -118,7 +142,8 @@ impl Used {
             },
             "CpuStats": {
                 "SystemMode": self.system_percent, "UserMode": self.user_percent,
-                "TotalTicks": self.total_ticks, "ThrottledPeriods": 0, "ThrottledTime": 0,
+                "TotalTicks": self.total_ticks, "ThrottledPeriods": self.throttled_periods,
+                "ThrottledTime": self.throttled_ns,
                 "Percent": self.user_percent + self.system_percent,
                 "Measured": list(&["System Mode", "User Mode", "Percent", "Total Ticks"]),
             },
@@ -167,13 +192,12 @@ fn read(
     told: &BTreeMap<String, Told>,
 ) -> Value {
     let mhz = responder.host.cpu_mhz();
-    let processes = process::usage();
     let mut tasks = Map::new();
     let (mut sum, mut latest) = (Used::default(), 0);
     for name in wanted {
         let now = now_ns();
         let found = told.get(name).map(Told::figures);
-        let found = found.or_else(|| Some(figures(members(&listing.root, name, &processes)?)));
+        let found = found.or_else(|| Some(figures(members(&listing.root, name)?)));
         let Some(Figures { mut used, pids, spent, since }) = found else { continue };
         let sample = Sample { at_ns: now, spent };
         let before = responder.samples.take(id, name, sample).or(since);
@@ -186,27 +210,20 @@ fn read(
 }
 
 /// A running task: its supervisor's descendants, and its control groups.
-fn members(root: &Path, task: &str, processes: &[Usage]) -> Option<Members> {
+fn members(root: &Path, task: &str) -> Option<Members> {
     let control = TaskDirs::beneath(root, task).control;
     let start = files::read_start(&control).ok().flatten().filter(|start| start.supervisor.runs())?;
-    let mut known = vec![start.supervisor.pid];
-    let mut members = Vec::new();
-    // A parent may stand behind its child: as many rounds as there are generations.
-    loop {
-        let found: Vec<Usage> = processes
-            .iter()
-            .filter(|process| known.contains(&process.parent) && !known.contains(&process.pid))
-            .copied()
-            .collect();
-        if found.is_empty() {
-            return Some(Members { processes: members, groups: start.groups });
-        }
-        known.extend(found.iter().map(|process| process.pid));
-        members.extend(found);
-    }
+    Some(Members { processes: processes::descendants(start.supervisor.pid), groups: start.groups })
 }
 
 impl Samples {
+    /// A task's time on processors when it was last looked at, s.
+    pub(crate) fn busy_seconds(&self, id: AllocId, task: &str) -> f64 {
+        let samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Sample { spent, .. } = samples.get(&(id, task.to_owned())).copied().unwrap_or_default();
+        (spent.user_us + spent.system_us) as f64 / 1e6
+    }
+
     /// Notes what is used now and says what was used when it was last noted.
     fn take(&self, id: AllocId, task: &str, now: Sample) -> Option<Sample> {
         let mut samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -256,7 +273,7 @@ fn figures(members: Members) -> Figures {
     let mut all = Used::default();
     let percent = |ticks: u64, seconds: f64| ticks as f64 / per_second / seconds.max(0.01) * 100.0;
     for process in &members.processes {
-        let lifetime = process::age_seconds(process, per_second);
+        let lifetime = processes::age_seconds(process, per_second);
         let rss = process.rss_pages.saturating_mul(page);
         let used = Used {
             rss,

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use nix::sys::statvfs::statvfs;
 use serde_json::{Value, json};
-use sysinfo::Disks;
+use sysinfo::{DiskRefreshKind, Disks};
 
 use crate::clock::now_ns;
 use crate::fingerprint::memory;
@@ -23,10 +23,21 @@ struct Times {
     idle: u64,
 }
 
+impl CpuTimes {
+    /// How long a processor has been busy since boot, s.
+    pub(crate) fn busy_seconds(&self, cpu: &str) -> f64 {
+        let times =
+            self.0.lock().unwrap_or_else(PoisonError::into_inner).get(cpu).copied().unwrap_or_default();
+        // /proc/stat counts in hundredths of a second.
+        (times.user + times.system) as f64 / 100.0
+    }
+}
+
 /// The host's figures.
-pub(crate) async fn host(responder: &Arc<Responder>) -> Value {
-    let responder = Arc::clone(responder);
-    tokio::task::spawn_blocking(move || read(&responder)).await.unwrap_or_default()
+pub(crate) async fn host(responder: &Arc<Responder>) -> Arc<Value> {
+    let shared = Arc::clone(responder);
+    let measure = async { tokio::task::spawn_blocking(move || read(&shared)).await.unwrap_or_default() };
+    responder.host_stats.or_measure(measure).await
 }
 
 fn read(responder: &Responder) -> Value {
@@ -35,7 +46,7 @@ fn read(responder: &Responder) -> Value {
     let mhz = responder.host.cpu_mhz();
     let cpus = cpus(&responder.cpu_times, mhz);
     let ticks: f64 = cpus.iter().filter_map(|cpu| cpu["TotalTicks"].as_f64()).sum();
-    let disks = Disks::new_with_refreshed_list();
+    let disks = Disks::new_with_refreshed_list_specifics(DiskRefreshKind::nothing());
     let shown = |disk: &sysinfo::Disk| volume(disk.name().to_string_lossy().as_ref(), disk.mount_point());
     json!({
         "Timestamp": now_ns(),

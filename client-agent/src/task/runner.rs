@@ -345,6 +345,12 @@ impl TaskRunner {
     async fn ended(&mut self, exit: &ExitResult) -> Result<(), Abandoned> {
         let task = self.task();
         let policy = self.policy(&task);
+        if exit.oom_killed {
+            self.means
+                .host
+                .tallies
+                .count(self.alloc.borrow().id, &self.place.name, |tally| tally.oom_kills += 1);
+        }
         self.row.exited(exit, &policy, now_ns());
         tracing::info!(
             task = self.place.name,

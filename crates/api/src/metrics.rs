@@ -20,9 +20,12 @@ shape! {
     Counter {
         "Count" count: u64,
         "Labels" labels: BTreeMap<String, String>,
+        "Max" max: f64,
         "Mean" mean: f64,
+        "Min" min: f64,
         "Name" name: String,
         "Rate" rate: f64,
+        "Stddev" stddev: f64,
         "Sum" sum: f64,
     }
     /// Something that is measured again and again.

@@ -138,6 +138,7 @@ pub(crate) async fn run(inner: Arc<Inner>) {
 pub(crate) async fn stand(inner: &Inner) -> Result<(), Fatal<u64>> {
     // For itself.
     inner.patience.voted();
+    crate::timers::CANDIDATE.add(1);
     inner.core.trigger().elect().await
 }
 

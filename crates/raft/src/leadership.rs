@@ -77,6 +77,7 @@ pub(crate) async fn watch_core(
         let (leadership, problem) = {
             let metrics = metrics.borrow_and_update();
             if let Some(ago_ms) = metrics.millis_since_quorum_ack {
+                crate::timers::LAST_CONTACT.observe(Duration::from_millis(ago_ms));
                 contact.heard_before(Duration::from_millis(ago_ms));
             }
             let mut leadership = leadership_of(&metrics, me, *missing.borrow_and_update());

@@ -35,6 +35,7 @@ mod stats;
 mod store;
 mod subscription;
 mod thread;
+mod timers;
 mod transfer;
 mod type_config;
 mod voters;

@@ -148,13 +148,7 @@ impl Config {
 
     /// The agent's name: `name`, or the host name when it is empty.
     pub fn node_name(&self) -> String {
-        if !self.name.is_empty() {
-            return self.name.clone();
-        }
-        match nix::unistd::gethostname() {
-            Ok(name) if !name.is_empty() => name.to_string_lossy().into_owned(),
-            _ => "localhost".to_owned(),
-        }
+        if self.name.is_empty() { host_name() } else { self.name.clone() }
     }
 
     /// Directory of the server's state: `server.data_dir` or `<data_dir>/server`.
@@ -255,6 +249,13 @@ pub enum ConfigError {
         /// Block and key, joined by dots.
         what: String,
     },
+}
+
+pub(crate) fn host_name() -> String {
+    match nix::unistd::gethostname() {
+        Ok(name) if !name.is_empty() => name.to_string_lossy().into_owned(),
+        _ => "localhost".to_owned(),
+    }
 }
 
 fn place(file: &std::path::Path, line: u32) -> String {

@@ -1,14 +1,23 @@
-//! The metrics of this process: counters, gauges and summaries under the original's names.
+//! The metrics of this process: counters, gauges and summaries under Nomad's names.
 //!
-//! A handle is looked up once and kept; using it is a few atomic operations without a lock. Names and labels are not
-//! configured anywhere, and nothing is pushed: `/v1/metrics` renders what is there.
+//! Events are recorded through a handle that is looked up once; using it is a few atomic operations without a lock.
+//! Whatever can be read from the state or the kernel is read by a [`Collector`], and only for a scrape. Nothing is pushed.
 
-mod render;
+mod json;
+mod process;
+mod prometheus;
+mod scrape;
+mod statics;
 mod summary;
 
+pub use process::Process;
+pub use scrape::{Collector, Labels, Scrape, job_labels};
+pub use statics::{Events, Timer, Timing};
+
+use crate::config::{Config, Telemetry};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock, PoisonError, RwLock};
+use std::sync::{Arc, LazyLock, OnceLock, PoisonError, RwLock, Weak};
 use std::time::{Duration, Instant};
 use summary::Window;
 
@@ -25,6 +34,15 @@ struct Inner {
     started: Instant,
     series: RwLock<BTreeMap<Key, Series>>,
     dropped: AtomicU64,
+    collectors: RwLock<Vec<Weak<dyn Collector>>>,
+    settings: OnceLock<Settings>,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Settings {
+    telemetry: Telemetry,
+    /// Value of the label `host`.
+    host: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,13 +68,41 @@ impl Metrics {
     /// An empty registry of its own, for tests.
     pub fn new() -> Metrics {
         let (series, dropped) = (RwLock::default(), AtomicU64::new(0));
-        Metrics(Arc::new(Inner { started: Instant::now(), series, dropped }))
+        Metrics(Arc::new(Inner {
+            started: Instant::now(),
+            series,
+            dropped,
+            collectors: RwLock::default(),
+            settings: OnceLock::new(),
+        }))
     }
 
     /// The registry of this process.
     pub fn global() -> &'static Metrics {
         static GLOBAL: LazyLock<Metrics> = LazyLock::new(Metrics::new);
         &GLOBAL
+    }
+
+    /// Takes the `telemetry` block. Only the first call counts; it has to come before anything is recorded.
+    pub fn configure(&self, config: &Config) {
+        let telemetry = config.telemetry.clone();
+        let name = if telemetry.use_node_name { config.node_name() } else { crate::config::host_name() };
+        let host = (!telemetry.disable_hostname).then_some(name);
+        self.0.settings.get_or_init(|| Settings { telemetry, host });
+    }
+
+    /// The label `host`, which all of Nomad's series have; empty with `disable_hostname`.
+    pub fn host_label(&self) -> Vec<(&str, &str)> {
+        let host = self.0.settings.get().and_then(|settings| settings.host.as_deref());
+        host.map(|host| ("host", host)).into_iter().collect()
+    }
+
+    /// Asks a collector at every scrape, for as long as it lives.
+    pub fn register(&self, collector: &Arc<impl Collector + 'static>) {
+        let mut collectors = self.0.collectors.write().unwrap_or_else(PoisonError::into_inner);
+        collectors.retain(|known| known.strong_count() > 0);
+        let collector = Arc::downgrade(collector);
+        collectors.push(collector);
     }
 
     /// The counter of that name, made at the first call. Names are dotted: `nomad.client.allocs.complete`.
@@ -87,7 +133,7 @@ impl Metrics {
         }
     }
 
-    /// The summary of that name. Durations are milliseconds, as the original's are.
+    /// The summary of that name. Durations are milliseconds, as Nomad's are.
     pub fn summary(&self, name: &str, labels: &[(&str, &str)]) -> Summary {
         let made = self.find_or_insert(
             name,
@@ -158,13 +204,7 @@ fn key(name: &str, labels: &[(&str, &str)]) -> Key {
 
 /// A number that only grows.
 #[derive(Debug, Clone, Default)]
-pub struct Counter(Arc<CounterCells>);
-
-#[derive(Debug, Default)]
-struct CounterCells {
-    calls: AtomicU64,
-    sum: AtomicU64,
-}
+pub struct Counter(Arc<AtomicU64>);
 
 impl Counter {
     /// Add one.
@@ -174,13 +214,12 @@ impl Counter {
 
     /// Add `by`.
     pub fn add(&self, by: u64) {
-        self.0.calls.fetch_add(1, Ordering::Relaxed);
-        self.0.sum.fetch_add(by, Ordering::Relaxed);
+        self.0.fetch_add(by, Ordering::Relaxed);
     }
 
     /// The total.
     pub fn total(&self) -> u64 {
-        self.0.sum.load(Ordering::Relaxed)
+        self.0.load(Ordering::Relaxed)
     }
 }
 

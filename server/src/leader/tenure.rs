@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::worker::{self, Verdict};
 use crate::app::{App, CommandError};
+use crate::metrics::timers;
 
 /// Batches between raft and the controllers; a tenure that falls further behind is rebuilt from a snapshot.
 const CAPACITY: usize = 16_384;
@@ -51,6 +52,7 @@ pub(crate) async fn watch_leadership(app: Arc<App>, cancel: CancellationToken) {
                 },
                 () = serve_term(&app, term) => {}
             }
+            timers::LEADERSHIP_LOST.add(1);
             continue;
         }
         tokio::select! {
@@ -62,6 +64,7 @@ pub(crate) async fn watch_leadership(app: Arc<App>, cancel: CancellationToken) {
 
 /// Tenures of one term: a new one after each gap, until the term ends and drops this future.
 async fn serve_term(app: &Arc<App>, term: u64) {
+    timers::LEADERSHIP_WON.add(1);
     tracing::info!(term, "leadership won");
     loop {
         match begin(app, term).await {
@@ -79,6 +82,7 @@ async fn serve_term(app: &Arc<App>, term: u64) {
 /// Begins a tenure that nobody has held: what an earlier one has under way, this server's own too, is refused from then
 /// on. After a restore of a snapshot the state may know of higher ones than the term.
 async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
+    let _timing = timers::BEGIN_TENURE.start();
     let tenure = term.max(app.state().tenure() + 1);
     let committed = app.propose(Command::BeginTenure { tenure }).await?;
     match committed.outcome {
@@ -175,6 +179,7 @@ impl<'a> Tenure<'a> {
         state: &State,
         done: mpsc::UnboundedSender<(Delivery, Verdict)>,
     ) -> Self {
+        let _timing = timers::REBUILD.start();
         app.liveness.clear();
         let ids = |down: bool| state.nodes().filter(move |node| node.silent() == down).map(|node| node.id);
         let mut tenure = Tenure {

@@ -9,6 +9,7 @@ use state::{Command, Refusal, State};
 use tracing::Instrument;
 
 use crate::app::{App, CommandError};
+use crate::metrics::timers;
 
 /// How long the successor of an evaluation that nobody could finish waits, ns.
 const FOLLOW_UP_WAIT_NS: i64 = 60_000_000_000;
@@ -24,6 +25,7 @@ pub(crate) enum Verdict {
 
 /// Processes an evaluation on behalf of a tenure.
 pub(crate) async fn process(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -> Verdict {
+    let _timing = timers::delivered(&eval, app.clock.now_ns());
     let span = tracing::info_span!("scheduler.process", eval = %eval.id.short(), job = %eval.job_id);
     runtime::trace::set_parent(&span, &eval.trace);
     async {
@@ -63,14 +65,15 @@ async fn attempt(app: &App, tenure: u64, state: &State, eval: &Evaluation) -> Re
     let before = app.clock.ticks();
     let mut decision = scheduler::process(state, eval, &context);
     let elapsed = app.clock.ticks().since(before);
-    app.metrics.summary("nomad.worker.invoke_scheduler", &[]).observe_duration(elapsed);
+    timers::scheduled(&eval.kind, elapsed);
     let elapsed_ns = i64::try_from(elapsed.as_nanos()).unwrap_or(i64::MAX).max(1);
     let seen = decision.eval.failed_tg_allocs.iter_mut().chain(&mut decision.eval.placed_metrics);
     for (_, metric) in seen {
         metric.allocation_time_ns = elapsed_ns;
     }
     let (plan, evals) = decision.into_parts();
-    let Some(Step { command, trimmed }) = plan_check::step(&app.state(), tenure, plan, evals) else {
+    let step = timers::CHECK_PLAN.time(|| plan_check::step(&app.state(), tenure, plan, evals));
+    let Some(Step { command, trimmed }) = step else {
         tracing::debug!("a plan no longer fits");
         return Ok(false);
     };
@@ -83,6 +86,7 @@ async fn attempt(app: &App, tenure: u64, state: &State, eval: &Evaluation) -> Re
         }
         _ => tracing::info_span!("eval.update"),
     };
+    let _timing = timers::submitted(&command);
     let committed = app.propose(command).instrument(span).await?;
     plan_check::done(committed.outcome, trimmed).map_err(refused)
 }

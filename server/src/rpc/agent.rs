@@ -26,6 +26,7 @@ use super::peer::malformed;
 use super::questions::Questions;
 use crate::app::nodes::secret_hash;
 use crate::app::{App, CommandError};
+use crate::metrics::timers;
 use crate::sessions::{Seat, Sessions};
 
 /// Messages that may wait for an agent.
@@ -58,6 +59,7 @@ impl NodeAgent for AgentService {
         &self,
         request: Request<Streaming<AgentMessage>>,
     ) -> Result<Response<ToAgentStream>, Status> {
+        timers::SESSIONS.add(1);
         let (sender, receiver) = mpsc::channel(QUEUE);
         let (app, cancel) = (self.app.clone(), self.cancel.clone());
         let messages = request.into_inner();
@@ -141,6 +143,7 @@ async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
     check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
     let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
+    let _timing = timers::REGISTER_NODE.start();
     match app.register_node(node).await {
         Ok(_) => Ok(Agent { node_id, secret_hash }),
         Err(error) => Err(not_registered(&error)),
@@ -201,6 +204,7 @@ async fn push_desired(
 
 /// A node's allocations that its agent has to know, and the trace of the newest.
 fn desired(state: &State, node: NodeId) -> (Vec<AllocRef>, String) {
+    let _timing = timers::DESIRED_SET.start();
     let allocs: Vec<_> = state.allocs_of_node(node).collect();
     let trace = allocs.iter().max_by_key(|alloc| alloc.alloc_modify_index).map(|alloc| alloc.trace.clone());
     let reference = |alloc: &&std::sync::Arc<model::Allocation>| AllocRef {
@@ -256,6 +260,7 @@ async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), S
 }
 
 async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Result<StatusAck, Status> {
+    let _timing = timers::UPDATE_ALLOCS.start();
     let updates: Result<Vec<AllocUpdate>, _> = batch.updates.iter().map(|update| decode(update)).collect();
     let updates = updates.map_err(malformed("update"))?;
     let ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
@@ -273,6 +278,7 @@ async fn send_bodies(
     to_agent: &mpsc::Sender<ServerMessage>,
 ) -> Result<(), Status> {
     let state = app.state();
+    let _timing = timers::SEND_ALLOCS.start();
     let mut parts = Vec::new();
     for job in &want.jobs {
         let key = JobKey::new(&job.namespace, &job.job_id);

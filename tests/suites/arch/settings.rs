@@ -4,9 +4,6 @@
 use std::fs;
 use std::path::Path;
 
-/// Keys that say what is always so here.
-const ALWAYS_SO: [&str; 1] = ["disable_hostname"];
-
 /// A key: the block it stands in, its name, and what it holds.
 struct Key {
     block: String,
@@ -62,7 +59,7 @@ fn every_key_is_read_or_named_at_the_start() {
     // What only checks or tests a key does nothing with it.
     let idle = ["validate.rs", "tests.rs", "unsupported.rs"];
     let reads = |path: &Path| {
-        let rooms = ["crates/runtime/src", "cli/src/agent", "client-agent/src"];
+        let rooms = ["crates/runtime/src", "cli/src/agent", "client-agent/src", "server/src/metrics"];
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         rooms.iter().any(|room| path.starts_with(root.join(room))) && !idle.contains(&name.as_str())
     };
@@ -72,7 +69,7 @@ fn every_key_is_read_or_named_at_the_start() {
     let idle = |key: &&Key| {
         !is_read(&key.name, &code) && !listed(&key.name) && !in_listed(&keys, &key.block, &listed)
     };
-    let idle = keys.iter().filter(idle).filter(|key| !ALWAYS_SO.contains(&key.name.as_str()));
+    let idle = keys.iter().filter(idle);
     let idle: Vec<String> = idle.map(|key| format!("{}.{}", key.block, key.name)).collect();
     assert!(idle.is_empty(), "nothing reads these keys, and nothing says so: {idle:#?}");
 }

@@ -24,7 +24,8 @@ pub(super) async fn ask(engine: &Engine, container: &str) -> Option<Consumption>
 }
 
 fn consumption(stats: ContainerStatsResponse) -> Consumption {
-    let cpu = stats.cpu_stats.and_then(|cpu| cpu.cpu_usage).unwrap_or_default();
+    let cpu = stats.cpu_stats.unwrap_or_default();
+    let (throttled, cpu) = (cpu.throttling_data.unwrap_or_default(), cpu.cpu_usage.unwrap_or_default());
     let us = |ns: Option<u64>| ns.unwrap_or(0) / 1000;
     let ContainerMemoryStats { usage, max_usage, stats: parts, .. } = stats.memory_stats.unwrap_or_default();
     let parts = parts.unwrap_or_default();
@@ -33,6 +34,8 @@ fn consumption(stats: ContainerStatsResponse) -> Consumption {
     Consumption {
         user_us: us(cpu.usage_in_usermode),
         system_us: us(cpu.usage_in_kernelmode),
+        throttled_periods: throttled.throttled_periods.unwrap_or(0),
+        throttled_ns: throttled.throttled_time.unwrap_or(0),
         rss: part(["rss", "anon"]),
         cache: part(["cache", "file"]),
         swap: part(["swap", "swap"]),

@@ -93,6 +93,10 @@ impl TaskRunner {
         match started {
             Ok(handle) => {
                 tracing::info!(parent: &span, pid = handle.pid(), "task started");
+                self.means
+                    .host
+                    .tallies
+                    .count(self.alloc.borrow().id, &self.place.name, |tally| tally.starts += 1);
                 self.handle = Some(handle);
                 self.row.started(now_ns());
                 self.keep().instrument(span).await

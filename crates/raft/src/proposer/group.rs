@@ -31,11 +31,14 @@ struct Waiting {
     answers: Vec<Answer>,
     /// Its place in flight.
     _permit: OwnedSemaphorePermit,
+    _timing: runtime::metrics::Timing<'static>,
 }
 
 impl Group {
     pub(super) fn new(commands: Vec<Envelope>, answers: Vec<Answer>, permit: OwnedSemaphorePermit) -> Group {
-        let waiting = Mutex::new(Some(Waiting { answers, _permit: permit }));
+        crate::timers::PROPOSED.add(answers.len() as u64);
+        let _timing = crate::timers::COMMIT.start();
+        let waiting = Mutex::new(Some(Waiting { answers, _permit: permit, _timing }));
         Group { waiting, appended: AtomicBool::new(false), commands: Mutex::new(Some(commands)) }
     }
 

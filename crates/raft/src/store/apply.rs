@@ -74,6 +74,7 @@ impl From<io::Error> for Stop {
 /// # Errors
 /// An entry cannot be read.
 pub(crate) fn apply_commands(base: &State, mut range: Vec<Commands>) -> Result<Done, Unreadable> {
+    let _timing = crate::timers::APPLY.start();
     match in_place(base, &mut range, State::apply)? {
         Some(done) => Ok(done),
         None => one_by_one(base, &range, State::apply),

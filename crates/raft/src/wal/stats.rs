@@ -20,6 +20,7 @@ pub(crate) struct WalStats {
 
 impl WalStats {
     pub(crate) fn synced(&self, took: Duration, entries: usize) {
+        crate::timers::SYNC.observe(took);
         self.syncs.fetch_add(1, Ordering::Relaxed);
         self.entries.fetch_add(entries as u64, Ordering::Relaxed);
         let mut recent = lock(&self.recent);

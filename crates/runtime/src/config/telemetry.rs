@@ -11,9 +11,17 @@ use std::time::Duration;
 pub struct Telemetry {
     /// Whether `/v1/metrics?format=prometheus` answers. Default false.
     pub prometheus_metrics: bool,
-    /// Leave the host name out of gauge names. Always so here.
+    /// Leave out the label `host`.
     pub disable_hostname: bool,
-    /// How often gauges are refreshed. Default 1 s.
+    /// The label `host` holds the agent's name in place of the machine's.
+    pub use_node_name: bool,
+    /// Beginnings of dotted names, behind `+` to serve them and behind `-` to leave them out.
+    pub prefix_filter: Vec<String>,
+    /// Whether names that no filter matches are served. Default true.
+    pub filter_default: bool,
+    /// Leave out the summaries of dispatched jobs.
+    pub disable_dispatched_job_summary_metrics: bool,
+    /// How long a client agent uses a measurement again. Default 1 s.
     #[serde(with = "duration")]
     pub collection_interval: Duration,
     /// Whether allocations' use of resources is published. Default false.
@@ -27,9 +35,24 @@ impl Default for Telemetry {
         Telemetry {
             prometheus_metrics: false,
             disable_hostname: false,
+            use_node_name: false,
+            prefix_filter: Vec::new(),
+            filter_default: true,
+            disable_dispatched_job_summary_metrics: false,
             collection_interval: Duration::from_secs(1),
             publish_allocation_metrics: false,
             publish_node_metrics: false,
         }
+    }
+}
+
+impl Telemetry {
+    /// Whether a metric is served. The longest matching filter decides, and `-` wins over an equal `+`.
+    pub(crate) fn allows(&self, name: &str) -> bool {
+        let matching = self.prefix_filter.iter().filter_map(|filter| {
+            let prefix = filter.strip_prefix(['+', '-']).filter(|prefix| name.starts_with(prefix))?;
+            Some((prefix.len(), filter.starts_with('-')))
+        });
+        matching.max().map_or(self.filter_default, |(_, blocked)| !blocked)
     }
 }

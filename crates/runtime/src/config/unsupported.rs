@@ -73,17 +73,13 @@ const IGNORED: &[&str] = &[
     "server.start_timeout",
     "telemetry.backwards_compatible_metrics",
     "telemetry.disable_allocation_hook_metrics",
-    "telemetry.disable_dispatched_job_summary_metrics",
     "telemetry.disable_quota_utilization_metrics",
     "telemetry.disable_rpc_rate_metrics_labels",
     "telemetry.disable_tagged_metrics",
-    "telemetry.filter_default",
     "telemetry.in_memory_collection_interval",
     "telemetry.in_memory_retention_period",
     "telemetry.include_alloc_metadata_in_metrics",
     "telemetry.include_namespace_metrics",
-    "telemetry.prefix_filter",
-    "telemetry.use_node_name",
 ];
 
 /// Accepted and shown by the API, but nothing reads them: a warning when set. `tests/suites/arch` fails for a key that is
@@ -113,9 +109,6 @@ const UNREAD: &[&str] = &[
     "server.authoritative_region",
     "server.max_heartbeats_per_second",
     "server.rejoin_after_leave",
-    "telemetry.collection_interval",
-    "telemetry.publish_allocation_metrics",
-    "telemetry.publish_node_metrics",
 ];
 
 /// The same for switches that are on by default: a warning when one is switched off.

@@ -63,7 +63,7 @@ fn both_forms_hold_every_series() {
     metrics.counter("nomad.jobs", &[]).add(3);
     metrics.gauge("nomad.client.allocs.running", &[("node_id", "a\"b")]).set(2.0);
     metrics.summary("nomad.raft.commit", &[]).observe_duration(Duration::from_millis(4));
-    let json = metrics.to_json(&Clock::fixed(1_795_224_057_000_000_000));
+    let json = serde_json::json!(metrics.to_json(&Clock::fixed(1_795_224_057_000_000_000)));
     assert_eq!(json["Timestamp"], "2026-11-21 01:20:50 +0000 UTC");
     assert_eq!(
         (&json["Counters"][0]["Name"], &json["Counters"][0]["Sum"]),
@@ -86,7 +86,7 @@ fn a_label_with_endless_values_is_bounded() {
         metrics.gauge("g", &[("n", &n.to_string())]).set(1.0);
     }
     assert_eq!(metrics.entries().len(), SERIES_LIMIT);
-    let json = metrics.to_json(&Clock::fixed(0));
+    let json = serde_json::json!(metrics.to_json(&Clock::fixed(0)));
     let gauges = json["Gauges"].as_array().unwrap();
-    assert_eq!(gauges.last().unwrap()["Value"], 5);
+    assert_eq!(gauges.last().unwrap()["Value"], 5.0);
 }

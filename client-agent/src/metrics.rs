@@ -1,0 +1,124 @@
+//! A client agent's metrics under Nomad's names, measured for a scrape. `docs/monitoring.md` lists them.
+
+mod host;
+mod node;
+pub(crate) mod tally;
+mod tasks;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::time::Duration;
+
+use futures::StreamExt;
+use model::AllocId;
+use runtime::metrics::{Collector, Metrics, Scrape};
+use serde::Deserialize;
+use serde_json::Value;
+use tokio::runtime::Handle;
+
+use crate::http::responder::Responder;
+use crate::stats::recent::Recent;
+use crate::{api_client, stats};
+
+/// How long a scrape waits for the host's disks, and again for the drivers. Prometheus gives up after 10 s.
+const MEASURE_PATIENCE: Duration = Duration::from_secs(4);
+/// How long a scrape waits for the servers.
+const SERVER_PATIENCE: Duration = Duration::from_millis(500);
+/// Allocations that are measured at a time.
+const ALLOCS_AT_ONCE: usize = 8;
+
+/// Collects the metrics of one client agent.
+pub(crate) struct ClientMetrics {
+    responder: Arc<Responder>,
+    runtime: Handle,
+    usage: Arc<Recent<BTreeMap<AllocId, Value>>>,
+    /// The servers' last answer, which stays while they cannot be reached.
+    standing: Mutex<Standing>,
+}
+
+/// The labels of a node that only the servers know.
+#[derive(Clone, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Standing {
+    status: String,
+    scheduling_eligibility: String,
+}
+
+impl Collector for ClientMetrics {
+    fn collect(&self, scrape: &mut Scrape) {
+        let (node, standing) = (self.responder.host.node.now(), self.standing());
+        let id = node.id.text();
+        let labels = [
+            ("node_id", id.as_str()),
+            ("datacenter", &node.datacenter),
+            ("node_class", if node.node_class.is_empty() { "none" } else { &node.node_class }),
+            ("node_pool", &node.node_pool),
+            ("node_status", &standing.status),
+            ("node_scheduling_eligibility", &standing.scheduling_eligibility),
+        ];
+        node::collect(&node, &self.responder.directory, &scrape.labels(labels), scrape);
+        let responder = Arc::clone(&self.responder);
+        if scrape.telemetry().publish_node_metrics
+            && let Some(stats) =
+                self.wait(MEASURE_PATIENCE, async move { stats::host::host(&responder).await })
+        {
+            host::collect(&self.responder, &stats, &labels, scrape);
+        }
+        let usage = scrape.telemetry().publish_allocation_metrics.then(|| self.usage()).flatten();
+        tasks::collect(&self.responder, &usage.unwrap_or_default(), scrape);
+    }
+}
+
+impl ClientMetrics {
+    /// Adds the agent to the metrics of this process until the result is dropped.
+    pub(crate) fn register(responder: &Arc<Responder>, interval: Duration) -> Arc<Self> {
+        let standing = Standing { status: "initializing".into(), scheduling_eligibility: "eligible".into() };
+        let collector = Arc::new(ClientMetrics {
+            responder: Arc::clone(responder),
+            runtime: Handle::current(),
+            usage: Arc::new(Recent::new(interval)),
+            standing: Mutex::new(standing),
+        });
+        Metrics::global().register(&collector);
+        collector
+    }
+
+    fn standing(&self) -> Standing {
+        let node = self.responder.host.node.now();
+        let answer = self.wait(SERVER_PATIENCE, async move {
+            let answer =
+                api_client::get(&node.http_addr, &format!("/v1/node/{}?stale", node.id)).await.ok()?;
+            serde_json::from_slice(&answer.whole().await.ok()?).ok()
+        });
+        let mut last = self.standing.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(standing) = answer.flatten() {
+            *last = standing;
+        }
+        last.clone()
+    }
+
+    fn usage(&self) -> Option<Arc<BTreeMap<AllocId, Value>>> {
+        let mut measurements = Vec::new();
+        for (id, listing) in self.responder.directory.all() {
+            if !listing.update.borrow().client_status.terminal() {
+                let responder = Arc::clone(&self.responder);
+                measurements
+                    .push(async move { (id, stats::alloc::usage(&responder, id, &listing, "").await) });
+            }
+        }
+        let all = futures::stream::iter(measurements).buffer_unordered(ALLOCS_AT_ONCE).collect();
+        let recent = Arc::clone(&self.usage);
+        self.wait(MEASURE_PATIENCE, async move { recent.or_measure(all).await })
+    }
+
+    /// Blocks until the agent's runtime has done the work; `None` when that takes too long.
+    fn wait<T: Send + 'static>(
+        &self,
+        patience: Duration,
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> Option<T> {
+        let (done, result) = mpsc::channel();
+        let task = self.runtime.spawn(async move { done.send(work.await).is_ok() });
+        result.recv_timeout(patience).inspect_err(|_| task.abort()).ok()
+    }
+}

@@ -1,0 +1,116 @@
+//! One reading of all series: those that are recorded, and those that collectors compute for it.
+
+use super::summary::{Totals, quantile};
+use super::{Metrics, Series, Settings};
+use crate::config::Telemetry;
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError};
+use tokio::runtime::{Handle, RuntimeFlavor};
+
+/// Labels by name, shared between the series that have them.
+pub type Labels = Arc<BTreeMap<String, String>>;
+
+/// Computes series when they are asked for.
+pub trait Collector: Send + Sync {
+    /// Adds its series. May block.
+    fn collect(&self, scrape: &mut Scrape);
+}
+
+/// The series of one answer.
+#[derive(Debug)]
+pub struct Scrape {
+    settings: Settings,
+    pub(super) series: BTreeMap<String, Vec<(Labels, Reading)>>,
+    dropped: u64,
+}
+
+#[derive(Debug)]
+pub(super) enum Reading {
+    Gauge(f64),
+    Counter(f64),
+    /// With the quantiles 0.5, 0.9 and 0.99.
+    Summary(Box<(Totals, [f64; 3])>),
+}
+
+impl Scrape {
+    /// The agent's `telemetry` block.
+    pub fn telemetry(&self) -> &Telemetry {
+        &self.settings.telemetry
+    }
+
+    /// These labels and `host`.
+    pub fn labels<'a>(&self, pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Labels {
+        let host = self.settings.host.iter().map(|host| ("host".to_owned(), host.clone()));
+        Arc::new(pairs.into_iter().map(|(name, value)| (name.into(), value.into())).chain(host).collect())
+    }
+
+    /// Adds a gauge.
+    pub fn gauge(&mut self, name: &str, labels: &Labels, value: f64) {
+        self.add(name, labels, Reading::Gauge(value));
+    }
+
+    /// Adds a counter with its total.
+    pub fn counter(&mut self, name: &str, labels: &Labels, total: f64) {
+        self.add(name, labels, Reading::Counter(total));
+    }
+
+    /// Counts series that a collector left out because they are too many.
+    pub fn leave_out(&mut self, series: usize) {
+        self.dropped += series as u64;
+    }
+
+    fn add(&mut self, name: &str, labels: &Labels, reading: Reading) {
+        let series = (Arc::clone(labels), reading);
+        if let Some(known) = self.series.get_mut(name) {
+            known.push(series);
+        } else if self.settings.telemetry.allows(name) {
+            self.series.insert(name.to_owned(), vec![series]);
+        }
+    }
+}
+
+/// The labels that name a job, and for a dispatched or periodic child its parent.
+pub fn job_labels<'a>(namespace: &'a str, job: &'a str, parent: &'a str) -> Vec<(&'a str, &'a str)> {
+    let mut labels = vec![("namespace", namespace), ("job", job)];
+    if !parent.is_empty() {
+        labels.push(("parent_id", parent));
+        labels.extend(job.rsplit_once("/dispatch-").map(|(_, id)| ("dispatch_id", id)));
+        labels.extend(job.rsplit_once("/periodic-").map(|(_, id)| ("periodic_id", id)));
+    }
+    labels
+}
+
+impl Metrics {
+    /// Reads all series and renders them. Other tasks of the calling thread move to another one meanwhile.
+    pub(super) fn scrape<T>(&self, render: impl FnOnce(Scrape) -> T) -> T {
+        match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
+            Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(|| render(self.read())),
+            _ => render(self.read()),
+        }
+    }
+
+    fn read(&self) -> Scrape {
+        let settings = self.0.settings.get().cloned().unwrap_or_default();
+        let mut scrape = Scrape { settings, series: BTreeMap::new(), dropped: self.dropped() };
+        let collectors = self.0.collectors.read().unwrap_or_else(PoisonError::into_inner).clone();
+        for collector in collectors.iter().filter_map(std::sync::Weak::upgrade) {
+            collector.collect(&mut scrape);
+        }
+        for (key, series) in self.entries() {
+            let reading = match series {
+                Series::Gauge(gauge) => Reading::Gauge(gauge.value()),
+                Series::Counter(counter) => Reading::Counter(counter.total() as f64),
+                Series::Summary(summary) => {
+                    let sorted = summary.0.sorted();
+                    let quantiles = [0.5, 0.9, 0.99].map(|share| quantile(&sorted, share));
+                    Reading::Summary(Box::new((summary.0.totals(), quantiles)))
+                }
+            };
+            scrape.add(&key.name, &Arc::new(key.labels), reading);
+        }
+        if scrape.dropped > 0 {
+            scrape.gauge("nomad.metrics.dropped_series", &Labels::default(), scrape.dropped as f64);
+        }
+        scrape
+    }
+}
