@@ -15,7 +15,7 @@ mod server;
 mod settings;
 mod sockets;
 
-pub(crate) use client::{END_TASKS_WITH_AGENT, plugin_faults};
+pub(crate) use client::{END_TASKS_WITH_AGENT, client_faults};
 
 use crate::args::AgentArgs;
 use crate::console::Console;
@@ -52,6 +52,11 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         level: config.log_level.clone(),
         json: config.log_json,
         log_file: (!config.log_file.is_empty()).then(|| config.log_file.clone().into()),
+        rotation: trace::Rotation {
+            bytes: config.log_rotate_bytes,
+            age: config.log_rotate_duration,
+            max_files: config.log_rotate_max_files,
+        },
         instance: config.node_name(),
     })?;
     let process = Arc::new(runtime::metrics::Process::started());
@@ -160,8 +165,8 @@ impl Running {
     }
 }
 
-/// SIGHUP reads the log level anew, SIGUSR1 writes the metrics to standard error. Ends with the agent and gives the
-/// trace back, which is shut down last.
+/// SIGHUP reads the log level and opens the log file anew, SIGUSR1 writes the metrics to standard error. Ends with the
+/// agent and gives the trace back, which is shut down last.
 async fn on_signals(args: AgentArgs, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
     let (mut reloads, mut dumps) = match (shutdown::reloads(), shutdown::dumps()) {
         (Ok(reloads), Ok(dumps)) => (reloads, dumps),
@@ -183,6 +188,7 @@ async fn on_signals(args: AgentArgs, trace: trace::Trace, end: Shutdown) -> Opti
 }
 
 fn reload(args: &AgentArgs, trace: &trace::Trace) {
+    trace.reopen_log();
     match settings::load(args) {
         Ok(settings) => match trace.set_level(&settings.config.log_level) {
             Ok(()) => {

@@ -176,6 +176,10 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
             let _ = cancelled.run_until_cancelled(docker.collect_images()).await;
         });
     }
+    if let Some(limits) = options.gc {
+        let collecting = crate::gc::watch(Arc::clone(&allocs), limits);
+        tracker.spawn(cancel_parts.clone().run_until_cancelled_owned(collecting));
+    }
     let looking = quota::watch(Arc::clone(&allocs.directory), Duration::from_millis(options.disk_look_ms));
     let cancelled = cancel_parts.clone();
     tracker.spawn(async move {

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::AllocId;
+use model::{AllocId, Node};
 use tokio::sync::watch;
 
 type Held = BTreeMap<(AllocId, String), Vec<u16>>;
@@ -50,15 +50,16 @@ impl Cores {
         self.0.subscribe()
     }
 
-    /// What tasks without cores of their own may run on, of `count`; empty when that is all of them, or when none is
-    /// left: then they share with the others, since they have to run somewhere.
-    pub(crate) fn shared(&self, count: i64) -> Vec<u16> {
+    /// What tasks without cores of their own may run on; empty when that is all of the node's. When none is left they
+    /// share with the others, since they have to run somewhere.
+    pub(crate) fn shared(&self, node: &Node) -> Vec<u16> {
         let held = self.0.borrow();
-        if held.is_empty() {
-            return Vec::new();
-        }
         let taken = |core: &u16| held.values().any(|cores| cores.contains(core));
-        (0..u16::try_from(count.max(0)).unwrap_or(u16::MAX)).filter(|core| !taken(core)).collect()
+        let mut free: Vec<u16> = node.reservable_cores().filter(|core| !taken(core)).collect();
+        if free.is_empty() {
+            free = node.reservable_cores().collect();
+        }
+        if free.len() as i64 == node.resources.cpu_cores { Vec::new() } else { free }
     }
 }
 
@@ -84,16 +85,19 @@ mod tests {
 
     #[test]
     fn what_one_task_has_the_others_lack() {
-        let cores = Cores::default();
-        assert!(cores.shared(4).is_empty());
+        let (cores, mut node) = (Cores::default(), Node::default());
+        node.resources.cpu_cores = 4;
+        assert!(cores.shared(&node).is_empty());
         let first = cores.hold(AllocId::default(), "a", &[0, 1]);
         let second = cores.hold(AllocId::default(), "b", &[3]);
-        assert_eq!(cores.shared(4), [2]);
+        assert_eq!(cores.shared(&node), [2]);
         drop(first);
-        assert_eq!(cores.shared(4), [0, 1, 2]);
-        assert!(cores.shared(0).is_empty());
+        assert_eq!(cores.shared(&node), [0, 1, 2]);
+        assert!(cores.shared(&Node::default()).is_empty());
         drop(second);
-        assert!(cores.shared(4).is_empty());
+        assert!(cores.shared(&node).is_empty());
+        node.reserved.cores.insert(0);
+        assert_eq!(cores.shared(&node), [1, 2, 3]);
     }
 
     #[test]

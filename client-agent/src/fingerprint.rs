@@ -46,6 +46,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     let attributes = &mut node.attributes;
     let hostname = kernel::fingerprint(attributes);
     cpu::fingerprint(options, attributes, &mut node.resources);
+    cpu::reserve(options, attributes, &node.resources, &mut node.reserved);
     memory::fingerprint(options, attributes, &mut node.resources);
     storage::fingerprint(options, attributes, &mut node.resources);
     network::fingerprint(options, attributes, &mut node.resources);
@@ -53,7 +54,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     cgroup::fingerprint(attributes);
     node.cgroup_parent = options.cgroup_parent.clone();
     put(attributes, "nomad.version", &options.compat_version);
-    put(attributes, "nomad.service_discovery", true);
+    put(attributes, "nomad.service_discovery", options.service_discovery);
     put(attributes, "nomad.advertise.address", &options.http_advertise);
     node.name = if options.name.is_empty() { hostname } else { options.name.clone() };
     node

@@ -1,6 +1,6 @@
 //! What an operator decides about a client agent. Reads no file and no environment: the caller has done that.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -45,6 +45,16 @@ pub struct Options {
     pub memory_total_mb: Option<i64>,
     /// Disk of the node, MiB, instead of what is measured.
     pub disk_total_mb: Option<i64>,
+    /// Free disk of the node, MiB, which it offers in place of all of it.
+    pub disk_free_mb: Option<i64>,
+    /// Speed of its network, Mbit/s.
+    pub network_mbits: Option<i64>,
+    /// The only cores that tasks get; all when empty.
+    pub reservable_cores: BTreeSet<u16>,
+    /// Take jobs whose services have `provider = "nomad"`.
+    pub service_discovery: bool,
+    /// When ended allocations are removed; without limits they stay until the servers forget them.
+    pub gc: Option<crate::gc::GcLimits>,
     /// What of the node is not for tasks.
     pub reserved: ReservedResources,
     /// Directories that jobs may mount, by name.
@@ -154,6 +164,11 @@ impl Default for Options {
             cpu_total_compute: None,
             memory_total_mb: None,
             disk_total_mb: None,
+            disk_free_mb: None,
+            network_mbits: None,
+            reservable_cores: BTreeSet::new(),
+            service_discovery: true,
+            gc: None,
             reserved: ReservedResources::default(),
             host_volumes: BTreeMap::new(),
             volumes: crate::VolumeSettings::default(),

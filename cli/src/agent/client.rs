@@ -4,7 +4,7 @@ use super::data_dir::DataDir;
 use super::error::AgentError;
 use super::sockets::Addresses;
 use client_agent::{
-    ArtifactLimits, BridgeNetwork, CniSettings, DockerSettings, ExecSettings, JavaOptions, Options,
+    ArtifactLimits, BridgeNetwork, CniSettings, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules,
 };
 use model::node::{HostNetwork, HostVolume, ReservedResources};
@@ -24,6 +24,8 @@ pub(super) fn options(
     addresses: &Addresses,
 ) -> Result<Options, AgentError> {
     let client = &config.client;
+    let (network_interface, host_networks) = told(networks(client));
+    let [reserved_cores, reservable_cores] = told(cores(client));
     Ok(Options {
         state_dir: data_dir.client.clone(),
         alloc_dir: data_dir.alloc.clone(),
@@ -38,14 +40,25 @@ pub(super) fn options(
         cpu_total_compute: set(i64::from(client.cpu_total_compute)),
         memory_total_mb: set(i64::try_from(client.memory_total_mb).unwrap_or(i64::MAX)),
         disk_total_mb: set(i64::try_from(client.disk_total_mb).unwrap_or(i64::MAX)),
-        reserved: reserved(&client.reserved)?,
+        disk_free_mb: set(i64::try_from(client.disk_free_mb).unwrap_or(i64::MAX)),
+        reserved: ReservedResources { cores: reserved_cores, ..reserved(&client.reserved)? },
+        reservable_cores,
         host_volumes: host_volumes(client),
         volumes: volume_settings(config, data_dir),
         max_allocs: client.node_max_allocs,
-        host_networks: host_networks(client),
+        host_networks,
         min_dynamic_port: client.min_dynamic_port,
         max_dynamic_port: client.max_dynamic_port,
-        network_interface: Some(client.network_interface.clone()).filter(|name| !name.is_empty()),
+        network_interface: Some(network_interface).filter(|name| !name.is_empty()),
+        network_mbits: set(i64::from(client.network_speed)),
+        service_discovery: client.nomad_service_discovery,
+        gc: Some(GcLimits {
+            interval: client.gc_interval,
+            max_allocs: client.gc_max_allocs as usize,
+            disk_percent: client.gc_disk_usage_threshold,
+            inode_percent: client.gc_inode_usage_threshold,
+            at_once: client.gc_parallel_destroys as usize,
+        }),
         bridge_network: BridgeNetwork {
             name: client.bridge_network_name.clone(),
             subnet: client.bridge_network_subnet.clone(),
@@ -147,8 +160,9 @@ fn isolation(config: &Config, driver: &str) -> Result<ExecSettings, AgentError> 
         .map_err(|error| AgentError::Flag(error.to_string()))
 }
 
-/// What is wrong with the `config` blocks of plugins. Agents start with most of it, as earlier releases have, and warn.
-pub(crate) fn plugin_faults(config: &Config) -> Vec<String> {
+/// What is wrong with plugins and with the values that only a client agent reads. Agents start with most of it, as
+/// earlier releases have, and warn.
+pub(crate) fn client_faults(config: &Config) -> Vec<String> {
     let of = |driver: &str| own(config, driver);
     let mut faults = RawExecSettings::read(&of("raw_exec")).1;
     faults.extend(QemuSettings::read(&of("qemu")).1);
@@ -156,7 +170,15 @@ pub(crate) fn plugin_faults(config: &Config) -> Vec<String> {
     for driver in ["exec", "java"] {
         faults.extend(ExecSettings::read(driver, &of(driver), &config.client.chroot_env).err());
     }
-    faults.iter().map(ToString::to_string).collect()
+    let mut faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
+    if config.client.enabled {
+        let client = &config.client;
+        let refusals = [reserved(&client.reserved).err(), artifact_limits(&client.artifact).err()];
+        faults.extend(refusals.iter().flatten().map(ToString::to_string));
+        faults.extend(cores(client).1);
+        faults.extend(networks(client).1);
+    }
+    faults
 }
 
 /// What a driver's `plugin` block says; nothing without one.
@@ -217,17 +239,40 @@ fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {
     client.host_volume.iter().map(volume).collect()
 }
 
-fn host_networks(client: &Client) -> BTreeMap<String, HostNetwork> {
+/// `network_interface` and the host networks with their templates rendered. A template that fails stays as it is, and
+/// so matches no address.
+fn networks(client: &Client) -> ((String, BTreeMap<String, HostNetwork>), Vec<String>) {
+    let mut faults = Vec::new();
+    let mut render = |key: &str, text: &str| {
+        runtime::network::render(text).unwrap_or_else(|why| {
+            faults.push(format!("client.{key}: {text}: {why}"));
+            text.to_owned()
+        })
+    };
+    let interface = render("network_interface", &client.network_interface);
     let network = |(name, own): (&String, &runtime::config::HostNetwork)| {
         let network = HostNetwork {
             name: name.clone(),
-            cidr: own.cidr.clone(),
-            interface: own.interface.clone(),
+            cidr: render("host_network.cidr", &own.cidr),
+            interface: render("host_network.interface", &own.interface),
             reserved_ports: own.reserved_ports.clone(),
         };
         (name.clone(), network)
     };
-    client.host_network.iter().map(network).collect()
+    ((interface, client.host_network.iter().map(network).collect()), faults)
+}
+
+/// `reserved.cores` and `reservable_cores`. A list that cannot be read counts as not set.
+fn cores(client: &Client) -> ([BTreeSet<u16>; 2], Vec<String>) {
+    let mut faults = Vec::new();
+    let keys = [("reserved.cores", &client.reserved.cores), ("reservable_cores", &client.reservable_cores)];
+    let lists = keys.map(|(key, list)| {
+        numbers(list).unwrap_or_else(|| {
+            faults.push(format!("client.{key} {list:?} is no list of cores such as 0-3,7"));
+            BTreeSet::new()
+        })
+    });
+    (lists, faults)
 }
 
 fn reserved(reserved: &Reserved) -> Result<ReservedResources, AgentError> {
@@ -235,7 +280,7 @@ fn reserved(reserved: &Reserved) -> Result<ReservedResources, AgentError> {
         cpu_shares: i64::from(reserved.cpu),
         memory_mb: i64::try_from(reserved.memory).unwrap_or(i64::MAX),
         disk_mb: i64::try_from(reserved.disk).unwrap_or(i64::MAX),
-        ports: ports(&reserved.reserved_ports).ok_or_else(|| {
+        ports: numbers(&reserved.reserved_ports).ok_or_else(|| {
             AgentError::Flag(format!(
                 "client.reserved.reserved_ports {:?} is no list of ports and ranges such as 22,8000-8100",
                 reserved.reserved_ports
@@ -245,18 +290,18 @@ fn reserved(reserved: &Reserved) -> Result<ReservedResources, AgentError> {
     })
 }
 
-/// Ports of a list such as `22,80,8000-8100`.
-fn ports(list: &str) -> Option<BTreeSet<u16>> {
-    let mut ports = BTreeSet::new();
+/// Ports or cores of a list such as `22,80,8000-8100`.
+fn numbers(list: &str) -> Option<BTreeSet<u16>> {
+    let mut numbers = BTreeSet::new();
     for part in list.split(',').map(str::trim).filter(|part| !part.is_empty()) {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
         let (first, last) = (first.trim().parse::<u16>().ok()?, last.trim().parse::<u16>().ok()?);
         if first > last {
             return None;
         }
-        ports.extend(first..=last);
+        numbers.extend(first..=last);
     }
-    Some(ports)
+    Some(numbers)
 }
 
 #[cfg(test)]
@@ -265,9 +310,9 @@ mod tests {
 
     #[test]
     fn lists_of_ports_are_read() {
-        assert_eq!(ports("22, 80,8000-8002"), Some(BTreeSet::from([22, 80, 8000, 8001, 8002])));
-        assert_eq!(ports(""), Some(BTreeSet::new()));
-        assert!(ports("x").is_none() && ports("3-2").is_none() && ports("70000").is_none());
+        assert_eq!(numbers("22, 80,8000-8002"), Some(BTreeSet::from([22, 80, 8000, 8001, 8002])));
+        assert_eq!(numbers(""), Some(BTreeSet::new()));
+        assert!(numbers("x").is_none() && numbers("3-2").is_none() && numbers("70000").is_none());
     }
 
     #[test]

@@ -23,6 +23,7 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
     overrides.apply(&mut config);
     config.validate()?;
     let mut warnings = loaded.warnings;
+    warnings.extend(loaded.tolerated.iter().map(|fault| format!("{fault}; the key has no effect")));
     warnings.extend(config.warnings());
     let joined = [&config.server.join(), &config.client.server_join];
     if joined.iter().any(|join| !join.start_join.is_empty()) {

@@ -2,6 +2,7 @@
 
 use crate::args::ConfigValidate;
 use crate::console::{Console, Failure};
+use runtime::config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
 use runtime::{ConfigError, config};
 use std::path::{Path, PathBuf};
 
@@ -11,16 +12,27 @@ pub(super) fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure
     }
     let mut faults = Vec::new();
     for path in &args.paths {
-        // One after the other, so that every file's fault is said.
-        if let Err(error) = config::load(&[PathBuf::from(path)], false) {
-            faults.push(fault(path, &error));
-        }
+        // Each by itself, because an error names the argument that led to it.
+        let (_, errors) = config::load_all(&[PathBuf::from(path)], false);
+        faults.extend(errors.iter().map(|error| fault(path, error)));
+    }
+    let paths: Vec<PathBuf> = args.paths.iter().map(PathBuf::from).collect();
+    let (loaded, errors) = config::load_all(&paths, false);
+    if faults.is_empty() {
+        faults.extend(errors.iter().map(ToString::to_string));
+    }
+    let mut invalid = loaded.config.faults();
+    if !faults.is_empty() {
+        // What seems to be missing may stand in the part that could not be read.
+        invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir | ExpectWithoutServer));
+    }
+    faults.extend(invalid.iter().map(ToString::to_string));
+    faults.extend(loaded.tolerated);
+    faults.extend(crate::agent::client_faults(&loaded.config));
+    if let ([only], 1) = (invalid.as_slice(), faults.len()) {
+        return Err(Failure::new(only.to_string()));
     }
     none(&faults)?;
-    let paths: Vec<PathBuf> = args.paths.iter().map(PathBuf::from).collect();
-    let loaded = config::load(&paths, false).map_err(|error| Failure::new(error.to_string()))?;
-    loaded.config.validate().map_err(|error| Failure::new(error.to_string()))?;
-    none(&crate::agent::plugin_faults(&loaded.config))?;
     console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
     let warnings = loaded.warnings.iter().cloned().chain(loaded.config.warnings());
     warnings.for_each(|warning| console.error(format!("WARNING: {warning}")));
@@ -38,7 +50,7 @@ fn none(faults: &[String]) -> Result<(), Failure> {
     Err(Failure::new(format!("{} {noun} occurred:\n{list}\n", faults.len())))
 }
 
-/// What is wrong with a file or directory, in the original's words where it has some.
+/// What is wrong with a file or directory, in Nomad's words where it has some.
 fn fault(path: &str, error: &ConfigError) -> String {
     let loading = |file: &Path, why: String| {
         format!("Error loading configuration from {path}: Error loading {}: {why}", file.display())

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use model::node::NodeResources;
+use model::node::{NodeResources, ReservedResources};
 
 use super::{Attributes, put};
 use crate::options::Options;
 
-/// Speed that is assumed where the kernel names none, MHz; the original assumes the same.
+/// Speed that is assumed where the kernel names none, MHz; Nomad assumes the same.
 const FALLBACK_MHZ: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
@@ -26,9 +26,24 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     put(attributes, "cpu.frequency", frequency);
     put(attributes, "cpu.modelname", field(&cpuinfo, "model name").unwrap_or_default());
     put(attributes, "cpu.totalcompute", total);
-    put(attributes, "cpu.reservablecores", cores);
     resources.cpu_shares = total;
     resources.cpu_cores = cores;
+}
+
+/// Keeps the cores from tasks that are reserved or not reservable, and with them their share of the node's MHz.
+pub(super) fn reserve(
+    options: &Options,
+    attributes: &mut Attributes,
+    resources: &NodeResources,
+    reserved: &mut ReservedResources,
+) {
+    let allowed = |core: &u16| options.reservable_cores.is_empty() || options.reservable_cores.contains(core);
+    let all = 0..u16::try_from(resources.cpu_cores).unwrap_or(u16::MAX);
+    reserved.cores = all.filter(|core| options.reserved.cores.contains(core) || !allowed(core)).collect();
+    let kept = reserved.cores.len() as i64;
+    reserved.cpu_shares += kept * resources.cpu_shares / resources.cpu_cores.max(1);
+    put(attributes, "cpu.reservablecores", resources.cpu_cores - kept);
+    put(attributes, "cpu.usablecompute", (resources.cpu_shares - reserved.cpu_shares).max(0));
 }
 
 fn max_frequency_mhz() -> Option<i64> {

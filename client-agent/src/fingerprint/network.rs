@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use model::node::{HostNetwork, NodeNetwork, NodeResources};
 use model::resources::ports::DEFAULT_HOST_NETWORK;
+use runtime::network::{default_device, is_local_device};
 use sysinfo::{IpNetwork, Networks};
 
 use super::{Attributes, put};
@@ -26,6 +27,9 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     }
     for (name, wanted) in &options.host_networks {
         name_addresses(&mut chosen, &devices, name, wanted);
+    }
+    if let Some(mbits) = options.network_mbits {
+        chosen.iter_mut().for_each(|network| network.mbits = mbits);
     }
     resources.networks = chosen;
 }
@@ -83,13 +87,6 @@ fn network(device: &str, address: &IpNetwork, alias: &str) -> NodeNetwork {
     }
 }
 
-/// Device of the default route, from `/proc/net/route`.
-fn default_device() -> Option<String> {
-    let routes = std::fs::read_to_string("/proc/net/route").ok()?;
-    let default = routes.lines().skip(1).map(|line| line.split_whitespace().collect::<Vec<_>>());
-    default.into_iter().find(|fields| fields.get(1) == Some(&"00000000")).map(|fields| fields[0].to_owned())
-}
-
 fn choose(
     options: &Options,
     mut devices: Vec<(String, Vec<IpNetwork>)>,
@@ -101,9 +98,10 @@ fn choose(
         Some(name) => devices.retain(|(device, _)| device == name),
         None if options.dev => devices.retain(|(_, addresses)| loopback(addresses)),
         None => {
-            devices.retain(|(_, addresses)| !loopback(addresses));
-            // The device of the default route first; the others are alternatives, not additions.
-            devices.sort_by_key(|(device, _)| Some(device.as_str()) != default_device);
+            // One device is taken; `lo` only on a host that has no other.
+            devices.sort_by_key(|(device, addresses)| {
+                (loopback(addresses), Some(device.as_str()) != default_device, is_local_device(device))
+            });
         }
     }
     let device = devices.into_iter().find(|(_, addresses)| addresses.iter().any(usable));
@@ -111,7 +109,9 @@ fn choose(
         return Vec::new();
     };
     addresses.retain(usable);
-    addresses.sort_by_key(|address| (address.addr.is_ipv6(), address.addr));
+    addresses.sort_by_key(|address| {
+        (address.addr.is_ipv6(), address.addr.is_loopback() && !options.dev, address.addr)
+    });
     addresses.iter().map(|address| network(&device, address, DEFAULT_HOST_NETWORK)).collect()
 }
 
@@ -144,7 +144,7 @@ mod tests {
     fn one_device_is_chosen() {
         let plain = Options::default();
         assert_eq!(ips(&plain, Some("eth0")), ["10.0.0.5", "fd00::5"]);
-        assert_eq!(ips(&plain, None), ["172.17.0.1"]);
+        assert_eq!(ips(&plain, None), ["10.0.0.5", "fd00::5"]);
         assert_eq!(ips(&Options { dev: true, ..Options::default() }, Some("eth0")), ["127.0.0.1", "::1"]);
         let named = Options { network_interface: Some("docker0".into()), ..Options::default() };
         assert_eq!(ips(&named, Some("eth0")), ["172.17.0.1"]);

@@ -27,8 +27,12 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     let space = space(&options.alloc_dir).unwrap_or_default();
     put(attributes, "unique.storage.volume", volume(&options.alloc_dir));
     put(attributes, "unique.storage.bytestotal", space.total);
-    put(attributes, "unique.storage.bytesfree", space.free);
-    let configured = options.disk_total_mb.filter(|mb| *mb > 0);
+    put(
+        attributes,
+        "unique.storage.bytesfree",
+        options.disk_free_mb.map_or(space.free, |mb| mb.unsigned_abs() << 20),
+    );
+    let configured = options.disk_free_mb.or(options.disk_total_mb).filter(|mb| *mb > 0);
     // What is free now, not what the volume could hold: the rest is taken by somebody else.
     resources.disk_mb = configured.unwrap_or(i64::try_from(space.free >> 20).unwrap_or(0));
 }

@@ -56,7 +56,7 @@ pub(crate) fn own_cores(alloc: &Allocation, task: &str) -> Vec<u16> {
 /// The cores that a task is kept on: its own, or what the others leave; empty for all.
 pub(crate) fn cores(host: &Host, alloc: &Allocation, task: &str) -> Vec<u16> {
     let own = own_cores(alloc, task);
-    if own.is_empty() { host.cores.shared(host.node.now().resources.cpu_cores) } else { own }
+    if own.is_empty() { host.cores.shared(&host.node.now()) } else { own }
 }
 
 fn owner(alloc: &Allocation, node: &Node) -> Owner {

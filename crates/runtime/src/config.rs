@@ -9,6 +9,7 @@ mod client;
 mod decode;
 mod duration;
 mod endpoint;
+mod findings;
 mod flags;
 mod hcl;
 mod join;
@@ -30,7 +31,7 @@ pub use endpoint::EndpointError;
 pub use flags::Overrides;
 pub use join::ServerJoin;
 pub use limits::Limits;
-pub use load::{Loaded, load, parse, values};
+pub use load::{Loaded, load, load_all, parse, values};
 pub use plugin::Plugin;
 pub use server::{PreemptionConfig, RaftTiming, SchedulerConfig, Search, Server};
 pub use telemetry::Telemetry;
@@ -40,6 +41,7 @@ pub use validate::ValidateError;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::time::Duration;
 use thiserror::Error;
 
 /// Everything an agent is told at its start. Serializes to the shape of `config` in `/v1/agent/self`.
@@ -61,8 +63,15 @@ pub struct Config {
     pub log_level: String,
     /// Log lines as JSON.
     pub log_json: bool,
-    /// Also append log lines to this file.
+    /// Also append log lines to this file, or to `nomad.log` in this directory.
     pub log_file: String,
+    /// Size at which the log file is rotated; 0 for no limit.
+    pub log_rotate_bytes: u64,
+    /// Age at which it is rotated. Default: 24 h if one of the other two keys is set, else never.
+    #[serde(deserialize_with = "duration::deserialize", serialize_with = "duration::as_text")]
+    pub log_rotate_duration: Duration,
+    /// Rotated files that are kept; 0 for all, -1 for none.
+    pub log_rotate_max_files: i64,
     /// Leave the cluster on SIGINT.
     #[serde(rename(serialize = "LeaveOnInt"))]
     pub leave_on_interrupt: bool,
@@ -119,6 +128,9 @@ impl Default for Config {
             log_level: "INFO".to_owned(),
             log_json: false,
             log_file: String::new(),
+            log_rotate_bytes: 0,
+            log_rotate_duration: Duration::ZERO,
+            log_rotate_max_files: 0,
             leave_on_interrupt: false,
             leave_on_terminate: false,
             enable_debug: false,

@@ -9,6 +9,7 @@ pub mod clock;
 pub mod config;
 pub mod metrics;
 pub mod mint;
+pub mod network;
 pub mod shutdown;
 pub mod trace;
 pub mod version;

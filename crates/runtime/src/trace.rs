@@ -7,18 +7,20 @@
 mod context;
 mod export;
 mod file;
+mod log_file;
 mod monitor;
 
 pub use context::{current_traceparent, extract, inject, set_parent};
 pub use export::init_for_test;
+pub use log_file::Rotation;
 pub use monitor::{Monitor, MonitorError};
 pub use opentelemetry_sdk::trace::InMemorySpanExporter;
 
+use log_file::LogFile;
 use opentelemetry_sdk::trace::SdkTracerProvider;
-use std::fs::OpenOptions;
 use std::io::IsTerminal;
 use std::path::PathBuf;
-use std::sync::Mutex;
+use std::sync::Arc;
 use thiserror::Error;
 use tracing_subscriber::filter::{EnvFilter, FilterExt, LevelFilter, filter_fn};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
@@ -35,6 +37,8 @@ pub struct Options {
     pub json: bool,
     /// Also append to this file.
     pub log_file: Option<PathBuf>,
+    /// When that file is rotated.
+    pub rotation: Rotation,
     /// What tells this process from others of the same service in a trace: the node's name.
     pub instance: String,
 }
@@ -56,9 +60,6 @@ pub enum InitError {
         /// Why.
         source: std::io::Error,
     },
-    /// The exporter cannot be built.
-    #[error("trace exporter: {0}")]
-    Exporter(String),
     /// A process logs once.
     #[error("logging was started before")]
     Twice,
@@ -69,6 +70,7 @@ pub struct Trace {
     provider: Option<SdkTracerProvider>,
     level: reload::Handle<EnvFilter, Registry>,
     fixed_by_environment: bool,
+    log_file: Option<Arc<LogFile>>,
 }
 
 impl std::fmt::Debug for Trace {
@@ -89,13 +91,21 @@ pub fn init(options: &Options) -> Result<Trace, InitError> {
     // Spans that nobody sends anywhere took a twentieth of a busy server's time.
     // Without the hint every line of every level would be looked at, also those that no filter lets through.
     let events = filter_fn(|metadata| metadata.is_event()).with_max_level_hint(LevelFilter::TRACE);
-    let lines = line_layer(options)?.with_filter(filter.and(events)).boxed();
-    let provider = export::provider(&options.instance)?;
+    let open = |path: &PathBuf| {
+        LogFile::open(path, options.rotation).map_err(|source| InitError::File { file: path.clone(), source })
+    };
+    let log_file = options.log_file.as_ref().map(open).transpose()?.map(Arc::new);
+    let lines = line_layer(options.json, log_file.clone()).with_filter(filter.and(events)).boxed();
+    let mut warnings = Vec::new();
+    let provider = export::provider(&options.instance, &mut warnings)?;
     let spans = provider.as_ref().map(export::span_layer);
     let subscriber = Registry::default().with(vec![lines, monitor::layer()]).with(spans);
     tracing::subscriber::set_global_default(subscriber).map_err(|_| InitError::Twice)?;
+    for warning in warnings {
+        tracing::warn!("{warning}");
+    }
     context::set_enabled(provider.is_some());
-    Ok(Trace { provider, level, fixed_by_environment: rust_log.is_some() })
+    Ok(Trace { provider, level, fixed_by_environment: rust_log.is_some(), log_file })
 }
 
 impl Trace {
@@ -107,6 +117,13 @@ impl Trace {
             let _gone = self.level.reload(filter);
         }
         Ok(())
+    }
+
+    /// Opens the log file anew, after a program such as logrotate has moved it.
+    pub fn reopen_log(&self) {
+        if let Some(Err(error)) = self.log_file.as_deref().map(LogFile::reopen) {
+            tracing::error!(%error, "cannot open log_file anew; lines go to the file that was open");
+        }
     }
 
     /// Send what is left and stop. Takes as long as the exporter's own time limit at most (5 s).
@@ -150,19 +167,14 @@ fn filter(level: &str) -> Result<EnvFilter, InitError> {
     EnvFilter::try_new(&text).map_err(|e| InitError::RustLog(e.to_string()))
 }
 
-fn line_layer(options: &Options) -> Result<Box<dyn Layer<Registry> + Send + Sync>, InitError> {
-    let mut ansi = std::io::stderr().is_terminal();
-    let writer = match &options.log_file {
+fn line_layer(json: bool, file: Option<Arc<LogFile>>) -> Box<dyn Layer<Registry> + Send + Sync> {
+    let ansi = file.is_none() && std::io::stderr().is_terminal();
+    let writer = match file {
         None => BoxMakeWriter::new(std::io::stderr),
-        Some(path) => {
-            let file = OpenOptions::new().create(true).append(true).open(path);
-            let file = file.map_err(|source| InitError::File { file: path.clone(), source })?;
-            ansi = false;
-            BoxMakeWriter::new(std::io::stderr.and(Mutex::new(file)))
-        }
+        Some(file) => BoxMakeWriter::new(std::io::stderr.and(file)),
     };
     let layer = tracing_subscriber::fmt::layer().with_writer(writer).with_ansi(ansi);
-    Ok(if options.json { layer.json().flatten_event(true).boxed() } else { layer.boxed() })
+    if json { layer.json().flatten_event(true).boxed() } else { layer.boxed() }
 }
 
 #[cfg(test)]

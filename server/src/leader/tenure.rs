@@ -351,6 +351,7 @@ impl<'a> Tenure<'a> {
             // Without a majority it would wait in the log, and count when it is no longer true. The node is named again.
             if let Ok(Ok(_)) = tokio::time::timeout(STALL, app.raft.read_barrier()).await {
                 tracing::info!(node = %node_id, status = status.as_str(), "{message}");
+                let _timing = (status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
                 commit(app, command, "write a node's status").await;
             }
         });

@@ -17,6 +17,12 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     deserializer.deserialize_any(DurationVisitor)
 }
 
+/// For the keys that Nomad shows in Go's notation, and as an empty text when they are not set.
+pub(crate) fn as_text<S: Serializer>(value: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
+    let text = model::go_duration::format(i64::try_from(value.as_nanos()).unwrap_or(i64::MAX));
+    serializer.serialize_str(if value.is_zero() { "" } else { &text })
+}
+
 struct DurationVisitor;
 
 impl de::Visitor<'_> for DurationVisitor {

@@ -1,22 +1,25 @@
 //! From the words of `bind_addr`, `ports`, `addresses` and `advertise` to socket addresses.
 //!
 //! An agent that listens on every address has to tell others one of them: it takes the source address that the kernel
-//! would use towards the outside, and refuses to guess when there is none.
+//! would use towards the outside, or without a default route the likeliest of the machine's addresses.
 
 use super::Config;
+use crate::network;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use thiserror::Error;
 
 /// Why an address of the configuration cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum EndpointError {
-    /// Templates in addresses are evaluated by the original.
-    #[error("{key}: address templates are not supported yet: {value}")]
+    /// A template cannot be read or selects nothing.
+    #[error("{key}: {value}: {reason}")]
     Template {
         /// The key.
         key: &'static str,
         /// Its value.
         value: String,
+        /// Why.
+        reason: String,
     },
     /// Not an IP address, nor a name that resolves.
     #[error("{key}: {value:?} is not an address: {reason}")]
@@ -37,7 +40,10 @@ impl Config {
     /// Where the HTTP API listens; several addresses are possible.
     pub fn http_listen(&self) -> Result<Vec<SocketAddr>, EndpointError> {
         let words = self.word("addresses.http", &self.addresses.http);
-        words.1.split_whitespace().map(|word| resolve(words.0, word, self.ports.http)).collect()
+        rendered(words.0, words.1)?
+            .split_whitespace()
+            .map(|word| resolve(words.0, word, self.ports.http))
+            .collect()
     }
 
     /// Where RPC listens.
@@ -56,27 +62,42 @@ impl Config {
     /// configured one when that is 0).
     pub fn http_advertise(&self, bound: u16) -> Result<String, EndpointError> {
         let listen = self.http_listen()?;
-        advertised("advertise.http", &self.advertise.http, listen.first().map(SocketAddr::ip), bound)
+        advertised(
+            "advertise.http",
+            &self.advertise.http,
+            listen.first().and_then(|first| self.reached_at(first.ip())),
+            bound,
+        )
     }
 
     /// `host:port` of RPC for others.
     pub fn rpc_advertise(&self, bound: u16) -> Result<String, EndpointError> {
-        advertised("advertise.rpc", &self.advertise.rpc, Some(self.rpc_listen()?.ip()), bound)
+        advertised("advertise.rpc", &self.advertise.rpc, self.reached_at(self.rpc_listen()?.ip()), bound)
     }
 
     /// `host:port` of membership for others.
     pub fn serf_advertise(&self, bound: u16) -> Result<String, EndpointError> {
-        advertised("advertise.serf", &self.advertise.serf, Some(self.serf_listen()?.ip()), bound)
+        advertised("advertise.serf", &self.advertise.serf, self.reached_at(self.serf_listen()?.ip()), bound)
     }
 
-    pub(crate) fn check_endpoints(&self) -> Result<(), EndpointError> {
-        self.http_listen()?;
-        self.http_advertise(self.ports.http)?;
+    pub(crate) fn endpoint_faults(&self) -> Vec<EndpointError> {
+        let mut checked = vec![self.http_advertise(self.ports.http)];
         if self.server.enabled {
-            self.rpc_advertise(self.ports.rpc)?;
-            self.serf_advertise(self.ports.serf)?;
+            checked.extend([self.rpc_advertise(self.ports.rpc), self.serf_advertise(self.ports.serf)]);
         }
-        Ok(())
+        let mut faults: Vec<_> = checked.into_iter().filter_map(Result::err).collect();
+        faults.dedup();
+        faults
+    }
+
+    /// Where others reach a listener. Loopback is the last choice, and none for one of several servers: its peers would
+    /// keep that address.
+    fn reached_at(&self, listen: IpAddr) -> Option<IpAddr> {
+        if !listen.is_unspecified() {
+            return Some(listen);
+        }
+        let without_peers = !self.server.enabled || self.server.bootstrap_expect == 1;
+        outward_ip().or_else(network::likeliest_ip).or(without_peers.then_some(Ipv4Addr::LOCALHOST.into()))
     }
 
     fn word<'a>(&'a self, key: &'static str, own: &'a str) -> (&'static str, &'a str) {
@@ -84,10 +105,22 @@ impl Config {
     }
 }
 
-fn resolve(key: &'static str, word: &str, port: u16) -> Result<SocketAddr, EndpointError> {
-    if word.contains("{{") {
-        return Err(EndpointError::Template { key, value: word.to_owned() });
+fn rendered(key: &'static str, text: &str) -> Result<String, EndpointError> {
+    network::render(text).map_err(|reason| EndpointError::Template { key, value: text.to_owned(), reason })
+}
+
+/// The same, for a key that takes one address.
+fn single(key: &'static str, text: &str) -> Result<String, EndpointError> {
+    let found = rendered(key, text)?;
+    if found != text && found.contains(' ') {
+        let reason = format!("one address is needed, and several match: {found}");
+        return Err(EndpointError::Template { key, value: text.to_owned(), reason });
     }
+    Ok(found)
+}
+
+fn resolve(key: &'static str, word: &str, port: u16) -> Result<SocketAddr, EndpointError> {
+    let word: &str = &single(key, word)?;
     let unresolved = |reason: String| EndpointError::Unresolved { key, value: word.to_owned(), reason };
     if let Ok(ip) = word.trim_matches(['[', ']']).parse::<IpAddr>() {
         return Ok(SocketAddr::new(ip, port));
@@ -99,18 +132,12 @@ fn resolve(key: &'static str, word: &str, port: u16) -> Result<SocketAddr, Endpo
 fn advertised(
     key: &'static str,
     word: &str,
-    listen: Option<IpAddr>,
+    found: Option<IpAddr>,
     port: u16,
 ) -> Result<String, EndpointError> {
-    let word = word.trim();
-    if word.contains("{{") {
-        return Err(EndpointError::Template { key, value: word.to_owned() });
-    }
+    let word: &str = &single(key, word.trim())?;
     if word.is_empty() {
-        let ip = match listen {
-            Some(ip) if !ip.is_unspecified() => ip,
-            _ => outward_ip().ok_or(EndpointError::NothingToAdvertise)?,
-        };
+        let ip = found.ok_or(EndpointError::NothingToAdvertise)?;
         return Ok(SocketAddr::new(ip, port).to_string());
     }
     if let Ok(ip) = word.parse::<IpAddr>() {

@@ -4,6 +4,7 @@
 //! then are the trees joined. Directories are not entered recursively.
 
 use super::decode::{DecodeError, DecodeErrorKind, Source};
+use super::findings::Findings;
 use super::node::Node;
 use super::{Config, ConfigError, hcl, merge, unsupported};
 use serde::Deserialize;
@@ -23,32 +24,42 @@ pub struct Loaded {
     pub files: Vec<PathBuf>,
     /// Sentences about keys that were accepted without effect.
     pub warnings: Vec<String>,
+    /// Sentences about wrong values that an agent starts without, because earlier releases did not read their keys.
+    pub tolerated: Vec<String>,
 }
 
 /// Read every path in order: a file as it is, a directory as its `*.hcl` and `*.json` files by name. With `dev`, the
 /// settings of development mode are the base that the files are laid over.
 pub fn load(paths: &[PathBuf], dev: bool) -> Result<Loaded, ConfigError> {
+    let (loaded, faults) = load_all(paths, dev);
+    faults.into_iter().next().map_or(Ok(loaded), Err)
+}
+
+/// As [`load`], but goes on without each file or key that is wrong, and gives all errors.
+pub fn load_all(paths: &[PathBuf], dev: bool) -> (Loaded, Vec<ConfigError>) {
     let mut tree = if dev { dev_tree() } else { Node::empty_block() };
-    let (mut files, mut warnings) = (Vec::new(), Vec::new());
+    let (mut files, mut found) = (Vec::new(), Findings::default());
     for path in paths {
-        for file in expand(path)? {
-            if files.len() == FILE_COUNT_LIMIT {
-                return Err(ConfigError::TooMany { limit: FILE_COUNT_LIMIT });
-            }
-            let (node, said) = read(&file)?;
+        files.extend(found.note(expand(path)).unwrap_or_default());
+    }
+    if files.len() > FILE_COUNT_LIMIT {
+        found.errors.push(ConfigError::TooMany { limit: FILE_COUNT_LIMIT });
+        files.clear();
+    }
+    for file in &files {
+        if let Some(node) = found.note(read(file)).and_then(|node| found.sift(node, file)) {
             merge::merge(&mut tree, node);
-            warnings.extend(said);
-            files.push(file);
         }
     }
-    let mut config = decode(&tree, Path::new("merged configuration"))?;
-    config.dev_mode = dev;
-    Ok(Loaded { config, files, warnings })
+    let config = found.note(decode(&tree, Path::new("merged configuration"))).unwrap_or_default();
+    let Findings { errors, warnings, tolerated } = found;
+    (Loaded { config: Config { dev_mode: dev, ..config }, files, warnings, tolerated }, errors)
 }
 
 /// Read one text as if it were a file of that name, for tests and for configuration that comes from elsewhere.
 pub fn parse(text: &str, name: &Path) -> Result<Config, ConfigError> {
-    let (node, _) = parse_tree(text, name)?;
+    let mut node = syntax(text, name, &[])?;
+    unsupported::screen(&mut node, name)?;
     decode(&node, name)
 }
 
@@ -67,7 +78,7 @@ pub(crate) fn decode(tree: &Node, file: &Path) -> Result<Config, ConfigError> {
     Config::deserialize(Source(tree)).map_err(|error| located(error, file))
 }
 
-fn located(error: DecodeError, file: &Path) -> ConfigError {
+pub(super) fn located(error: DecodeError, file: &Path) -> ConfigError {
     let file = file.to_owned();
     let mut path = error.path;
     match error.kind {
@@ -100,23 +111,14 @@ fn expand(path: &Path) -> Result<Vec<PathBuf>, ConfigError> {
     Ok(files)
 }
 
-fn read(file: &Path) -> Result<(Node, Vec<String>), ConfigError> {
+fn read(file: &Path) -> Result<Node, ConfigError> {
     let unreadable = |source| ConfigError::Read { file: file.to_owned(), source };
     let size = std::fs::metadata(file).map_err(unreadable)?.len();
     if size > FILE_SIZE_LIMIT {
         return Err(ConfigError::TooLarge { file: file.to_owned(), size, limit: FILE_SIZE_LIMIT });
     }
     let text = std::fs::read_to_string(file).map_err(unreadable)?;
-    let (tree, warnings) = parse_tree(&text, file)?;
-    // Decoded for its errors alone: the merged tree cannot tell which file a key came from.
-    decode(&tree, file)?;
-    Ok((tree, warnings))
-}
-
-fn parse_tree(text: &str, file: &Path) -> Result<(Node, Vec<String>), ConfigError> {
-    let mut tree = syntax(text, file, &[])?;
-    let warnings = unsupported::screen(&mut tree, file)?;
-    Ok((tree, warnings))
+    syntax(&text, file, &[])
 }
 
 fn syntax(text: &str, file: &Path, lists: &[&str]) -> Result<Node, ConfigError> {

@@ -206,7 +206,7 @@ fn validation_says_what_to_change() {
         ("server { raft_multiplier = 11 }", "must be 1 to 10"),
         ("server { enabled_schedulers = [\"x\"] }", "unknown kind of job"),
         ("ports { http = 4647 }", "ports.rpc is 4647, and so is ports.http"),
-        ("bind_addr = \"{{ GetPrivateIP }}\"", "address templates are not supported yet"),
+        ("bind_addr = \"{{ GetNoIP }}\"", "`GetNoIP` is not supported"),
         ("bind_addr = \"300.1.1.1\"", "bind_addr: \"300.1.1.1\" is not an address"),
         ("advertise { rpc = \"a:b:c\" }", "expected host or host:port"),
         ("server { retry_join = [\"provider=aws\"] }", "cloud auto-join"),

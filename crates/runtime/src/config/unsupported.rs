@@ -17,9 +17,6 @@ const IGNORED: &[&str] = &[
     "enable_syslog",
     "eventlog",
     "log_include_location",
-    "log_rotate_bytes",
-    "log_rotate_duration",
-    "log_rotate_max_files",
     "plugin_dir",
     "reporting",
     "rpc",
@@ -93,16 +90,6 @@ const UNREAD: &[&str] = &[
     "client.artifact.hg_timeout",
     "client.artifact.s3_timeout",
     "client.bind_wildcard_default_host_network",
-    "client.disk_free_mb",
-    "client.gc_disk_usage_threshold",
-    "client.gc_inode_usage_threshold",
-    "client.gc_interval",
-    "client.gc_max_allocs",
-    "client.gc_parallel_destroys",
-    "client.network_speed",
-    "client.reservable_cores",
-    "client.reserveable_cores",
-    "client.reserved.cores",
     "limits.https_handshake_timeout",
     "limits.rpc_handshake_timeout",
     "limits.rpc_max_conns_per_client",
@@ -110,9 +97,6 @@ const UNREAD: &[&str] = &[
     "server.max_heartbeats_per_second",
     "server.rejoin_after_leave",
 ];
-
-/// The same for switches that are on by default: a warning when one is switched off.
-const UNREAD_SWITCHES: &[&str] = &["client.nomad_service_discovery"];
 
 /// An error when the key has a value that means anything (not empty, `false` or 0).
 const REFUSED_WHEN_SET: &[&str] = &[
@@ -167,17 +151,13 @@ pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, Config
     if let Some(acl) = child(tree, "acl")
         && child(acl, "enabled").is_some_and(|enabled| is_set(enabled))
     {
+        take(tree, "acl");
         return refuse("acl.enabled");
     }
     let no_effect = |path: &str| format!("{}: {path} is accepted but has no effect", file.display());
     let mut warnings = Vec::new();
     for path in UNREAD {
         if find(tree, path).is_some_and(|node| is_set(node)) {
-            warnings.push(no_effect(path));
-        }
-    }
-    for path in UNREAD_SWITCHES {
-        if find(tree, path).is_some_and(|node| !is_set(node)) {
             warnings.push(no_effect(path));
         }
     }

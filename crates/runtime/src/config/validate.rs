@@ -4,7 +4,7 @@ use super::{Config, EndpointError, ServerJoin};
 use std::path::Path;
 use thiserror::Error;
 
-/// The first thing that is wrong with a configuration.
+/// Something that is wrong with a configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ValidateError {
     /// Neither server nor client.
@@ -46,26 +46,32 @@ pub enum ValidateError {
 impl Config {
     /// Check everything that needs no look at the machine except its own addresses.
     pub fn validate(&self) -> Result<(), ValidateError> {
+        self.faults().into_iter().next().map_or(Ok(()), Err)
+    }
+
+    /// All that [`Config::validate`] would find, one after the other.
+    pub fn faults(&self) -> Vec<ValidateError> {
+        let mut faults = Vec::new();
         if !self.server.enabled && !self.client.enabled {
-            return Err(ValidateError::NoRole);
+            faults.push(ValidateError::NoRole);
         }
         if self.acl.enabled {
-            return Err(ValidateError::Unsupported { what: "acl.enabled".to_owned() });
+            faults.push(ValidateError::Unsupported { what: "acl.enabled".to_owned() });
         }
-        self.validate_names()?;
-        self.validate_directories()?;
+        self.validate_names(&mut faults);
+        self.validate_directories(&mut faults);
         if self.server.bootstrap_expect > 0 && !self.server.enabled {
-            return Err(ValidateError::ExpectWithoutServer);
+            faults.push(ValidateError::ExpectWithoutServer);
         }
         if self.server.enabled {
-            self.validate_server()?;
+            self.validate_server(&mut faults);
         }
         if self.client.enabled {
-            self.validate_client()?;
+            self.validate_client(&mut faults);
         }
-        self.validate_ports()?;
-        self.check_endpoints()?;
-        Ok(())
+        self.validate_ports(&mut faults);
+        faults.extend(self.endpoint_faults().into_iter().map(ValidateError::from));
+        faults
     }
 
     /// Sentences about settings that work but are probably not meant.
@@ -78,29 +84,29 @@ impl Config {
         warnings
     }
 
-    fn validate_names(&self) -> Result<(), ValidateError> {
-        let range = |key, problem: &str| Err(ValidateError::Range { key, problem: problem.to_owned() });
+    fn validate_names(&self, faults: &mut Vec<ValidateError>) {
+        let mut range =
+            |key, problem: &str| faults.push(ValidateError::Range { key, problem: problem.to_owned() });
         if self.region.is_empty() || self.region.contains(|c: char| c.is_whitespace() || c.is_control()) {
-            return range("region", "must be a word without blanks");
+            range("region", "must be a word without blanks");
         }
         if self.datacenter.is_empty() || self.datacenter.contains(['*', '\0']) {
-            return range("datacenter", "must not be empty, nor contain the '*' or NUL character");
+            range("datacenter", "must not be empty, nor contain the '*' or NUL character");
         }
         if self.name.contains(|c: char| c.is_control()) || self.name.len() > 253 {
-            return range("name", "must be at most 253 characters without control characters");
+            range("name", "must be at most 253 characters without control characters");
         }
         if crate::trace::parse_level(&self.log_level).is_none() {
-            return range("log_level", "must be one of TRACE, DEBUG, INFO, WARN, ERROR, OFF");
+            range("log_level", "must be one of TRACE, DEBUG, INFO, WARN, ERROR, OFF");
         }
-        Ok(())
     }
 
-    fn validate_directories(&self) -> Result<(), ValidateError> {
+    fn validate_directories(&self, faults: &mut Vec<ValidateError>) {
         let own_directories = (!self.server.enabled || !self.server.data_dir.is_empty())
             && (!self.client.enabled
                 || !(self.client.state_dir.is_empty() || self.client.alloc_dir.is_empty()));
         if self.data_dir.is_empty() && !self.dev_mode && !own_directories {
-            return Err(ValidateError::NoDataDir);
+            faults.push(ValidateError::NoDataDir);
         }
         for (key, path) in [
             ("data_dir", &self.data_dir),
@@ -109,90 +115,77 @@ impl Config {
             ("client.alloc_dir", &self.client.alloc_dir),
         ] {
             if !path.is_empty() && !Path::new(path).is_absolute() {
-                return Err(ValidateError::RelativePath { key, path: path.clone() });
+                faults.push(ValidateError::RelativePath { key, path: path.clone() });
             }
         }
-        Ok(())
     }
 
-    fn validate_server(&self) -> Result<(), ValidateError> {
-        let range = |key, problem: String| Err(ValidateError::Range { key, problem });
+    fn validate_server(&self, faults: &mut Vec<ValidateError>) {
+        let mut range = |key, problem: String| faults.push(ValidateError::Range { key, problem });
         let server = &self.server;
         let timing = server.raft_timing();
         if timing.heartbeat.is_zero() || timing.heartbeat >= timing.election_min {
-            return range(
+            range(
                 "server.raft_heartbeat",
                 format!("must be above 0 and below raft_election_min, got {:?}", timing.heartbeat),
             );
         }
         if timing.election_min >= timing.election_max {
-            return range(
+            range(
                 "server.raft_election_min",
                 format!("must be below raft_election_max, got {:?}", timing.election_min),
             );
         }
         if !(1..=10).contains(&server.raft_multiplier) {
-            return range(
-                "server.raft_multiplier",
-                format!("must be 1 to 10, got {}", server.raft_multiplier),
-            );
+            range("server.raft_multiplier", format!("must be 1 to 10, got {}", server.raft_multiplier));
         }
         if server.min_heartbeat_ttl.is_zero() {
-            return range("server.min_heartbeat_ttl", "must be above 0".to_owned());
+            range("server.min_heartbeat_ttl", "must be above 0".to_owned());
         }
         if server.job_tracked_versions == 0 {
-            return range("server.job_tracked_versions", "must be greater than 0".to_owned());
+            range("server.job_tracked_versions", "must be greater than 0".to_owned());
         }
         if !(100..32767).contains(&server.job_max_priority) {
             let got = server.job_max_priority;
-            return range("server.job_max_priority", format!("must be 100 to 32766, got {got}"));
+            range("server.job_max_priority", format!("must be 100 to 32766, got {got}"));
         }
         if !(1..=server.job_max_priority).contains(&server.job_default_priority) {
             let (got, max) = (server.job_default_priority, server.job_max_priority);
-            return range("server.job_default_priority", format!("must be 1 to {max}, got {got}"));
+            range("server.job_default_priority", format!("must be 1 to {max}, got {got}"));
         }
         for kind in &server.enabled_schedulers {
             if !matches!(kind.as_str(), "service" | "batch" | "system" | "sysbatch" | "_core") {
-                return range("server.enabled_schedulers", format!("names an unknown kind of job: {kind}"));
+                range("server.enabled_schedulers", format!("names an unknown kind of job: {kind}"));
             }
         }
         let algorithm = &server.default_scheduler_config.scheduler_algorithm;
         if algorithm != "binpack" && algorithm != "spread" {
-            return range(
-                "server.default_scheduler_config.scheduler_algorithm",
-                format!("is unknown: {algorithm}"),
-            );
+            range("server.default_scheduler_config.scheduler_algorithm", format!("is unknown: {algorithm}"));
         }
-        validate_join(&server.join(), "server.server_join")
+        validate_join(&server.join(), "server.server_join", faults);
     }
 
-    fn validate_client(&self) -> Result<(), ValidateError> {
-        let range = |key, problem: String| Err(ValidateError::Range { key, problem });
+    fn validate_client(&self, faults: &mut Vec<ValidateError>) {
+        let mut range = |key, problem: String| faults.push(ValidateError::Range { key, problem });
         let client = &self.client;
         let (low, high) = (client.min_dynamic_port, client.max_dynamic_port);
         if low == 0 || high == 0 || low > high {
-            return range(
-                "client.min_dynamic_port",
-                format!("must be 1 to max_dynamic_port, got {low} and {high}"),
-            );
+            range("client.min_dynamic_port", format!("must be 1 to max_dynamic_port, got {low} and {high}"));
         }
         for (key, value) in [
             ("client.gc_disk_usage_threshold", client.gc_disk_usage_threshold),
             ("client.gc_inode_usage_threshold", client.gc_inode_usage_threshold),
         ] {
             if !(0.0..=100.0).contains(&value) {
-                return range(key, format!("must be 0 to 100 per cent, got {value}"));
+                range(key, format!("must be 0 to 100 per cent, got {value}"));
             }
         }
         if client.node_pool == "all" {
-            return range(
-                "client.node_pool",
-                "cannot be \"all\": that pool contains every node already".to_owned(),
-            );
+            range("client.node_pool", "cannot be \"all\": that pool contains every node already".to_owned());
         }
         for (name, volume) in &client.host_volume {
             if !Path::new(&volume.path).is_absolute() {
-                return range(
+                range(
                     "client.host_volume",
                     format!("{name:?} needs an absolute path, got {:?}", volume.path),
                 );
@@ -200,7 +193,7 @@ impl Config {
         }
         for key in client.meta.keys().chain(client.options.keys()) {
             if key.is_empty() {
-                return range("client.meta", "has an empty key".to_owned());
+                range("client.meta", "has an empty key".to_owned());
             }
         }
         if !self.server.enabled
@@ -210,25 +203,22 @@ impl Config {
         {
             let problem = "is empty: an agent that is not a server itself must be told of one \
                            (client.servers, client.server_join.retry_join or -servers)";
-            return range("client.servers", problem.to_owned());
+            range("client.servers", problem.to_owned());
         }
-        validate_join(&client.server_join, "client.server_join")
+        validate_join(&client.server_join, "client.server_join", faults);
     }
 
-    fn validate_ports(&self) -> Result<(), ValidateError> {
+    fn validate_ports(&self, faults: &mut Vec<ValidateError>) {
         let ports =
             [("ports.http", self.ports.http), ("ports.rpc", self.ports.rpc), ("ports.serf", self.ports.serf)];
         for (i, (key, port)) in ports.iter().enumerate() {
             for (other, used) in &ports[..i] {
                 if port == used && *port != 0 && self.bind_words_equal(key, other) {
-                    return Err(ValidateError::Range {
-                        key,
-                        problem: format!("is {port}, and so is {other}"),
-                    });
+                    faults
+                        .push(ValidateError::Range { key, problem: format!("is {port}, and so is {other}") });
                 }
             }
         }
-        Ok(())
     }
 
     /// Two endpoints on different addresses may share a port.
@@ -242,17 +232,16 @@ impl Config {
     }
 }
 
-fn validate_join(join: &ServerJoin, key: &'static str) -> Result<(), ValidateError> {
+fn validate_join(join: &ServerJoin, key: &'static str, faults: &mut Vec<ValidateError>) {
     for address in join.retry_join.iter().chain(&join.start_join) {
         if address.contains("provider=") || address.starts_with("exec=") {
-            return Err(ValidateError::Unsupported { what: format!("{key}: cloud auto-join ({address})") });
+            faults.push(ValidateError::Unsupported { what: format!("{key}: cloud auto-join ({address})") });
         }
         if address.trim().is_empty() {
-            return Err(ValidateError::Range { key, problem: "contains an empty address".to_owned() });
+            faults.push(ValidateError::Range { key, problem: "contains an empty address".to_owned() });
         }
     }
     if join.retry_interval.is_zero() {
-        return Err(ValidateError::Range { key, problem: "has a retry_interval of 0".to_owned() });
+        faults.push(ValidateError::Range { key, problem: "has a retry_interval of 0".to_owned() });
     }
-    Ok(())
 }

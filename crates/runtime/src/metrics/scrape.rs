@@ -96,7 +96,7 @@ impl Metrics {
         for collector in collectors.iter().filter_map(std::sync::Weak::upgrade) {
             collector.collect(&mut scrape);
         }
-        for (key, series) in self.entries() {
+        for (mut key, series) in self.entries() {
             let reading = match series {
                 Series::Gauge(gauge) => Reading::Gauge(gauge.value()),
                 Series::Counter(counter) => Reading::Counter(counter.total() as f64),
@@ -106,6 +106,10 @@ impl Metrics {
                     Reading::Summary(Box::new((summary.0.totals(), quantiles)))
                 }
             };
+            // These names are Nomad's, wherever they are recorded.
+            if key.name.starts_with("nomad.nomad.") {
+                key.labels.extend(scrape.settings.host.clone().map(|host| ("host".to_owned(), host)));
+            }
             scrape.add(&key.name, &Arc::new(key.labels), reading);
         }
         if scrape.dropped > 0 {

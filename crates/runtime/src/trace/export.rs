@@ -4,6 +4,7 @@ use super::{InitError, context, file::FileExporter};
 use opentelemetry::KeyValue;
 use opentelemetry::trace::TracerProvider;
 use opentelemetry_sdk::Resource;
+use opentelemetry_sdk::resource::{EnvResourceDetector, ResourceDetector};
 use opentelemetry_sdk::trace::{InMemorySpanExporter, InMemorySpanExporterBuilder, SdkTracerProvider};
 use std::path::PathBuf;
 use std::sync::OnceLock;
@@ -15,26 +16,42 @@ use tracing_subscriber::registry::LookupSpan;
 /// Names the file to which finished spans are appended.
 const TRACE_FILE: &str = "DROVER_TRACE_FILE";
 
-/// The provider that the environment asks for, or none.
-pub(super) fn provider(instance: &str) -> Result<Option<SdkTracerProvider>, InitError> {
+/// The provider that the environment asks for, or none. A collector that cannot be used is a warning: its variables
+/// are often set for all programs of a machine.
+pub(super) fn provider(
+    instance: &str,
+    warnings: &mut Vec<String>,
+) -> Result<Option<SdkTracerProvider>, InitError> {
     let trace_file = variable(TRACE_FILE).map(PathBuf::from);
-    let to_collector = collector_wanted();
-    if trace_file.is_none() && !to_collector {
+    let collector = collector_wanted().then(|| collector(warnings)).flatten();
+    if trace_file.is_none() && collector.is_none() {
         return Ok(None);
     }
     let mut builder = SdkTracerProvider::builder().with_resource(resource(instance));
-    if to_collector {
-        if tokio::runtime::Handle::try_current().is_err() {
-            return Err(InitError::Exporter("sending spans over gRPC needs a tokio runtime".to_owned()));
-        }
-        let exporter = opentelemetry_otlp::SpanExporter::builder().with_tonic().build();
-        builder = builder.with_batch_exporter(exporter.map_err(|e| InitError::Exporter(e.to_string()))?);
+    if let Some(exporter) = collector {
+        builder = builder.with_batch_exporter(exporter);
     }
     if let Some(path) = trace_file {
         let exporter = FileExporter::open(&path).map_err(|source| InitError::File { file: path, source })?;
         builder = builder.with_simple_exporter(exporter);
     }
     Ok(Some(builder.build()))
+}
+
+fn collector(warnings: &mut Vec<String>) -> Option<opentelemetry_otlp::SpanExporter> {
+    let protocol =
+        variable("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL").or_else(|| variable("OTEL_EXPORTER_OTLP_PROTOCOL"));
+    if let Some(protocol) = protocol.filter(|protocol| protocol != "grpc") {
+        warnings.push(format!(
+            "the OTLP protocol {protocol} is not supported; Drover sends spans over gRPC only"
+        ));
+    }
+    let built = tokio::runtime::Handle::try_current().map_err(|error| error.to_string()).and_then(|_| {
+        opentelemetry_otlp::SpanExporter::builder().with_tonic().build().map_err(|error| error.to_string())
+    });
+    let advice =
+        "no spans are sent; Drover needs an OTLP endpoint for gRPC without TLS, such as http://host:4317";
+    built.map_err(|error| warnings.push(format!("{advice}: {error}"))).ok()
 }
 
 /// The standard variables: an endpoint, or the exporter by name; `OTEL_SDK_DISABLED` and the name `none` win.
@@ -57,7 +74,9 @@ fn variable(name: &str) -> Option<String> {
 }
 
 fn resource(instance: &str) -> Resource {
-    let service = variable("OTEL_SERVICE_NAME").unwrap_or_else(|| "drover".to_owned());
+    let named =
+        || EnvResourceDetector::new().detect().get(&"service.name".into()).map(|name| name.to_string());
+    let service = variable("OTEL_SERVICE_NAME").or_else(named).unwrap_or_else(|| "drover".to_owned());
     Resource::builder()
         .with_service_name(service)
         .with_attributes([

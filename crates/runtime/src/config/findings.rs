@@ -1,0 +1,71 @@
+//! All that is wrong with configuration files. The decoder stops at its first error, so the key that it names is taken
+//! out and the file is decoded again.
+
+use super::decode::Source;
+use super::node::{Node, Value};
+use super::{Config, ConfigError, load, unsupported};
+use serde::Deserialize;
+use std::path::Path;
+
+/// Errors that are looked for in one file.
+const ERRORS_MAX: usize = 100;
+/// Keys that earlier releases took with any value.
+const TOLERATED: [&str; 7] = [
+    "log_rotate_bytes",
+    "log_rotate_duration",
+    "log_rotate_max_files",
+    "telemetry.disable_dispatched_job_summary_metrics",
+    "telemetry.filter_default",
+    "telemetry.prefix_filter",
+    "telemetry.use_node_name",
+];
+
+/// What loading has found so far; see [`load::Loaded`].
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) errors: Vec<ConfigError>,
+    pub(super) warnings: Vec<String>,
+    pub(super) tolerated: Vec<String>,
+}
+
+impl Findings {
+    /// The value, or none and one more error.
+    pub(super) fn note<T>(&mut self, result: Result<T, ConfigError>) -> Option<T> {
+        result.map_err(|error| self.errors.push(error)).ok()
+    }
+
+    /// A file's tree without its wrong keys; none when it cannot be made to decode.
+    pub(super) fn sift(&mut self, mut tree: Node, file: &Path) -> Option<Node> {
+        let warnings = (0..ERRORS_MAX).find_map(|_| self.note(unsupported::screen(&mut tree, file)))?;
+        self.warnings.extend(warnings);
+        for _ in 0..ERRORS_MAX {
+            let Err(error) = Config::deserialize(Source(&tree)) else { return Some(tree) };
+            let removed = remove(&mut tree, &error.path);
+            match load::located(error, file) {
+                ref error @ ConfigError::Invalid { ref key, .. }
+                    if removed && TOLERATED.iter().any(|own| key.starts_with(own)) =>
+                {
+                    self.tolerated.push(error.to_string());
+                }
+                error => self.errors.push(error),
+            }
+            if !removed {
+                break;
+            }
+        }
+        None
+    }
+}
+
+/// Removes the innermost key on a path; false when there is none.
+fn remove(node: &mut Node, path: &[String]) -> bool {
+    match (&mut node.value, path) {
+        (Value::Block(block), [key, rest @ ..]) => {
+            block.get_mut(key).is_some_and(|inner| remove(inner, rest)) || block.remove(key).is_some()
+        }
+        (Value::List(items), _) => {
+            items.iter_mut().filter_map(|item| remove(item, path).then_some(())).count() > 0
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,75 @@
+//! The addresses of this machine, and the templates with which a configuration chooses among them.
+
+mod attribute;
+mod pipeline;
+mod ranges;
+mod route;
+mod select;
+mod template;
+
+pub use route::default_device;
+pub use template::render;
+
+use ipnet::IpNet;
+use nix::net::if_::InterfaceFlags;
+use nix::sys::socket::SockaddrStorage;
+use std::net::IpAddr;
+
+/// Beginnings of the names of bridges and links that lead to this machine's own containers and virtual machines.
+const LOCAL_DEVICES: [&str; 7] = ["docker", "br-", "veth", "virbr", "nomad", "cni", "podman"];
+
+/// One address of one interface.
+#[derive(Debug, Clone)]
+struct Address {
+    device: String,
+    net: IpNet,
+    flags: InterfaceFlags,
+    /// The default route leads through its interface.
+    default: bool,
+}
+
+/// Whether a device's name says that other machines do not reach it.
+pub fn is_local_device(name: &str) -> bool {
+    LOCAL_DEVICES.iter().any(|prefix| name.starts_with(prefix))
+}
+
+/// The address that other machines most likely reach, for a host without an IPv4 default route.
+pub(crate) fn likeliest_ip() -> Option<IpAddr> {
+    let rank =
+        |own: &Address| (!own.default, is_local_device(&own.device), !own.is_private(), own.ip().is_ipv6());
+    addresses().ok()?.into_iter().filter(Address::is_reachable).min_by_key(rank).map(|own| own.ip())
+}
+
+fn addresses() -> Result<Vec<Address>, String> {
+    let default = default_device();
+    let ip = |address: SockaddrStorage| {
+        let v4 = address.as_sockaddr_in().map(|v4| IpAddr::from(v4.ip()));
+        v4.or_else(|| address.as_sockaddr_in6().map(|v6| v6.ip().into()))
+    };
+    let listed =
+        nix::ifaddrs::getifaddrs().map_err(|error| format!("cannot list the interfaces: {error}"))?;
+    let found = listed.filter_map(|own| {
+        let net = IpNet::with_netmask(ip(own.address?)?, ip(own.netmask?)?).ok()?;
+        let default = default.as_ref() == Some(&own.interface_name);
+        Some(Address { device: own.interface_name, net, flags: own.flags, default })
+    });
+    Ok(found.collect())
+}
+
+impl Address {
+    fn ip(&self) -> IpAddr {
+        self.net.addr()
+    }
+
+    fn is_private(&self) -> bool {
+        ranges::contain(ranges::SPECIAL, self.ip())
+    }
+
+    fn is_forwardable(&self) -> bool {
+        !ranges::contain(ranges::NOT_FORWARDED, self.ip())
+    }
+
+    fn is_reachable(&self) -> bool {
+        self.is_forwardable() && self.flags.contains(InterfaceFlags::IFF_UP)
+    }
+}
