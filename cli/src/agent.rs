@@ -8,6 +8,7 @@ mod banner;
 mod client;
 mod data_dir;
 mod error;
+mod leftovers;
 mod memory;
 mod proxy;
 mod seeds;
@@ -146,6 +147,11 @@ impl Running {
         }
         if server.is_some() {
             front.spawn(memory::watch(halves.child_token()));
+        }
+        if config.dev_mode
+            && let Ok(docker) = client::docker(config)
+        {
+            front.spawn(halves.child_token().run_until_cancelled_owned(leftovers::clear(docker)));
         }
         front.close();
         Ok(Running { sockets: addresses, data_dir, server, client, front, cancel: halves })

@@ -33,11 +33,11 @@ pub async fn end_tasks(
     }
     let _lock = take_lock(state_dir).await?;
     let node = Identity::load(state_dir).map_err(StartError::Identity)?;
-    if docker.enabled {
-        Docker::new(docker, state_dir, node.id, 0).end_node().await.map_err(EndTasksError::Containers)?;
-    }
     for root in std::fs::read_dir(alloc_dir).into_iter().flatten().flatten() {
         supervised::end_all(&root.path()).await;
+    }
+    if docker.enabled {
+        Docker::new(docker, state_dir, node.id, 0).end_node().await.map_err(EndTasksError::Containers)?;
     }
     let failed = |source| StartError::Directory { path: alloc_dir.to_owned(), source };
     Ok(dir::unmount_all(alloc_dir).map_err(failed)?)

@@ -28,7 +28,7 @@ use crate::http::responder::Responder;
 use crate::task::config::{TaskSite, task_config};
 use crate::task::interpolate::Variables;
 pub(crate) use finish::finish;
-pub(crate) use process::{ExecChild, ExecProcess, ExecSpec, Inlet, spawn};
+pub(crate) use process::{ExecChild, ExecProcess, ExecSpec, Inlet, InputLine, spawn};
 
 /// Bytes of output in one message.
 const CHUNK_BYTES: usize = 16 << 10;

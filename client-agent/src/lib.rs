@@ -30,6 +30,7 @@ mod open_files;
 mod options;
 mod outbox;
 pub mod reconcile;
+mod resolve;
 mod roster;
 mod services;
 mod session;

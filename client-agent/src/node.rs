@@ -87,7 +87,7 @@ impl LiveNode {
             store.put_dynamic_meta(&next)?;
             parts.dynamic = next;
         }
-        store.flush().await?;
+        store.sync().await?;
         self.change(|_| {});
         Ok(())
     }

@@ -61,6 +61,7 @@ impl StoreError {
 #[derive(Clone)]
 pub(crate) struct Store {
     db: sled::Db,
+    path: Arc<Path>,
     flusher: Arc<Flusher>,
 }
 
@@ -89,11 +90,21 @@ impl Store {
         }
     }
 
-    /// Waits until everything written so far is on disk. Callers that wait together share one flush.
+    /// Waits until everything written so far outlives this process. Callers that wait together share one flush.
+    ///
+    /// A power cut may still lose it: sled flushes with `sync_file_range`. The servers and the synced records of
+    /// supervisors bring allocations and tasks back.
     pub(crate) async fn flush(&self) -> Result<(), StoreError> {
         self.flusher.flush().await?;
         tracing::trace!("client state is on disk");
         Ok(())
+    }
+
+    /// Waits until it outlives a power cut too, for what only this store knows.
+    pub(crate) async fn sync(&self) -> Result<(), StoreError> {
+        self.flush().await?;
+        let path = Arc::clone(&self.path);
+        Ok(tokio::task::spawn_blocking(move || sync_tree(&path)).await.map_err(|_| StoreError::Gone)??)
     }
 
     fn put(&self, key: Vec<u8>, value: Vec<u8>) -> Result<(), StoreError> {
@@ -157,6 +168,17 @@ impl Store {
     }
 }
 
+fn sync_tree(path: &Path) -> std::io::Result<()> {
+    if path.is_dir() {
+        std::fs::read_dir(path)?.try_for_each(|entry| sync_tree(&entry?.path()))?;
+    }
+    match std::fs::File::open(path) {
+        // sled has removed it meanwhile.
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+        file => file?.sync_all(),
+    }
+}
+
 fn task_key(alloc: AllocId, task: &str) -> Vec<u8> {
     let mut key = Kind::Task.key(alloc.0.as_bytes());
     key.extend_from_slice(task.as_bytes());
@@ -173,7 +195,7 @@ fn open_and_read(path: &Path) -> Result<(Store, Restored), StoreError> {
     }));
     let (db, restored) = opened.unwrap_or(Err(StoreError::Panicked))?;
     let flusher = Arc::new(Flusher::begin(db.clone())?);
-    Ok((Store { db, flusher }, restored))
+    Ok((Store { db, path: path.into(), flusher }, restored))
 }
 
 /// sled takes a snapshot that it was killed in the middle of writing for the newest one, and gives up on it. The one

@@ -32,7 +32,7 @@ use process::ProcessName;
 use serve::Shared;
 use wire::Spec;
 
-/// Exit status: the task was started and its end was acknowledged, or nobody asked for a day.
+/// Exit status: the task was started and its end was acknowledged, or no agent asked in time.
 pub(crate) const EXIT_DONE: i32 = 0;
 /// Exit status: the arguments or the specification make no sense.
 pub(crate) const EXIT_USAGE: i32 = 64;
@@ -45,7 +45,9 @@ pub(crate) const EXIT_ALREADY: i32 = 76;
 
 /// How long a supervisor waits for the lock: an agent that probes it holds it for an instant.
 const LOCK_PATIENCE: Duration = Duration::from_millis(300);
-/// How long an exit waits for its acknowledgement.
+/// How long an exit that is on disk waits for its acknowledgement. A later agent reads the record.
+const WRITTEN_PATIENCE: Duration = Duration::from_secs(60);
+/// How long an exit waits that the disk refuses.
 const ACKNOWLEDGE_PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
 /// How often whoever waits for an acknowledgement looks around.
 const ACKNOWLEDGE_LOOK: Duration = Duration::from_secs(5);
@@ -105,6 +107,7 @@ fn supervise(spec_path: &Path) -> Result<(), i32> {
     let mut record = StartRecord {
         generation: spec.generation,
         boot_id: process::boot_id().map_err(|_| EXIT_SYSTEM)?,
+        container_life: process::container_life(),
         supervisor: ProcessName::of_self().map_err(|_| EXIT_SYSTEM)?,
         task: None,
         groups: spec.groups.clone(),
@@ -181,7 +184,11 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
     let mut written = write_durably(dir, files::EXIT, &exit).is_ok();
     shared.exited(exit.clone());
     announce();
-    let deadline = Instant::now() + ACKNOWLEDGE_PATIENCE;
+    if written {
+        // Nothing is lost any more if this process ends, so an operator or a shutdown may end it.
+        let _ = (Signal::SIGTERM | Signal::SIGINT).thread_unblock();
+    }
+    let deadline = Instant::now() + if written { WRITTEN_PATIENCE } else { ACKNOWLEDGE_PATIENCE };
     while Instant::now() < deadline && !shared.wait_acknowledged(ACKNOWLEDGE_LOOK) {
         if !dir.is_dir() {
             // Somebody has removed the allocation: nobody will ever ask.

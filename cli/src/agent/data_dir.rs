@@ -1,6 +1,7 @@
 //! The directories an agent keeps things in. Development mode without one gets a temporary one, removed at the end.
 
 use super::error::AgentError;
+use super::leftovers;
 use runtime::Config;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
@@ -18,22 +19,27 @@ pub(super) struct DataDir {
     /// The allocations.
     pub(super) alloc: PathBuf,
     temporary: Option<TempDir>,
+    /// See `leftovers.rs`.
+    _in_use: Option<std::fs::File>,
 }
 
 impl DataDir {
     /// Make the directories that are missing.
     pub(super) fn open(config: &Config) -> Result<DataDir, AgentError> {
         if config.dev_mode && config.data_dir.is_empty() {
-            let made = tempfile::Builder::new().prefix("drover-dev-").tempdir();
+            let made = tempfile::Builder::new().prefix(leftovers::PREFIX).tempdir();
             let temporary =
                 made.map_err(|source| AgentError::DataDir { path: std::env::temp_dir(), source })?;
             let below = |name: &str, set: &str| {
                 if set.is_empty() { temporary.path().join(name) } else { PathBuf::from(set) }
             };
+            // A later agent finds the tasks only if their state and their files both lie here.
+            let all_here = config.client.state_dir.is_empty() && config.client.alloc_dir.is_empty();
             return Ok(DataDir {
                 server: below("server", &config.server.data_dir),
                 client: below("client", &config.client.state_dir),
                 alloc: below("alloc", &config.client.alloc_dir),
+                _in_use: all_here.then(|| leftovers::hold(temporary.path()).ok()).flatten(),
                 temporary: Some(temporary),
             });
         }
@@ -42,6 +48,7 @@ impl DataDir {
             client: config.client_state_dir(),
             alloc: config.alloc_dir(),
             temporary: None,
+            _in_use: None,
         };
         if !config.data_dir.is_empty() {
             make(Path::new(&config.data_dir))?;
@@ -66,7 +73,8 @@ impl DataDir {
         if let Some(temporary) = self.temporary {
             let path = temporary.path().to_owned();
             client_agent::detach_below(&path);
-            if let Err(error) = temporary.close() {
+            // A thread that is still ending may add a file during the first attempt.
+            if let Err(error) = temporary.close().or_else(|_| std::fs::remove_dir_all(&path)) {
                 tracing::warn!(path = %path.display(), %error, "the temporary directory stays behind");
             }
         }

@@ -15,7 +15,13 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The binary with nothing of the tester's environment that it reads.
 pub(crate) fn drover(temporary: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_drover"));
+    drover_under(&[], temporary)
+}
+
+pub(crate) fn drover_under(wrapper: &[&str], temporary: &Path) -> Command {
+    let words = [wrapper, &[env!("CARGO_BIN_EXE_drover")]].concat();
+    let mut command = Command::new(words[0]);
+    command.args(&words[1..]);
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();
         if text.starts_with("NOMAD_") || text.starts_with("OTEL_") || text == "RUST_LOG" {
@@ -69,10 +75,15 @@ pub(crate) const FREE_PORTS: &str = "ports {\n  http = 0\n  rpc = 0\n  serf = 0\
 impl Agent {
     /// Starts `agent FLAGS` with a configuration and waits until it has started.
     pub(crate) fn start(flags: &[&str], config: &str) -> Agent {
+        Agent::start_under(&[], flags, config)
+    }
+
+    /// The same behind a command such as `env A=b`, which runs the rest of its arguments.
+    pub(crate) fn start_under(wrapper: &[&str], flags: &[&str], config: &str) -> Agent {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("agent.hcl");
         std::fs::write(&file, format!("{FREE_PORTS}{config}")).unwrap();
-        let mut child = drover(dir.path())
+        let mut child = drover_under(wrapper, dir.path())
             .arg("agent")
             .args(flags)
             .arg("-config")
@@ -115,6 +126,33 @@ impl Agent {
             .output()
             .unwrap();
         Done(output)
+    }
+
+    /// The JSON at a path of the API; null for any other answer.
+    pub(crate) fn get(&self, path: &str) -> serde_json::Value {
+        serde_json::from_str(&self.run(&["operator", "api", path]).text()).unwrap_or_default()
+    }
+
+    /// Registers a job.
+    pub(crate) fn submit(&self, job: &str) {
+        self.file("job.json", job);
+        self.run(&["job", "run", "-detach", "job.json"]).ok();
+    }
+
+    /// Waits until the task of a job has printed so many lines.
+    pub(crate) fn output(&self, job: &str, lines: usize) -> String {
+        let printed = || self.run(&["alloc", "logs", "-job", job]).text();
+        eventually("the output of the task", || Some(printed()).filter(|text| text.lines().count() >= lines))
+    }
+
+    pub(crate) fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
+    /// Kills it as `kill -9` does.
+    pub(crate) fn kill(&mut self) {
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
     }
 
     /// Writes a file that commands can name.

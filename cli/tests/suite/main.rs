@@ -8,8 +8,11 @@
 mod addresses;
 mod agent;
 mod boot;
+mod configuration;
 mod demo;
 mod golden;
+mod hosts;
 mod inside;
 mod jobs;
+mod metrics;
 mod operators;

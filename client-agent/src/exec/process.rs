@@ -16,8 +16,22 @@ use tokio::process::{Child, ChildStdin, Command};
 
 use crate::open_files;
 
-/// What a terminal takes for the end of input.
-const END_OF_INPUT: &[u8] = b"\x04";
+/// Where a terminal's input stands. ^D ends the input only at the beginning of a line; elsewhere it hands the line over.
+#[derive(Default)]
+pub(crate) struct InputLine {
+    begun: bool,
+}
+
+impl InputLine {
+    pub(crate) fn note(&mut self, input: &[u8]) {
+        self.begun = input.last().map_or(self.begun, |last| !b"\n\r\x04".contains(last));
+    }
+
+    /// What ends the input from here.
+    pub(crate) fn end_of_input(&self) -> &'static [u8] {
+        if self.begun { b"\x04\x04" } else { b"\x04" }
+    }
+}
 
 /// What to run and how.
 pub(crate) struct ExecSpec {
@@ -119,16 +133,17 @@ impl Inlet for Pipe {
     }
 }
 
-struct Terminal(OwnedWritePty);
+struct Terminal(OwnedWritePty, InputLine);
 
 impl Inlet for Terminal {
     fn write_all<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, io::Result<()>> {
+        self.1.note(bytes);
         self.0.write_all(bytes).boxed()
     }
 
     fn close(&mut self) -> BoxFuture<'_, ()> {
         // A terminal that is gone needs no end of input.
-        async move { drop(self.0.write_all(END_OF_INPUT).await) }.boxed()
+        async move { drop(self.0.write_all(self.1.end_of_input()).await) }.boxed()
     }
 
     fn resize(&mut self, height: u16, width: u16) -> BoxFuture<'_, ()> {
@@ -206,8 +221,26 @@ fn with_terminal(spec: &ExecSpec) -> Result<ExecProcess, String> {
     let (stdout, input) = terminal.into_split();
     Ok(ExecProcess {
         child: Box::new(Process { child, group }),
-        inlet: Box::new(Terminal(input)),
+        inlet: Box::new(Terminal(input, InputLine::default())),
         stdout: Box::new(stdout),
         stderr: None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn input_of_a_terminal_ends_in_the_middle_of_a_line() {
+        for input in ["", "whole\n", "half"] {
+            let spec =
+                ExecSpec { program: "/bin/cat".into(), args: Vec::new(), processes_of: None, tty: true };
+            let mut cat = spawn(spec).unwrap();
+            cat.inlet.write_all(input.as_bytes()).await.unwrap();
+            cat.inlet.close().await;
+            let ended = tokio::time::timeout(std::time::Duration::from_secs(10), cat.child.wait()).await;
+            assert_eq!(ended, Ok(0), "{input:?}");
+        }
+    }
 }

@@ -40,23 +40,28 @@ fn mode(mounts: &str) -> &'static str {
     }
 }
 
-/// Memory limit of this process's control group, bytes; `None` when there is none.
+/// The least memory limit of this process's control group and those above it, bytes; `None` when there is none.
 pub(super) fn memory_limit() -> Option<u64> {
-    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    let paths = groups.lines().filter_map(|line| {
+    least_limit(Path::new(MOUNTPOINT), &fs::read_to_string("/proc/self/cgroup").unwrap_or_default())
+}
+
+/// A container on version 1 is told its path on the host and has its own group mounted as the root, which is the last
+/// of that path's ancestors.
+fn least_limit(mountpoint: &Path, groups: &str) -> Option<u64> {
+    let of_hierarchy = |line: &str| {
         let mut fields = line.splitn(3, ':').skip(1);
         let (controllers, path) = (fields.next()?, fields.next()?.trim_start_matches('/'));
-        let is_memory = controllers.split(',').any(|controller| controller == "memory");
-        match (controllers.is_empty(), is_memory) {
-            (true, _) => Some(Path::new(MOUNTPOINT).join(path).join("memory.max")),
-            (false, true) => {
-                Some(Path::new(MOUNTPOINT).join("memory").join(path).join("memory.limit_in_bytes"))
+        let (root, file) = match controllers {
+            "" => (mountpoint.to_owned(), "memory.max"),
+            _ if controllers.split(',').any(|name| name == "memory") => {
+                (mountpoint.join("memory"), "memory.limit_in_bytes")
             }
-            (false, false) => None,
-        }
-    });
-    let limit = |path: std::path::PathBuf| fs::read_to_string(path).ok()?.trim().parse::<u64>().ok();
-    paths.filter_map(limit).filter(|limit| *limit < NO_LIMIT_BYTES).min()
+            _ => return None,
+        };
+        let limit = |group| fs::read_to_string(root.join(group).join(file)).ok()?.trim().parse::<u64>().ok();
+        Path::new(path).ancestors().filter_map(limit).min()
+    };
+    groups.lines().filter_map(of_hierarchy).filter(|limit| *limit < NO_LIMIT_BYTES).min()
 }
 
 #[cfg(test)]
@@ -71,5 +76,22 @@ mod tests {
         assert_eq!(mode(v2), "v2");
         assert_eq!(mode(&format!("{v1}cgroup2 /sys/fs/cgroup/unified cgroup2 rw 0 0\n")), "hybrid");
         assert_eq!(mode("proc /proc proc rw 0 0\n"), "");
+    }
+
+    #[test]
+    fn limits_of_containers_and_of_groups_above_count() {
+        let dir = tempfile::tempdir().unwrap();
+        for (file, limit) in [
+            ("memory/memory.limit_in_bytes", "512\n"),
+            ("a/memory.max", "256\n"),
+            ("a/b/memory.max", "max\n"),
+        ] {
+            let file = dir.path().join(file);
+            fs::create_dir_all(file.parent().unwrap()).unwrap();
+            fs::write(file, limit).unwrap();
+        }
+        assert_eq!(least_limit(dir.path(), "3:cpu:/a\n4:memory:/docker/1f2e\n"), Some(512));
+        assert_eq!(least_limit(dir.path(), "0::/a/b\n"), Some(256));
+        assert_eq!(least_limit(dir.path(), "0::/other\n"), None);
     }
 }

@@ -9,7 +9,8 @@ use std::os::fd::{AsFd, AsRawFd};
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
+use nix::fcntl::{OFlag, ResolveFlag};
+use nix::sys::stat::Mode;
 use proto::fs_request::FsError;
 use serde_json::{Value, json};
 
@@ -118,10 +119,9 @@ impl Tree {
         }
         let opened = || -> io::Result<File> {
             let root = open_dir(&self.root)?;
-            let how = OpenHow::new()
-                .flags(flags | OFlag::O_CLOEXEC)
-                .resolve(ResolveFlag::RESOLVE_BENEATH | ResolveFlag::RESOLVE_NO_MAGICLINKS);
-            Ok(File::from(openat2(root.as_fd(), cleaned.as_str(), how)?))
+            let rules = ResolveFlag::RESOLVE_BENEATH | ResolveFlag::RESOLVE_NO_MAGICLINKS;
+            let flags = flags | OFlag::O_CLOEXEC;
+            Ok(File::from(crate::resolve::open(root.as_fd(), cleaned.as_ref(), flags, Mode::empty(), rules)?))
         };
         opened().map_err(|error| fault(what, &place, &error))
     }

@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::path::Path;
 
-use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
+use nix::fcntl::{OFlag, ResolveFlag};
 use nix::sys::stat::Mode;
 
 /// A directory beneath which names are looked up.
@@ -21,8 +21,7 @@ impl Beneath {
         let resolve = ResolveFlag::RESOLVE_BENEATH | ResolveFlag::RESOLVE_NO_SYMLINKS;
         // A FIFO that a task made must not block whoever opens it.
         let flags = flags | OFlag::O_CLOEXEC | OFlag::O_NONBLOCK;
-        let how = OpenHow::new().flags(flags).mode(mode).resolve(resolve);
-        Ok(File::from(openat2(self.0.as_fd(), path, how)?))
+        Ok(File::from(crate::resolve::open(self.0.as_fd(), path.as_ref(), flags, mode, resolve)?))
     }
 
     /// Opens a regular file for reading.

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::groups::Groups;
-use super::process::ProcessName;
+use super::process::{self, ProcessName};
 use crate::driver::ExitResult;
 
 /// Held while a supervisor has anything to say about the task.
@@ -32,6 +32,9 @@ pub(crate) struct StartRecord {
     pub(crate) generation: u64,
     /// Boot of the host that it belongs to.
     pub(crate) boot_id: String,
+    /// Life of the container that it belongs to. Records of earlier releases have none.
+    #[serde(default)]
+    pub(crate) container_life: Option<String>,
     /// The supervisor.
     pub(crate) supervisor: ProcessName,
     /// The task's main process, once it is known.
@@ -41,6 +44,14 @@ pub(crate) struct StartRecord {
     pub(crate) groups: Groups,
     /// When, ns since 1970.
     pub(crate) started_at_ns: i64,
+}
+
+impl StartRecord {
+    /// True when the host, or the container that the agent runs in, has been started again since.
+    pub(crate) fn rebooted(&self) -> io::Result<bool> {
+        let lives = self.container_life.as_ref().zip(process::container_life());
+        Ok(process::boot_id()? != self.boot_id || lives.is_some_and(|(then, now)| *then != now))
+    }
 }
 
 /// How the task ended.

@@ -82,6 +82,12 @@ pub(crate) fn boot_id() -> io::Result<String> {
     Ok(fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
 }
 
+/// Names this life of the container, or of the host: its namespace of processes and the start of their first. The
+/// kernel gives a namespace's number to later ones. `None` where `/proc` hides either.
+pub(crate) fn container_life() -> Option<String> {
+    Some(format!("{} {}", fs::read_link("/proc/self/ns/pid").ok()?.display(), stat(1).ok()?.start_ticks))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

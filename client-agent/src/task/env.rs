@@ -116,6 +116,14 @@ pub(crate) fn task_env(
 ) -> BTreeMap<String, String> {
     let Place { node, region, dirs, root, inner_ip } = *place;
     let mut env = if root == Root::Image { BTreeMap::new() } else { host.clone() };
+    if root == Root::Host
+        && !task.user.is_empty()
+        && let Ok(Some(user)) = nix::unistd::User::from_name(&task.user)
+    {
+        // In place of the agent's; the job's own `env` still wins. In a root of its own the launcher sets them.
+        env.insert("HOME".to_owned(), user.dir.display().to_string());
+        env.extend(["USER", "LOGNAME"].map(|name| (name.to_owned(), user.name.clone())));
+    }
     env.extend(known(alloc, task, node, region, &Seen::of(dirs, root), inner_ip));
     // Their names reach the task as they are written.
     let given = task.env.iter().map(|(name, text)| Waiting { names: vec![name.clone()], text });

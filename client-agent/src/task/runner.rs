@@ -2,6 +2,14 @@
 //!
 //! Decides nothing. Every step that matters is in the store, flushed, before it is carried out or told.
 
+/// Logs a line that names the task's job, allocation and name. Log lines do not show the fields of spans.
+macro_rules! log {
+    ($level:ident, $runner:ident, $($rest:tt)+) => {{
+        let alloc = $runner.alloc.borrow().clone();
+        tracing::$level!(job = alloc.job_id, alloc = %alloc.id, task = $runner.place.name, $($rest)+)
+    }};
+}
+
 mod change;
 mod delay;
 mod start;
@@ -136,7 +144,7 @@ impl TaskRunner {
                 Err(error) => Err(error),
             };
             let Err(error) = kept else { break };
-            tracing::error!(alloc = %id, task = self.place.name, %error, "cannot keep the task's state");
+            log!(error, self, %error, "cannot keep the task's state");
             tokio::select! {
                 () = tokio::time::sleep(STORE_PAUSE) => {}
                 () = self.means.cancel.cancelled() => return Err(Abandoned),
@@ -189,7 +197,7 @@ impl TaskRunner {
         }
         match driver.recover(self.config(driver.as_ref())).await {
             Recovered::Attached { handle, generation, started_at_ns } => {
-                tracing::info!(task = self.place.name, generation, pid = handle.pid(), "task found again");
+                log!(info, self, generation, pid = handle.pid(), "task found again");
                 self.handle = Some(handle);
                 self.row.generation = generation;
                 if self.row.phase != Phase::Running {
@@ -302,7 +310,7 @@ impl TaskRunner {
                     }
                     kept_on = Some(cores.clone());
                     if let Err(error) = handle.bind(cores).await {
-                        tracing::warn!(task = self.place.name, %error, "cannot keep the task off other tasks' cores");
+                        log!(warn, self, %error, "cannot keep the task off other tasks' cores");
                     }
                 }
                 change = follow::next(&mut following), if !self.row.killing => {
@@ -337,7 +345,7 @@ impl TaskRunner {
         let signal = parse_signal(&self.task().kill_signal).map(|signal| signal as i32);
         let timeout_ms = u64::try_from(self.kill_timeout_ns() / 1_000_000).unwrap_or(0);
         if let Err(error) = handle.stop(signal, timeout_ms).await {
-            tracing::error!(task = self.place.name, %error, "cannot stop the task");
+            log!(error, self, %error, "cannot stop the task");
         }
         tracing::trace!(task = self.place.name, "asked to end");
     }
@@ -352,12 +360,7 @@ impl TaskRunner {
                 .count(self.alloc.borrow().id, &self.place.name, |tally| tally.oom_kills += 1);
         }
         self.row.exited(exit, &policy, now_ns());
-        tracing::info!(
-            task = self.place.name,
-            exit_code = exit.exit_code,
-            signal = exit.signal,
-            "task ended"
-        );
+        log!(info, self, exit_code = exit.exit_code, signal = exit.signal, "task ended");
         self.keep().await
     }
 

@@ -8,7 +8,7 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Component, Path, PathBuf};
 
 use nix::errno::Errno;
-use nix::fcntl::{AtFlags, OFlag, OpenHow, ResolveFlag, openat, openat2, renameat};
+use nix::fcntl::{AtFlags, OFlag, ResolveFlag, openat, renameat};
 use nix::sys::stat::{Mode, fstatat, mkdirat};
 use nix::unistd::{Gid, Uid, UnlinkatFlags, fchown, unlinkat};
 
@@ -69,8 +69,7 @@ impl Tree {
         // A pipe that a task made must not block the agent.
         let flags = flags | OFlag::O_CLOEXEC | OFlag::O_NONBLOCK;
         let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
-        let how = OpenHow::new().flags(flags).resolve(ResolveFlag::RESOLVE_BENEATH);
-        openat2(self.0.as_fd(), path, how)
+        crate::resolve::open(self.0.as_fd(), path, flags, Mode::empty(), ResolveFlag::RESOLVE_BENEATH)
     }
 
     /// Reads a regular file.

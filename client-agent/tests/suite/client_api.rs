@@ -189,3 +189,16 @@ async fn all_tasks_run_once_more_in_their_order() {
     .await;
     agent.shutdown().await;
 }
+
+#[tokio::test]
+async fn the_agent_answers_for_its_own_log() {
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let agent = home.agent(&server).await;
+    let own = format!("/v1/agent/monitor?node_id={}", agent.node_id());
+    assert_eq!(agent.http("GET", &own, b"").await.body.next().await.unwrap(), "{}");
+    assert_eq!(get(&agent, "GET", "/v1/agent/monitor?server_id=leader", "").await.0, 404);
+    crate::eventually("a session", || agent.stats().connected.then_some(())).await;
+    let (status, _, text) = server.http(1, "GET", &format!("{own}&log_level=nope"), "").await;
+    assert_eq!((status, text.as_str()), (400, "Unknown log level: nope"));
+    agent.shutdown().await;
+}

@@ -15,12 +15,10 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::engine::{Engine, explain};
 use crate::driver::{ExecCommand, HandleError};
-use crate::exec::{ExecChild, ExecProcess, Inlet};
+use crate::exec::{ExecChild, ExecProcess, Inlet, InputLine};
 
 /// Output that waits for its reader, bytes.
 const BUFFER_BYTES: usize = 64 << 10;
-/// What a terminal takes for the end of input.
-const END_OF_INPUT: &[u8] = b"\x04";
 
 struct Command {
     client: Docker,
@@ -32,6 +30,7 @@ struct Input {
     client: Docker,
     id: String,
     tty: bool,
+    line: InputLine,
     to: Option<std::pin::Pin<Box<dyn AsyncWrite + Send>>>,
 }
 
@@ -62,7 +61,8 @@ pub(super) async fn start(
     let (stderr_end, stderr) = duplex(BUFFER_BYTES);
     let carrying = tokio::spawn(carry(output, stdout_end, stderr_end));
     let tty = exec.tty;
-    let inlet = Input { client: client.clone(), id: id.clone(), tty, to: Some(input) };
+    let inlet =
+        Input { client: client.clone(), id: id.clone(), tty, line: InputLine::default(), to: Some(input) };
     let child = Command { client, id, carrying: AbortOnDropHandle::new(carrying) };
     Ok(ExecProcess {
         child: Box::new(child),
@@ -131,6 +131,7 @@ impl Inlet for Input {
     fn write_all<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, io::Result<()>> {
         async move {
             let Some(to) = &mut self.to else { return Ok(()) };
+            self.line.note(bytes);
             to.write_all(bytes).await?;
             to.flush().await
         }
@@ -142,7 +143,7 @@ impl Inlet for Input {
             let Some(mut to) = self.to.take() else { return };
             if self.tty {
                 // A terminal that is gone needs no end of input.
-                let _ = to.write_all(END_OF_INPUT).await;
+                let _ = to.write_all(self.line.end_of_input()).await;
                 self.to = Some(to);
             } else {
                 let _ = to.shutdown().await;

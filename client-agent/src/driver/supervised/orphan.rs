@@ -25,7 +25,7 @@ pub(super) fn end_remains(start: &StartRecord) {
 /// The session carries the supervisor's number, which the kernel gives to nobody else while the session has
 /// members. A living process with that number and another start time therefore means that the session is not ours.
 fn end_session(start: &StartRecord) {
-    if process::boot_id().is_ok_and(|boot| boot != start.boot_id) {
+    if start.rebooted().unwrap_or(false) {
         return;
     }
     let leader = start.supervisor;

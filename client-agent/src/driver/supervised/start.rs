@@ -15,7 +15,6 @@ use crate::driver::{Recovered, StartFailure, TaskConfig, TaskHandle};
 use crate::open_files;
 use crate::supervisor::beneath::Beneath;
 use crate::supervisor::files::{self, ExitRecord, StartRecord};
-use crate::supervisor::process;
 use crate::supervisor::wire::Spec;
 
 /// How long a supervisor may take to report that it has started its task.
@@ -33,7 +32,7 @@ enum OnDisk {
     Ended(ExitRecord, Option<StartRecord>),
     /// Its supervisor vanished without a word.
     Vanished(StartRecord),
-    /// It was running when the host went down.
+    /// It was running when the host or the agent's container went down.
     Rebooted,
     /// Nothing was started.
     Nothing,
@@ -49,7 +48,7 @@ fn look(dir: &Path, generation: u64) -> std::io::Result<OnDisk> {
         (start, Some(exit)) if start.as_ref().is_none_or(|start| start.generation <= exit.generation) => {
             OnDisk::Ended(exit, start)
         }
-        (Some(start), _) if process::boot_id()? == start.boot_id => OnDisk::Vanished(start),
+        (Some(start), _) if !start.rebooted()? => OnDisk::Vanished(start),
         (Some(_), _) => OnDisk::Rebooted,
         (None, _) => OnDisk::Nothing,
     })

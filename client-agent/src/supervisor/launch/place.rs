@@ -6,7 +6,7 @@ use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::path::{Component, Path, PathBuf};
 
-use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat, openat2, readlinkat};
+use nix::fcntl::{OFlag, ResolveFlag, openat, readlinkat};
 use nix::sys::stat::{Mode, mkdirat};
 
 use crate::supervisor::open_dir;
@@ -30,9 +30,8 @@ impl Place {
         if relative.as_os_str().is_empty() {
             return self.0.try_clone();
         }
-        let how =
-            OpenHow::new().flags(OFlag::O_PATH | OFlag::O_CLOEXEC).resolve(ResolveFlag::RESOLVE_IN_ROOT);
-        Ok(openat2(self.0.as_fd(), relative, how)?)
+        let (flags, rules) = (OFlag::O_PATH | OFlag::O_CLOEXEC, ResolveFlag::RESOLVE_IN_ROOT);
+        Ok(crate::resolve::open(self.0.as_fd(), relative, flags, Mode::empty(), rules)?)
     }
 
     /// A directory; what is missing of it is made.

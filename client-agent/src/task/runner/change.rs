@@ -34,7 +34,7 @@ impl TaskRunner {
             None => Err("there is no such signal".to_owned()),
         };
         if let Err(error) = sent {
-            tracing::warn!(task = self.place.name, error, "cannot signal the task");
+            log!(warn, self, error, "cannot signal the task");
         }
         self.keep().await
     }

@@ -63,7 +63,7 @@ impl TaskRunner {
             match api::serve(&self.dirs.secrets, &self.means.http_address) {
                 Ok(serving) => self.api = Some(serving),
                 Err(error) => {
-                    tracing::warn!(task = self.place.name, %error, "the task has no socket for the API")
+                    log!(warn, self, %error, "the task has no socket for the API")
                 }
             }
         }
@@ -92,7 +92,7 @@ impl TaskRunner {
         let started = driver.start(config).instrument(driver_span).await;
         match started {
             Ok(handle) => {
-                tracing::info!(parent: &span, pid = handle.pid(), "task started");
+                span.in_scope(|| log!(info, self, pid = handle.pid(), "task started"));
                 self.means
                     .host
                     .tallies
@@ -102,7 +102,7 @@ impl TaskRunner {
                 self.keep().instrument(span).await
             }
             Err(failure) => {
-                tracing::warn!(parent: &span, error = %failure, "task not started");
+                span.in_scope(|| log!(warn, self, error = %failure, "task not started"));
                 self.not_started(failure.into()).await
             }
         }

@@ -1,0 +1,50 @@
+//! What a killed `agent -dev` leaves: its tasks and its temporary directory. The next one clears both.
+//!
+//! An agent holds a lock in its directory while it lives. Directories without that file, and those of other users, are
+//! never touched.
+
+use client_agent::DockerSettings;
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+
+/// What the names of the temporary directories begin with.
+pub(super) const PREFIX: &str = "drover-dev-";
+const LOCK: &str = "dev.lock";
+
+/// Marks a directory as in use until the result is dropped or this process ends.
+pub(super) fn hold(dir: &Path) -> io::Result<File> {
+    // Locked before it has its name, so that no other agent finds it free.
+    let file = tempfile::NamedTempFile::new_in(dir)?;
+    file.as_file().lock()?;
+    Ok(file.persist(dir.join(LOCK))?)
+}
+
+/// Ends the tasks and removes the directories of development agents that are gone.
+pub(super) async fn clear(docker: DockerSettings) {
+    for entry in fs::read_dir(std::env::temp_dir()).into_iter().flatten().flatten() {
+        let Some(_lock) = abandoned(&entry) else { continue };
+        let dir = entry.path();
+        let ended = client_agent::end_tasks(&dir.join("client"), &dir.join("alloc"), docker.clone()).await;
+        if let Err(error) = ended {
+            tracing::warn!(path = %dir.display(), %error, "tasks of a killed development agent may still run");
+        }
+        client_agent::detach_below(&dir);
+        match tokio::fs::remove_dir_all(&dir).await {
+            Ok(()) => tracing::info!(path = %dir.display(), "removed what a killed development agent left"),
+            Err(error) => {
+                tracing::warn!(path = %dir.display(), %error, "the temporary directory stays behind")
+            }
+        }
+    }
+}
+
+/// The lock of a directory whose agent is gone.
+fn abandoned(entry: &fs::DirEntry) -> Option<File> {
+    let own = |found: fs::Metadata| found.is_dir() && found.uid() == nix::unistd::geteuid().as_raw();
+    if !entry.file_name().to_str()?.starts_with(PREFIX) || !entry.metadata().is_ok_and(own) {
+        return None;
+    }
+    File::open(entry.path().join(LOCK)).ok().filter(|lock| lock.try_lock().is_ok())
+}

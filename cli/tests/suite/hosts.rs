@@ -1,0 +1,119 @@
+//! Agents in surroundings that are not a developer's: low limits, odd networks, containers, `kill -9`.
+
+use std::process::Command;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use crate::agent::{Agent, Done, drover_under, eventually, job};
+
+/// Whether a shell command works here; says that the test is skipped if not.
+fn can(script: &str) -> bool {
+    let works = Command::new("sh").args(["-c", script]).output().is_ok_and(|done| done.status.success());
+    if !works {
+        println!("skipped: `{script}` fails here");
+    }
+    works
+}
+
+fn wait_for_end(pid: &str) {
+    let runs =
+        || std::fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "));
+    eventually("the end of the process", || (!runs()).then_some(()));
+}
+
+#[test]
+fn tasks_get_their_user_and_the_limit_that_the_agent_was_given() {
+    let agent = Agent::start_under(&["sh", "-c", "ulimit -Sn 256; exec \"$@\"", "sh"], &["-dev"], "");
+    let limits = std::fs::read_to_string(format!("/proc/{}/limits", agent.pid())).unwrap();
+    let files: Vec<_> = limits.split("Max open files").nth(1).unwrap().split_whitespace().collect();
+    assert_eq!(files[0], files[1]);
+    agent.submit(&job("limit", "batch", "ulimit -n", ""));
+    assert_eq!(agent.output("limit", 1), "256\n");
+    if can("[ $(id -u) = 0 ] && id daemon") {
+        let script = "echo $USER $LOGNAME $HOME $(grep Groups: /proc/self/status); echo daemon daemon ~daemon Groups: $(id -G daemon)";
+        agent.submit(
+            &job("user", "batch", script, "").replace(r#""Driver""#, r#""User": "daemon", "Driver""#),
+        );
+        let output = agent.output("user", 2);
+        assert_eq!(output.lines().next(), output.lines().nth(1));
+    }
+}
+
+#[test]
+fn a_collector_that_cannot_be_used_stops_no_agent() {
+    let collector = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let endpoint = format!("OTEL_EXPORTER_OTLP_ENDPOINT=https://{}", collector.local_addr().unwrap());
+    let wrapper = ["env", &endpoint, "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf"];
+    let agent = Agent::start_under(&wrapper, &["-dev", "-client=false"], "");
+    agent.wait_for_log("http/protobuf is not supported");
+    agent.wait_for_log("no spans are sent");
+}
+
+#[test]
+fn a_host_with_only_lo_and_no_route_has_a_node() {
+    if !can("unshare --net ip link set lo up") {
+        return;
+    }
+    for (setup, ip) in [("true", "127.0.0.1"), ("ip addr add 192.168.7.7/32 dev lo", "192.168.7.7")] {
+        let data = tempfile::tempdir().unwrap();
+        let script = format!("ip link set lo up && {setup} && exec \"$@\"");
+        let (flags, config) =
+            (["-server", "-client", "-bootstrap-expect=1"], format!("data_dir = {:?}", data.path()));
+        let agent = Agent::start_under(&["unshare", "--net", "sh", "-c", &script, "sh"], &flags, &config);
+        assert!(agent.address.starts_with(&format!("http://{ip}:")), "{}", agent.address);
+        let mut ask = drover_under(&["nsenter", "--net", "--target", &agent.pid().to_string()], data.path());
+        let shown = r#"{{.Status}} {{index .Attributes "unique.network.ip-address"}}"#;
+        ask.args(["node", "status", "-self", "-t", shown]).env("NOMAD_ADDR", &agent.address);
+        eventually("a node with that address", || {
+            (Done(ask.output().unwrap()).text().trim() == format!("ready {ip}")).then_some(())
+        });
+    }
+}
+
+#[test]
+fn a_restart_of_the_agents_container_counts_against_no_task() {
+    let container = ["unshare", "--pid", "--mount-proc", "--kill-child"];
+    if !can(&format!("{} true", container.join(" "))) {
+        return;
+    }
+    let data = tempfile::tempdir().unwrap();
+    let config = format!("data_dir = {:?}", data.path());
+    let mut first = Agent::start_under(&container, &["-dev"], &config);
+    first.submit(&job("a", "service", "echo up; exec sleep 600", ""));
+    first.output("a", 1);
+    first.wait_for_log("task started");
+    let inner = std::fs::read_to_string(format!("/proc/{0}/task/{0}/children", first.pid())).unwrap();
+    first.kill();
+    wait_for_end(inner.trim());
+    let second = Agent::start(&["-dev"], &config);
+    second.output("a", 2);
+    let task = eventually("the reason of the second start", || {
+        let task = second.get("/v1/allocations")[0]["TaskStates"]["t"].take();
+        task.to_string().contains("was started again").then_some(task)
+    });
+    assert_eq!(task["Restarts"], 0);
+}
+
+#[test]
+fn what_a_killed_development_agent_leaves_is_cleared() {
+    let mut killed = Agent::with_node(&["-dev"], "");
+    let [lasting, ending] = ["lasting", "ending"].map(|name| {
+        killed.submit(&job(name, "service", "echo $$ $PPID; exec sleep 600", ""));
+        killed.output(name, 1)
+    });
+    let beside = format!("TMPDIR={}", killed.dir.path().display());
+    let _living = Agent::start_under(&["env", &beside], &["-dev", "-client=false"], "");
+    killed.kill();
+    // A supervisor whose task has ended obeys SIGTERM.
+    for pid in ending.split_whitespace() {
+        kill(Pid::from_raw(pid.parse().unwrap()), Signal::SIGTERM).unwrap();
+        wait_for_end(pid);
+    }
+    let _next = Agent::start_under(&["env", &beside], &["-dev", "-client=false"], "");
+    lasting.split_whitespace().for_each(wait_for_end);
+    eventually("only the directories of the two living agents", || {
+        let entries = std::fs::read_dir(killed.dir.path()).unwrap().flatten();
+        (entries.filter(|entry| entry.path().is_dir()).count() == 2).then_some(())
+    });
+}
