@@ -1,0 +1,47 @@
+# What machine-check and systemd-check share: they fill $work/disk, whose /etc/then is the first program, and call boot.
+check=${0##*/}
+drover=$(realpath "${1:?usage: deploy/$check PATH/TO/drover}")
+here=$(cd "$(dirname "$0")/machine" && pwd)
+busybox=$(command -v busybox || true)
+packages=${DROVER_KERNEL_PACKAGE:-/}
+kernel=$(find "${packages%/}/boot" -maxdepth 1 -name 'vmlinuz-*' 2>/dev/null | sort -V | tail -n 1)
+for need in qemu-system-x86_64 mkfs.ext4 busybox; do
+    if ! command -v "$need" >/dev/null; then
+        echo "$check: skipped, $need is missing"
+        exit 0
+    fi
+done
+if [ -z "$kernel" ]; then
+    echo "$check: skipped, there is no kernel in ${packages%/}/boot"
+    exit 0
+fi
+modules=${packages%/}/lib/modules/${kernel#*/vmlinuz-}
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM
+
+# What the kernel needs to find the disk and to layer directories.
+fill_memory() {
+    local root=$work/first module
+    mkdir -p "$root"/{bin,disk,dev,lib}
+    cp "$busybox" "$root/bin/busybox"
+    for module in virtio virtio_ring virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_blk overlay; do
+        # Some are part of the kernel in other builds.
+        find "$modules" -name "$module.ko*" -exec cp {} "$root/lib/" \;
+    done
+    install -m 755 "$here/first" "$root/init"
+    (cd "$root" && find . | "$busybox" cpio -o -H newc 2>/dev/null) >"$work/memory"
+}
+
+boot() {
+    fill_memory
+    echo "$check: ${kernel##*/} boots"
+    timeout 1200 qemu-system-x86_64 -m 1024 -smp 2 -nodefaults -nographic -serial stdio -accel "${DROVER_ACCEL:-kvm}" -accel tcg \
+        -kernel "$kernel" -initrd "$work/memory" -append "console=ttyS0 quiet panic=-1" \
+        -drive "file=$work/disk,if=virtio,format=raw" </dev/null | tee "$work/log" | grep --line-buffered -e "^$check" -e "Kernel panic" || true
+    if ! grep -q "^$check: ok" "$work/log"; then
+        tail -n 60 "$work/log" >&2
+        exit 1
+    fi
+}
