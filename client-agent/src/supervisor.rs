@@ -174,6 +174,9 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
             announce();
             let mut exit = reap::wait_for(child.pid, &shared);
             exit.result.oom_killed = groups.out_of_memory();
+            if exit.result.oom_killed && exit.result.exit_code != 0 {
+                exit.result.message = "OOM Killed".to_owned();
+            }
             reap::end_descendants();
             groups.end();
             child.pumps.into_iter().for_each(|pump| pump.finish(OUTPUT_PATIENCE));
