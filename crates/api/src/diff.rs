@@ -88,7 +88,9 @@ pub fn job(old: Option<&Job>, new: &Job) -> JobDiff {
 fn group(name: String, old: Option<&Value>, new: Option<&Value>) -> GroupDiff {
     let tasks = list::by_name(old, new, "Tasks");
     let tasks: Vec<_> = tasks.into_iter().map(|(name, old, new)| task(name, old, new)).collect();
-    let (fields, objects) = parts(&GROUP, old, new, false);
+    let (mut fields, objects) = parts(&GROUP, old, new, false);
+    // Nomad shows this delay only for a group that both versions have.
+    fields.retain(|field| field.name != "ShutdownDelay" || old.and(new).is_some());
     let same = fields.is_empty() && objects.is_empty() && tasks.iter().all(|task| task.kind == NONE);
     GroupDiff {
         name,

@@ -133,7 +133,12 @@ impl From<&model::Evaluation> for Evaluation {
             id: eval.id.text(),
             namespace: eval.namespace.clone(),
             priority: eval.priority,
-            kind: eval.kind.to_string(),
+            // Nomad gives the evaluation of a stop this type, whatever the job's is.
+            kind: if eval.triggered_by == model::Trigger::JobDeregister {
+                "service".to_owned()
+            } else {
+                eval.kind.to_string()
+            },
             triggered_by: eval.triggered_by.as_str().to_owned(),
             job_id: eval.job_id.clone(),
             job_modify_index: eval.job_modify_index,

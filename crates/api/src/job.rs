@@ -4,6 +4,7 @@ pub mod block;
 mod group;
 mod task;
 
+use model::JobType;
 use model::id::DEFAULT_NAMESPACE;
 use model::job::canonicalize::{
     DEFAULT_DATACENTER_GLOB, DEFAULT_NODE_POOL, DEFAULT_PRIORITY, DEFAULT_REGION, SECOND_NS,
@@ -13,7 +14,6 @@ use model::job::{
     Affinity, Constraint, JobUi, ParameterizedJob, PeriodicConfig, Spread, UpdateStrategy, VersionTag,
 };
 use model::wire::{Blob, Dict, List};
-use model::{JobStatus, JobType};
 use serde_json::Value;
 
 use crate::shape::shape;
@@ -86,7 +86,7 @@ impl Job {
             namespace: text(self.namespace, DEFAULT_NAMESPACE),
             name: self.name.unwrap_or_else(|| id.clone()),
             region: text(self.region, DEFAULT_REGION),
-            priority: self.priority.unwrap_or(DEFAULT_PRIORITY),
+            priority: self.priority.filter(|priority| *priority != 0).unwrap_or(DEFAULT_PRIORITY),
             all_at_once: self.all_at_once.unwrap_or(false),
             datacenters: self
                 .datacenters
@@ -152,7 +152,7 @@ impl From<&model::Job> for Job {
             consul_namespace: Some(job.consul_namespace.clone()),
             vault_namespace: Some(job.vault_namespace.clone()),
             nomad_token_id: Some(job.nomad_token_id.clone()),
-            status: Some(JobStatus::as_str(job.status).to_owned()),
+            status: Some(job.reported_status().as_str().to_owned()),
             status_description: Some(job.status_description.clone()),
             stable: Some(job.stable),
             version: Some(job.version),

@@ -27,6 +27,7 @@ shape! {
     /// Body of a dispatch.
     DispatchRequest {
         "IdPrefixTemplate" id_prefix_template: String,
+        "JobID" job_id: String,
         "Meta" meta: Dict,
         "Payload" payload: Blob,
         "Priority" priority: i64,

@@ -19,6 +19,7 @@ shape! {
         "Namespace" namespace: String,
         "PolicyOverride" policy_override: bool,
         "PreserveCounts" preserve_counts: bool,
+        "PreserveResources" preserve_resources: bool,
         "Region" region: String,
         "Submission" submission: Option<JobSubmission>,
     }
@@ -112,7 +113,7 @@ impl JobStub {
             kind: job.kind.to_string(),
             priority: job.priority,
             stop: job.stop,
-            status: job.status.as_str().to_owned(),
+            status: job.reported_status().as_str().to_owned(),
             status_description: job.status_description.clone(),
             parent_id: job.parent_id.clone(),
             periodic: job.periodic.is_some(),

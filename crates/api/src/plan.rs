@@ -32,8 +32,7 @@ const FORCES_REPLACEMENT: &str = "forces create/destroy update";
 /// Writes into a difference what a scheduler would do for it.
 pub fn annotate(diff: &mut JobDiff, updates: &BTreeMap<String, DesiredUpdates>) {
     for group in diff.task_groups.iter_mut().flatten() {
-        let counts = updates.get(&group.name).map(counts).unwrap_or_default();
-        group.updates = (!counts.is_empty()).then_some(counts);
+        group.updates = updates.get(&group.name).map(counts);
         for field in group.fields.iter_mut().flatten().filter(|field| field.name == "Count") {
             let count = |text: &str| text.parse::<i64>().unwrap_or(0);
             let forces = match count(&field.new).cmp(&count(&field.old)) {

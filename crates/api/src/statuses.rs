@@ -100,7 +100,7 @@ impl From<&model::Job> for JobStatus {
             namespace: job.namespace.clone(),
             node_pool: job.node_pool.clone(),
             priority: job.priority,
-            status: job.status.as_str().to_owned(),
+            status: job.reported_status().as_str().to_owned(),
             stop: job.stop,
             submit_time: job.submit_time_ns,
             kind: job.kind.to_string(),

@@ -1,5 +1,8 @@
 //! What the original finds wrong with jobs, next to what we find.
 
+#[path = "validate/compared.rs"]
+mod compared;
+
 use api::validate::JobValidateRequest;
 use model::job::admission::warnings_text;
 use serde_json::{Value, json};

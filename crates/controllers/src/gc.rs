@@ -96,7 +96,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     });
     collect.deployments = finished.map(|deployment| deployment.id).take(COLLECT_MAX).collect();
     let dead = state.jobs().filter(|(key, job, _)| {
-        job.status == JobStatus::Dead
+        job.reported_status() == JobStatus::Dead
             && old(job.submit_time_ns, job.job_modify_index, thresholds.job_ns)
             && state.allocs_of_job(key).next().is_none()
             && state.evals_of_job(key).next().is_none()

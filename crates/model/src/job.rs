@@ -253,4 +253,10 @@ impl Job {
         };
         plain(self) == plain(other)
     }
+
+    /// The status that clients see and collection goes by. A system job runs until it is stopped, also while no node
+    /// takes it: the next node may.
+    pub fn reported_status(&self) -> JobStatus {
+        if self.kind == JobType::System && !self.stop { JobStatus::Running } else { self.status }
+    }
 }

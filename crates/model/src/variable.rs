@@ -113,8 +113,8 @@ pub fn check_path(path: &str) -> Result<(), InvalidPath> {
 /// Every fault, in the words of the original.
 pub fn check_lock(lock: &Lock) -> Result<(), Vec<String>> {
     let mut faults = Vec::new();
-    if lock.delay_ns < 0 {
-        faults.push("LockDelay must be positive".to_owned());
+    if lock.delay_ns < 0 || lock.ttl_ns < 0 {
+        faults.push("Lock delay and TTL must be positive".to_owned());
     }
     if !(LOCK_TTL_MIN_NS..=LOCK_TTL_MAX_NS).contains(&lock.ttl_ns) {
         faults.push("TTL must be between 10 seconds and 24 hours".to_owned());

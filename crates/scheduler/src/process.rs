@@ -45,6 +45,12 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
         JobType::System | JobType::Sysbatch => kind::system::reconcile(&question),
         _ => reconcile::reconcile(&question),
     };
+    // Every group of a stopped job is named, so that its summary counts nothing as queued any more.
+    for group in state.job(&key).filter(|job| job.stop).into_iter().flat_map(|job| &job.task_groups) {
+        if !changes.iter().any(|changed| changed.name == group.name) {
+            changes.push(reconcile::stop_all(state, &group.name, &[]));
+        }
+    }
     for group in &mut changes {
         work.plan.stops.append(&mut group.stops);
         work.plan.marks.append(&mut group.marks);

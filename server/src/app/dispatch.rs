@@ -45,6 +45,10 @@ impl App {
             return refuse(format!("Specified job \"{}\" is stopped", key.id()));
         }
         check_dispatch(parent, &request).map_err(ApiError::Server)?;
+        let most = self.options.limits.priority_max;
+        if !(0..=most).contains(&request.priority) {
+            return refuse(format!("dispatch job priority must be between [1, {most}]"));
+        }
         let stamp = self.clock.now_ns() / 1_000_000_000;
         let random = &self.mint.uuid().to_string()[..8];
         let id = match request.id_prefix_template.as_str() {
@@ -73,7 +77,10 @@ impl App {
             return refuse("can't force launch non-periodic job");
         }
         if !parent.is_clocked() {
-            return refuse("can't force run non-tracked job");
+            let (id, namespace) = (key.id(), key.namespace());
+            return refuse(&format!(
+                "force launch for job \"{id}\" failed: can't force run non-tracked job \"{id}\" ({namespace})"
+            ));
         }
         let launch_ns = self.clock.now_ns();
         let id = parent.periodic_child(launch_ns).id;

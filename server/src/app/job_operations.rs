@@ -7,7 +7,8 @@ use model::alloc::DesiredTransition;
 use model::id::JobKey;
 use model::job::ScalingEvent;
 use model::job::admission::warnings_text;
-use model::{Allocation, ClientStatus, Job, Trigger};
+use model::job::validate::JOB_MAX_COUNT;
+use model::{Allocation, ClientStatus, Job, JobType, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::App;
@@ -57,12 +58,6 @@ impl App {
         let Some(current) = state.job(key) else {
             return refuse(format!("job \"{}\" not found", key.id()));
         };
-        if let Some(wanted) = request.enforce_prior_version.filter(|wanted| *wanted != current.version) {
-            return refuse(format!(
-                "Current job has version {}; enforcing version {wanted}",
-                current.version
-            ));
-        }
         let mut version = request.job_version;
         if !request.tagged_version.is_empty() {
             let tagged = |job: &&std::sync::Arc<Job>| {
@@ -82,10 +77,16 @@ impl App {
         if version == current.version {
             return refuse("can't revert to current version".to_owned());
         }
-        match state.job_version(key, current.create_index, version) {
-            Some(job) => Ok((Job { version_tag: None, ..(**job).clone() }, current.job_modify_index)),
-            None => refuse(unknown_version(key, version)),
+        let Some(job) = state.job_version(key, current.create_index, version) else {
+            return refuse(unknown_version(key, version));
+        };
+        if let Some(wanted) = request.enforce_prior_version.filter(|wanted| *wanted != current.version) {
+            return refuse(format!(
+                "Current job has version {}; enforcing version {wanted}",
+                current.version
+            ));
         }
+        Ok((Job { version_tag: None, ..(**job).clone() }, current.job_modify_index))
     }
 
     /// Marks a version as good, or not.
@@ -151,11 +152,14 @@ impl App {
             return Err(ApiError::NotFound(format!("job \"{}\" not found", key.id())));
         };
         check_scaling(job, &group, &request).map_err(ApiError::BadRequest)?;
+        // Validation holds a registration to `JOB_MAX_COUNT` whatever is configured, and so it is with scaling.
+        let mut limits = self.options.limits.clone();
+        if !(1..=JOB_MAX_COUNT).contains(&limits.count_max) {
+            limits.count_max = JOB_MAX_COUNT;
+        }
         let others = job.task_groups.iter().filter(|other| other.name != group).map(|other| other.count);
-        if let Some(fault) =
-            request.count.and_then(|count| self.options.limits.count_fault(others.chain([count])))
-        {
-            return Err(ApiError::BadRequest(fault));
+        if let Some(fault) = request.count.and_then(|count| limits.count_fault(others.chain([count]))) {
+            return Err(ApiError::Server(fault));
         }
         let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());
         if request.count.is_some() && busy {
@@ -187,15 +191,18 @@ pub(crate) fn check_scaling_request(request: &ScaleRequest) -> Result<(), String
         return Err("missing task group name for scaling action".to_owned());
     }
     match request.count {
+        Some(count) if count < 0 => Err("scaling action count can't be negative".to_owned()),
         Some(_) if request.error.0 => {
             Err("scaling action should not contain count if error is true".to_owned())
         }
-        Some(count) if count < 0 => Err("scaling action count can't be negative".to_owned()),
         _ => Ok(()),
     }
 }
 
 fn check_scaling(job: &Job, group: &str, request: &ScaleRequest) -> Result<(), String> {
+    if job.kind == JobType::System && request.count.is_some_and(|count| count > 1) {
+        return Err("jobs of type \"system\" can only be scaled between 0 and 1".to_owned());
+    }
     let Some(found) = job.group(group) else {
         return Err(format!("task group \"{group}\" specified for scaling does not exist in job"));
     };

@@ -12,6 +12,9 @@ use state::{Command, Outcome, Refusal};
 use super::App;
 use crate::http::error::ApiError;
 
+/// How often a registration that preserves resources is tried when the job changes meanwhile.
+const PRESERVE_TRIES: u32 = 8;
+
 /// What came of a registration or stop.
 pub(crate) struct JobWritten {
     /// Index of the command.
@@ -45,11 +48,16 @@ impl App {
             return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
         }
         let (submission, too_large) = kept(request.submission, self.options.limits.source_max);
-        let job = self.options.limits.with_priority(job);
-        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
+        let mut job = self.options.limits.with_priority(job);
         let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
         if let Some(namespace) = namespace.or(body_namespace) {
-            job.namespace = namespace.to_owned();
+            job.namespace = Some(namespace.to_owned());
+        }
+        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
+        if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
+            return Err(ApiError::BadRequest(
+                "Task groups with job type system do not support scaling blocks".into(),
+            ));
         }
         self.admit(&mut job)?;
         let mut warnings = job.warnings(self.oversubscribes());
@@ -62,15 +70,32 @@ impl App {
             let now = self.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
             enforce_index = enforce_index.filter(|wanted| *wanted != now);
         }
-        let command = Command::RegisterJob {
+        let preserve_counts = request.preserve_counts;
+        let command = move |job, enforce_index| Command::RegisterJob {
             job: Box::new(job),
             eval: Box::new(eval),
             enforce_index,
-            preserve_counts: request.preserve_counts,
+            preserve_counts,
             submission,
         };
-        let committed = self.propose(command).await?;
-        written(committed.index, committed.outcome, warnings)
+        if !request.preserve_resources {
+            let committed = self.propose(command(job, enforce_index)).await?;
+            return written(committed.index, committed.outcome, warnings);
+        }
+        // The index makes sure that the resources are those of the version that is replaced.
+        for _ in 0..PRESERVE_TRIES {
+            let current = self.state().job(&job.key()).cloned();
+            let index = enforce_index.unwrap_or(current.as_ref().map_or(0, |job| job.job_modify_index));
+            let job = with_resources_of(current.as_deref(), job.clone());
+            let committed = self.propose(command.clone()(job, Some(index))).await?;
+            match committed.outcome {
+                Outcome::Refused(
+                    Refusal::JobChanged { .. } | Refusal::JobExists | Refusal::JobMissing { .. },
+                ) if enforce_index.is_none() => {}
+                outcome => return written(committed.index, outcome, warnings),
+            }
+        }
+        Err(ApiError::Server(format!("job \"{}\" kept changing while its resources were preserved", job.id)))
     }
 
     /// Everything that can be wrong with a canonical job, and what the servers add to it.
@@ -99,6 +124,7 @@ impl App {
             }
             priority => priority,
         };
+        let launcher = self.state().job(&key).is_some_and(|job| job.launches_children());
         let kind = self.state().job(&key).map_or(JobType::Service, |job| job.kind.clone());
         let eval = self.new_eval(&key, kind, priority, Trigger::JobDeregister);
         let command = Command::DeregisterJob { job: key, purge, eval: Box::new(eval) };
@@ -111,7 +137,9 @@ impl App {
                 warnings: String::new(),
             });
         }
-        written(committed.index, committed.outcome, String::new())
+        let written = written(committed.index, committed.outcome, String::new())?;
+        // A job that only launches others has no allocations, so a client has no evaluation to follow.
+        Ok(JobWritten { eval_id: if launcher { EvalId::NIL } else { written.eval_id }, ..written })
     }
 
     pub(super) fn new_eval(
@@ -132,6 +160,19 @@ impl App {
             ..Evaluation::default()
         }
     }
+}
+
+/// Gives each task the resources that the task of its name has in the current version.
+fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
+    for group in &mut job.task_groups {
+        let Some(old) = current.and_then(|current| current.group(&group.name)) else { continue };
+        for task in &mut group.tasks {
+            if let Some(old) = old.tasks.iter().find(|old| old.name == task.name) {
+                task.resources = old.resources.clone();
+            }
+        }
+    }
+    job
 }
 
 /// The text that a job was made from, unless it is too long to be kept: then a warning says so.

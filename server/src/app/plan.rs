@@ -48,11 +48,11 @@ impl App {
         let Some(job) = request.job else {
             return Err(ApiError::BadRequest("Job must be specified".into()));
         };
-        let job = self.options.limits.with_priority(job);
-        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
+        let mut job = self.options.limits.with_priority(job);
         if let Some(namespace) = namespace {
-            job.namespace = namespace.to_owned();
+            job.namespace = Some(namespace.to_owned());
         }
+        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
         self.admit(&mut job)?;
         let snapshot = self.state();
         let key: JobKey = job.key();

@@ -66,7 +66,7 @@ fn of_job(state: &State, job: &Job) -> JobExplanation {
         id: job.id.clone(),
         index: state.index(),
         namespace: job.namespace.clone(),
-        status: job.status.as_str().to_owned(),
+        status: job.reported_status().as_str().to_owned(),
         version: job.version,
     }
 }

@@ -20,7 +20,6 @@ const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy"
 
 pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: FuzzySearchRequest = api::json::from_slice(&request.body)?;
-    let contexts = contexts(&body.context)?;
     let SearchLimits { fuzzy, text_min, objects_max, matches_max } = app.options.limits.search;
     if !fuzzy {
         return Err(ApiError::Server("fuzzy search is not enabled".to_owned()));
@@ -29,6 +28,7 @@ pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Respon
         let fault = "fuzzy search query must be at least";
         return Err(ApiError::Server(format!("{fault} {text_min} characters, got {}", body.text.len())));
     }
+    let contexts = contexts(&body.context)?;
     let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();
     let text = body.text.to_lowercase();
     blocking::read(app, request, &tables, |state, options| {
@@ -126,9 +126,9 @@ impl Finder<'_> {
             "nodes" => {
                 self.each(state.nodes(), |finder, node| finder.offer("nodes", &node.name, &[&node.id.text()]))
             }
-            "node_pools" => {
-                self.each(state.node_pools(""), |finder, pool| finder.offer("node_pools", &pool.name, &[]))
-            }
+            "node_pools" => self.each(state.node_pools(""), |finder, pool| {
+                finder.offer("node_pools", &pool.name, &[&pool.name])
+            }),
             "namespaces" => {
                 self.each(state.namespaces(""), |finder, one| finder.offer("namespaces", &one.name, &[]))
             }

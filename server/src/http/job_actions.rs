@@ -106,6 +106,9 @@ pub(super) async fn scale(app: &App, request: &Request, id: &str) -> Result<Resp
 
 pub(super) async fn dispatch(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DispatchRequest = api::json::from_slice(&request.body)?;
+    if !body.job_id.is_empty() {
+        same_job(&body.job_id, id)?;
+    }
     launched(request, app.dispatch_job(&key_of(request, id), body, token(request)).await?)
 }
 

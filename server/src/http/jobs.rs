@@ -102,9 +102,10 @@ pub(super) async fn deregister(app: &App, request: &Request, id: &str) -> Result
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let eval_priority = match request.params.get("eval_priority") {
         None | Some("") => 0,
-        Some(text) => text
-            .parse::<i64>()
-            .map_err(|_| ApiError::BadRequest(format!("invalid eval_priority {text:?}")))?,
+        Some(text) => text.parse::<i64>().map_err(|_| {
+            let why = format!("strconv.Atoi: parsing {text:?}: invalid syntax");
+            ApiError::Server(format!("Failed to parse value of \"eval_priority\" ({text}) as a int: {why}"))
+        })?,
     };
     if eval_priority != 0 && !(1..=100).contains(&eval_priority) {
         return Err(ApiError::BadRequest("Eval priority must be between 1 and 100 inclusively".into()));
@@ -170,7 +171,7 @@ pub(super) async fn versions(app: &Arc<App>, request: &Request, id: &str) -> Res
         let versions: Vec<Job> = found.iter().map(|job| Job::from(&**job)).collect();
         let diffs = match diffs.then(|| differences(&found, &versions, base, request.param("diff_tag"))) {
             Some(Err(error)) => return Found { value: Err(error), index, next_token: None },
-            Some(Ok(diffs)) => Some(diffs),
+            Some(Ok(diffs)) => Some(diffs).filter(|diffs| !diffs.is_empty()),
             None => None,
         };
         let answer = JobVersions { versions, diffs, index, known_leader: true, ..JobVersions::default() };

@@ -75,7 +75,9 @@ pub(super) fn contexts(asked: &str) -> Result<Vec<(&'static str, Option<Table>)>
 
 /// True for what an id can begin with. An odd number of digits is no fault here.
 fn part_of_id(prefix: &str) -> bool {
-    let whole = prefix.strip_suffix(|c: char| c.is_ascii_hexdigit()).unwrap_or(prefix);
+    // Ids are looked up by whole bytes: an odd last character is not looked at, whatever it is.
+    let odd = prefix.chars().filter(|c| *c != '-').count() % 2 == 1;
+    let whole = prefix.strip_suffix(|_| odd).unwrap_or(prefix);
     lookup::prefix(prefix, "").is_ok() || lookup::prefix(whole, "").is_ok()
 }
 

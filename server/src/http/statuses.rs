@@ -20,7 +20,7 @@ use crate::app::jobs::namespace_or_default;
 
 const TABLES: [Table; 4] = [Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments];
 
-/// Every job, by its last change.
+/// Every job, the last changed first.
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let children = match request.params.get("include_children").unwrap_or_default() {
         "" => false,
@@ -30,6 +30,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         })?,
     };
     answer(app, request, |state, options| {
+        let options = &ReadOptions { reverse: !options.reverse, ..options.clone() };
         let namespace = namespace_or_default(options.namespace.as_deref());
         let wanted = |job: &Job| {
             (namespace == "*" || job.namespace == namespace)

@@ -54,7 +54,7 @@ pub(super) fn job_field(job: &model::Job, name: &str) -> Option<Value> {
         "NodePool" => json(&job.node_pool),
         "Datacenters" => json(&job.datacenters),
         "Type" => json(job.kind.as_str()),
-        "Status" => json(job.status.as_str()),
+        "Status" => json(job.reported_status().as_str()),
         "Stop" => json(job.stop),
         "Priority" => json(job.priority),
         "Version" => json(job.version),

@@ -65,8 +65,11 @@ pub(super) async fn put(app: &Arc<App>, request: &Request, path: &str) -> Result
         return Err(ApiError::BadRequest("missing variable path".into()));
     }
     let operation = lock_operation(request)?;
-    let cas = cas(request)?;
     let body: VariableDecrypted = api::json::from_slice(&request.body)?;
+    if operation.is_none() && body.items.as_ref().is_none_or(|items| items.is_empty()) {
+        return Err(ApiError::BadRequest("variable missing required Items object".into()));
+    }
+    let cas = cas(request)?;
     let namespace = match body.namespace.as_str() {
         "" => request.namespace().unwrap_or(DEFAULT_NAMESPACE).to_owned(),
         named => named.to_owned(),
@@ -89,9 +92,6 @@ async fn write(
     acquire: bool,
 ) -> Result<Response, ApiError> {
     let items = body.items.unwrap_or_default();
-    if items.is_empty() && !acquire {
-        return Err(ApiError::BadRequest("variable missing required Items object".into()));
-    }
     if variable.namespace == "*" {
         return Ok(invalid("can not target wildcard (\"*\")namespace"));
     }
@@ -134,7 +134,7 @@ fn renew(app: &App, request: &Request, variable: &Variable, id: LockId) -> Resul
         return Err(ApiError::NotFound("variable not found".into()));
     };
     let Some(lock) = &held.lock else {
-        return Err(ApiError::Server(state::Refusal::NotLocked.to_string()));
+        return Ok(Response::text(StatusCode::CONFLICT, state::Refusal::NotLocked.to_string()));
     };
     if lock.id != id {
         return Ok(Response::text(StatusCode::CONFLICT, "attempting to modify locked variable"));

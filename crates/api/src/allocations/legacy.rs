@@ -85,7 +85,7 @@ pub(super) fn of_alloc(alloc: &model::Allocation) -> Resources {
     Resources {
         cpu: sum(|task| task.cpu_shares),
         memory_mb: sum(|task| task.memory_mb),
-        memory_max_mb: sum(|task| task.memory_max_mb),
+        memory_max_mb: sum(|task| task.memory_max_mb.max(task.memory_mb)),
         ..shared(alloc)
     }
 }

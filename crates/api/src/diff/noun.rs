@@ -6,6 +6,8 @@ pub(super) struct Noun {
     pub(super) fields: &'static [(&'static str, &'static str)],
     /// Values that are shown as `nil` when they are not there.
     pub(super) pointers: &'static [(&'static str, &'static str)],
+    /// Values that are left out where neither side has them.
+    pub(super) optional: &'static [&'static str],
     /// Maps of texts, shown as `Meta[key]`.
     pub(super) maps: &'static [&'static str],
     /// Objects, in the order in which they are shown.
@@ -58,6 +60,7 @@ pub(super) enum How {
 const EMPTY: Noun = Noun {
     fields: &[],
     pointers: &[],
+    optional: &[],
     maps: &[],
     objects: &[],
     silent: &[],
@@ -119,9 +122,9 @@ pub(super) static GROUP: Noun = Noun {
         "Update" as "Update": How::One(&UPDATE),
         "Disconnect" as "Disconnect": How::One(&DISCONNECT),
         "Networks" as "Network": How::Set(&NETWORK),
+        "Scaling" as "Scaling": How::Filled(&SCALING),
         "Services" as "Service": How::Paired(&SERVICE, "Name"),
         "Volumes" as "Volume": How::Named(&VOLUME),
-        "Scaling" as "Scaling": How::Filled(&SCALING),
     ],
     silent: &["MaxRunDuration", "Spreads"],
     ..EMPTY
@@ -136,7 +139,7 @@ pub(super) static TASK: Noun = Noun {
         "Config" as "Config": How::Free,
         "Resources" as "Resources": How::One(&RESOURCES),
         "LogConfig" as "LogConfig": How::One(&LOGS),
-        "DispatchPayload" as "DispatchPayload": How::One(&DISPATCH),
+        "DispatchPayload" as "DispatchPayload": How::Differing(&DISPATCH),
         "Artifacts" as "Artifact": How::Keyed(&ARTIFACT, "RelativeDest"),
         "Services" as "Service": How::Paired(&SERVICE, "Name"),
         "Vault" as "Vault": How::One(&VAULT),
@@ -210,9 +213,9 @@ static NETWORK: Noun = Noun {
     fields: same!["Hostname", "Mode"],
     objects: child![
         "ReservedPorts" as "Static Port": How::Set(&STATIC_PORT),
+        "DynamicPorts" as "Dynamic Port": How::Set(&DYNAMIC_PORT),
         "DNS" as "DNS": How::Changes(&DNS),
         "CNI" as "CNIConfig": How::FreeWithin("Args"),
-        "DynamicPorts" as "Dynamic Port": How::Set(&DYNAMIC_PORT),
     ],
     ..EMPTY
 };
@@ -263,6 +266,7 @@ static TEMPLATE: Noun = Noun {
         "Splay",
         "VaultGrace",
     ],
+    optional: &["Gid", "Uid"],
     objects: child![
         "Wait" as "Template": How::One(&WAIT),
         "ChangeScript" as "ChangeScript": How::One(&SCRIPT),

@@ -24,6 +24,9 @@ impl Texts {
                 .0
                 .insert((*name).to_owned(), text.map_or_else(|| "nil".to_owned(), |text| plain(Some(text))));
         }
+        for member in noun.optional.iter().filter(|member| !value[**member].is_null()) {
+            texts.0.insert((*member).to_owned(), plain(value.get(member)));
+        }
         for member in noun.maps {
             let map = value.get(member).and_then(Value::as_object);
             for (key, value) in map.into_iter().flatten() {

@@ -120,11 +120,12 @@ impl TaskResources {
         let default = Resources::default_task();
         Resources {
             // Whole cores are asked for instead of a share.
-            cpu: self.cpu.unwrap_or(if self.cores.unwrap_or(0) > 0 { 0 } else { default.cpu }),
+            cpu: self.cpu.unwrap_or(if self.cores.is_some() { 0 } else { default.cpu }),
             cores: self.cores.unwrap_or(0),
             memory_mb: self.memory_mb.unwrap_or(default.memory_mb),
             memory_max_mb: self.memory_max_mb.unwrap_or(0),
-            disk_mb: self.disk_mb.unwrap_or(0),
+            // Disk belongs to the group; Nomad reads a task's and forgets it.
+            disk_mb: 0,
             iops: self.iops.unwrap_or(0),
             secrets_mb: self.secrets_mb.unwrap_or(0),
             devices: self.devices,

@@ -5,6 +5,8 @@ use serde_json::Value as Json;
 use super::{
     Default, Defaults, Object, SECOND, each, fill, fill_empty, inner, merge, service, text_of, weights,
 };
+use crate::decode::empty_object;
+use crate::schema::{self, Schema};
 
 pub(super) const CONSUL: Defaults = &[("Cluster", Default::Text("default"))];
 const TASK: Defaults = &[
@@ -60,6 +62,7 @@ const CSI_PLUGIN: Defaults =
 
 /// A task with cores needs no share of a processor.
 pub(super) fn resources(resources: &mut Object) {
+    with_every_key(resources, &schema::network::RESOURCES);
     let cores = resources.get("Cores").is_some_and(|cores| !cores.is_null());
     let cpu = if cores { 0 } else { 100 };
     if resources.get("CPU").is_none_or(Json::is_null) {
@@ -73,7 +76,15 @@ pub(super) fn resources(resources: &mut Object) {
 }
 
 pub(super) fn logs(logs: &mut Object) {
+    with_every_key(logs, &schema::task::LOGS);
     fill(logs, LOGS);
+}
+
+/// A block that the file leaves out has the same keys as one that it writes.
+fn with_every_key(block: &mut Object, schema: &Schema) {
+    for (key, unset) in empty_object(schema) {
+        block.entry(key).or_insert(unset);
+    }
 }
 
 fn template(template: &mut Object) {

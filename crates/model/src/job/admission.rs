@@ -1,5 +1,6 @@
 //! What the servers warn of, though a job is valid.
 
+use super::identity::DEFAULT_IDENTITY;
 use super::validate::Faults;
 use super::{Job, JobType, Task, TaskGroup, WorkloadIdentity};
 
@@ -27,7 +28,10 @@ impl Job {
         }
         let promoting = |group: &&TaskGroup| group.update.as_ref().is_some_and(|update| update.auto_promote);
         let promoted = self.task_groups.iter().filter(promoting).count();
-        if promoted > 0 && promoted < self.task_groups.len() {
+        let manual = |group: &TaskGroup| {
+            group.update.as_ref().is_some_and(|update| update.canary > 0 && !update.auto_promote)
+        };
+        if promoted > 0 && self.task_groups.iter().any(manual) {
             warnings
                 .push("auto_promote must be true for all groups to enable automatic promotion".to_owned());
         }
@@ -69,7 +73,7 @@ impl TaskGroup {
             );
         }
         for service in &self.services {
-            for text in service.identity.iter().flat_map(WorkloadIdentity::warnings) {
+            for text in service.identity.iter().flat_map(WorkloadIdentity::audience_warning) {
                 warnings.add(format!("Service \"{}\": {text}", service.name));
             }
         }
@@ -136,10 +140,10 @@ impl Task {
                 ));
             }
         }
-        for identity in &self.identities {
-            if let Some(text) = identity.warnings() {
-                let mut inner = Faults::default();
-                inner.add(format!("Identity[{}] {text}", identity.name));
+        for identity in self.identities.iter().filter(|identity| identity.name != DEFAULT_IDENTITY) {
+            let lines = identity.warnings().map(|text| format!("Identity[{}] {text}", identity.name));
+            let inner = Faults::from_lines(lines.collect());
+            if !inner.is_empty() {
                 warnings.add(inner.to_string());
             }
         }
@@ -148,7 +152,15 @@ impl Task {
 }
 
 impl WorkloadIdentity {
-    fn warnings(&self) -> Option<&'static str> {
+    fn warnings(&self) -> impl Iterator<Item = &'static str> {
+        let lasting = (self.ttl.0 == 0).then_some("identities without an expiration are insecure");
+        let stale = (self.env && self.change_mode != "restart").then_some(
+            "using env=true without change_mode=\"restart\" may result in task not getting updated identity",
+        );
+        [self.audience_warning(), lasting, stale].into_iter().flatten()
+    }
+
+    fn audience_warning(&self) -> Option<&'static str> {
         match self.audience.len() {
             0 => Some("identities without an audience are insecure"),
             1 => None,

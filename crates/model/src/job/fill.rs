@@ -13,6 +13,14 @@ const DEFAULT_WEIGHT: i64 = 50;
 /// Zone of a cron text that names none.
 const DEFAULT_TIME_ZONE: &str = "UTC";
 
+/// What blocks take from their job: services are named after its name, scaling policies after its id.
+#[derive(Clone, Copy)]
+struct Names<'a> {
+    id: &'a str,
+    name: &'a str,
+    namespace: &'a str,
+}
+
 impl Job {
     /// Fills every block below the job. What is filled already stays, so that doing it twice changes nothing.
     pub fn fill_blocks(&mut self) {
@@ -27,15 +35,16 @@ impl Job {
         if let Some(parameterized) = &mut self.parameterized_job {
             fill(&mut parameterized.payload, "optional");
         }
-        let (id, namespace) = (self.id.clone(), self.namespace.clone());
+        let job = Names { id: &self.id, name: &self.name, namespace: &self.namespace };
         for group in &mut self.task_groups {
-            group.fill_blocks(&id, &namespace);
+            group.fill_blocks(job);
         }
     }
 }
 
 impl TaskGroup {
-    fn fill_blocks(&mut self, job: &str, namespace: &str) {
+    fn fill_blocks(&mut self, names: Names<'_>) {
+        let Names { id, name: job, namespace } = names;
         weigh(&mut self.affinities, &mut self.spreads);
         if let Some(consul) = &mut self.consul {
             fill(&mut consul.cluster, DEFAULT_CLUSTER);
@@ -44,14 +53,14 @@ impl TaskGroup {
             scaling.enabled.get_or_insert(true);
             scaling.min.get_or_insert(self.count);
             fill(&mut scaling.kind, "horizontal");
-            for (key, value) in [("Namespace", namespace), ("Job", job), ("Group", &self.name)] {
+            for (key, value) in [("Namespace", namespace), ("Job", id), ("Group", &self.name)] {
                 scaling.target.insert(key.to_owned(), value.to_owned());
             }
         }
         if let Some(disconnect) = &mut self.disconnect {
             disconnect.lost_after.get_or_insert(Ns(0));
             disconnect.replace.get_or_insert(true);
-            disconnect.reconcile.get_or_insert_with(|| "best_score".to_owned());
+            fill(disconnect.reconcile.get_or_insert_default(), "best_score");
         }
         // Older spellings that newer servers read and forget.
         self.max_client_disconnect = None;
@@ -59,23 +68,28 @@ impl TaskGroup {
         self.prevent_reschedule_on_lost = false;
         let base = format!("{job}-{}", self.name);
         for service in &mut self.services {
-            service.fill_blocks(&base, &[("JOB", job), ("TASKGROUP", &self.name), ("BASE", &base)]);
+            service.fill_blocks(
+                &base,
+                namespace,
+                &[("JOB", job), ("TASKGROUP", &self.name), ("BASE", &base)],
+            );
         }
         for task in &mut self.tasks {
-            task.fill_blocks(job, &self.name, namespace);
+            task.fill_blocks(names, &self.name);
         }
         self.add_sidecars();
     }
 }
 
 impl Task {
-    fn fill_blocks(&mut self, job: &str, group: &str, namespace: &str) {
+    fn fill_blocks(&mut self, names: Names<'_>, group: &str) {
+        let Names { id, name: job, namespace } = names;
         weigh(&mut self.affinities, &mut []);
         let base = format!("{job}-{group}-{}", self.name);
         let words = [("JOB", job), ("TASKGROUP", group), ("TASK", &self.name), ("BASE", &base)];
         for service in &mut self.services {
             fill(&mut service.task_name, &self.name);
-            service.fill_blocks(&base, &words);
+            service.fill_blocks(&base, namespace, &words);
         }
         for template in &mut self.templates {
             template.fill_blocks();
@@ -98,7 +112,7 @@ impl Task {
         }
         for policy in &mut self.scaling_policies {
             policy.enabled.get_or_insert(true);
-            let target = [("Namespace", namespace), ("Job", job), ("Group", group), ("Task", &self.name)];
+            let target = [("Namespace", namespace), ("Job", id), ("Group", group), ("Task", &self.name)];
             for (key, value) in target {
                 policy.target.insert(key.to_owned(), value.to_owned());
             }
@@ -115,7 +129,7 @@ impl Task {
         }
         let identity = self.identity.get_or_insert_with(WorkloadIdentity::default_task);
         fill(&mut identity.name, DEFAULT_IDENTITY);
-        if identity.audience.is_empty() {
+        if identity.audience.is_empty() || identity.name == DEFAULT_IDENTITY {
             identity.audience = vec![DEFAULT_AUDIENCE.to_owned()].into();
         }
     }
@@ -123,7 +137,7 @@ impl Task {
 
 impl Service {
     /// `base` names a service without a name; `words` are what its texts may refer to.
-    fn fill_blocks(&mut self, base: &str, words: &[(&str, &str)]) {
+    fn fill_blocks(&mut self, base: &str, namespace: &str, words: &[(&str, &str)]) {
         fill(&mut self.name, base);
         for (word, value) in words {
             self.name = self.name.replace(&format!("${{{word}}}"), value);
@@ -132,6 +146,9 @@ impl Service {
         fill(&mut self.on_update, "require_healthy");
         fill(&mut self.provider, "consul");
         fill(&mut self.cluster, DEFAULT_CLUSTER);
+        if self.provider == "nomad" {
+            namespace.clone_into(&mut self.namespace);
+        }
         fill(&mut self.namespace, crate::id::DEFAULT_NAMESPACE);
         if let Some(weights) = &mut self.weights {
             // What makes no sense stays as it is, for validation to name.
@@ -162,7 +179,19 @@ impl ServiceCheck {
         if self.check_restart.is_none() {
             self.check_restart = of_service.cloned();
         }
+        for count in [
+            &mut self.success_before_passing,
+            &mut self.failures_before_critical,
+            &mut self.failures_before_warning,
+        ] {
+            *count = (*count).max(0);
+        }
         if let Some(restart) = &mut self.check_restart {
+            if let Some(of_service) = of_service {
+                restart.limit = if restart.limit > 0 { restart.limit } else { of_service.limit };
+                restart.grace = restart.grace.or(of_service.grace);
+                restart.ignore_warnings |= of_service.ignore_warnings;
+            }
             restart.grace.get_or_insert(Ns(SECOND_NS));
         }
     }
@@ -171,10 +200,9 @@ impl ServiceCheck {
 impl Template {
     fn fill_blocks(&mut self) {
         let mode = self.change_mode.get_or_insert_with(|| "restart".to_owned());
-        let signal = self.change_signal.get_or_insert_default();
-        if mode == "signal" {
-            *signal = signal.to_uppercase();
-        }
+        let signal =
+            self.change_signal.get_or_insert_with(|| if mode == "signal" { "SIGHUP" } else { "" }.to_owned());
+        *signal = signal.to_uppercase();
         self.splay.get_or_insert(Ns(5 * SECOND_NS));
         self.perms.get_or_insert_with(|| "0644".to_owned());
         self.left_delim.get_or_insert_with(|| "{{".to_owned());
@@ -187,11 +215,11 @@ impl Template {
 
 impl Artifact {
     fn fill_blocks(&mut self) {
-        self.getter_mode.get_or_insert_with(|| "any".to_owned());
-        if self.relative_dest.is_none() {
-            // A single file keeps its name below the destination, so the destination has to be a directory's.
-            self.relative_dest = Some("local/".to_owned());
-        }
+        let mode = self.getter_mode.get_or_insert_default();
+        fill(mode, "any");
+        // A single file keeps the last part of its source as its name.
+        let file = self.getter_source.trim_end_matches('/').rsplit('/').next().filter(|_| mode == "file");
+        self.relative_dest.get_or_insert_with(|| format!("local/{}", file.unwrap_or_default()));
     }
 }
 

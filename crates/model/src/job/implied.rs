@@ -38,11 +38,11 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     let of_provider =
         |provider: &str| services(group).filter(|own| own.provider == provider).collect::<Vec<_>>();
     let native = of_provider("nomad");
-    if native.iter().any(|service| !service.checks.is_empty()) {
-        wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.4.0"));
-    }
     if !native.is_empty() {
         wanted.push(constraint("${attr.nomad.service_discovery}", "=", "true"));
+    }
+    if native.iter().any(|service| !service.checks.is_empty()) {
+        wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.4.0"));
     }
     if !of_provider("consul").is_empty() {
         wanted.push(constraint("${attr.consul.version}", "semver", ">= 1.8.0"));
@@ -50,9 +50,6 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     let partitions = group.consul.iter().chain(group.tasks.iter().filter_map(|task| task.consul.as_ref()));
     for partition in partitions.map(|consul| &consul.partition).filter(|partition| !partition.is_empty()) {
         wanted.push(constraint("${attr.consul.partition}", "=", partition.as_str()));
-    }
-    if group.tasks.iter().any(needs_identities) {
-        wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.7.0-a"));
     }
     let providers: BTreeSet<_> =
         group.tasks.iter().flat_map(|task| &task.secrets).map(|secret| secret.provider.as_str()).collect();
@@ -62,6 +59,9 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     if group.networks.iter().any(|network| network.mode == "bridge") {
         let plugin = |name| constraint(format!("${{attr.plugins.cni.version.{name}}}"), "semver", ">= 0.4.0");
         wanted.extend(BRIDGE_PLUGINS.into_iter().map(plugin));
+    }
+    if group.tasks.iter().any(needs_identities) {
+        wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.7.0-a"));
     }
     wanted
 }

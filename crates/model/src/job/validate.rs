@@ -10,6 +10,7 @@ mod preference;
 mod resources;
 mod service;
 mod task;
+mod task_service;
 mod version;
 
 use std::collections::BTreeSet;
@@ -92,10 +93,11 @@ impl Job {
         constraint::collect(&self.constraints, Place::Wide, &mut faults);
         self.validate_preferences(&mut faults);
         self.validate_groups(&mut faults);
+        self.validate_launching(&mut faults);
+        self.validate_count(&mut faults);
         if !(1..=priority_max).contains(&self.priority) {
             faults.add(format!("job priority must be between [1, {priority_max}]"));
         }
-        self.validate_launching(&mut faults);
         self.validate_licence(&mut faults);
         if faults.is_empty() { Ok(()) } else { Err(faults) }
     }
@@ -133,11 +135,18 @@ impl Job {
                 faults.add("Parameterized job can only be used with \"batch\" or \"sysbatch\" scheduler");
             }
             let payload = &parameterized.payload;
+            let mut inner = Faults::default();
             if !["optional", "required", "forbidden"].contains(&payload.as_str()) {
-                let mut inner = Faults::default();
                 inner.add(format!("Unknown payload requirement: \"{payload}\""));
-                faults.add(inner.to_string());
             }
+            let both =
+                parameterized.meta_required.iter().filter(|key| parameterized.meta_optional.contains(key));
+            let both: Vec<_> = both.map(String::as_str).collect();
+            if !both.is_empty() {
+                let both = both.join(" ");
+                inner.add(format!("Required and optional meta keys should be disjoint. Following keys exist in both: [{both}]"));
+            }
+            task::nested(inner, faults);
         }
         if !self.payload.is_empty() && !self.dispatched {
             faults.add("job can't be submitted with a payload, only dispatched");
@@ -170,7 +179,6 @@ impl Job {
 
     fn validate_groups(&self, faults: &mut Faults) {
         let mut names = BTreeSet::new();
-        let mut total: i64 = 0;
         for (number, group) in self.task_groups.iter().enumerate() {
             if group.name.is_empty() {
                 faults.add(format!("Job task group {} missing name", number + 1));
@@ -182,7 +190,6 @@ impl Job {
                     number
                 ));
             }
-            total = total.saturating_add(group.count.max(0));
             if self.kind == JobType::System && group.count > 1 {
                 faults.add(format!(
                     "Job task group {} has count {}. Count cannot exceed 1 with system scheduler",
@@ -192,11 +199,17 @@ impl Job {
             if group.shutdown_delay_ns.is_some_and(|delay| delay < 0) {
                 faults.add("ShutdownDelay must be a positive value");
             }
+        }
+        for group in &self.task_groups {
             let inner = group.faults(&self.kind);
             if !inner.is_empty() {
                 faults.add(format!("Task group {} validation failed: {}", group.name, inner));
             }
         }
+    }
+
+    fn validate_count(&self, faults: &mut Faults) {
+        let total = self.task_groups.iter().map(|group| group.count.max(0)).fold(0, i64::saturating_add);
         if total > JOB_MAX_COUNT {
             faults.add(format!(
                 "total count was greater than configured job_max_count: {total} > {JOB_MAX_COUNT}"
@@ -226,12 +239,25 @@ impl TaskGroup {
                 faults.add("MaxRunDuration must be greater than zero");
             }
         }
+        if let Some(disconnect) = &self.disconnect {
+            disconnect.collect(&mut faults);
+        }
         constraint::collect(&self.constraints, Place::Wide, &mut faults);
         self.validate_policies(kind, &mut faults);
-        self.validate_networks(&mut faults);
+        self.validate_tasks(&mut faults);
         self.validate_volumes(matches!(kind, JobType::System | JobType::Sysbatch), &mut faults);
+        self.validate_networks(&mut faults);
         service::of_group(self, &mut faults);
-        self.validate_tasks(kind, &mut faults);
+        let scaling = self.scaling.as_ref().map(|scaling| scaling.faults_for(self));
+        if let Some(inner) = scaling.filter(|inner| !inner.is_empty()) {
+            faults.add(format!("Task group scaling policy validation failed: {inner}"));
+        }
+        for task in &self.tasks {
+            let inner = task.faults(self, kind);
+            if !inner.is_empty() {
+                faults.add(format!("Task {} validation failed: {}", task.name, inner));
+            }
+        }
         faults
     }
 
@@ -262,26 +288,20 @@ impl TaskGroup {
         if self.ephemeral_disk.size_mb < 10 {
             faults.add(format!("minimum DiskMB value is 10; got {}", self.ephemeral_disk.size_mb));
         }
-        match &self.update {
-            Some(update) if matches!(kind, JobType::Service | JobType::System) => update.collect(faults),
-            Some(_) => faults.add(format!("Job type \"{kind}\" does not allow update block")),
-            None => {}
+        if let Some(update) = &self.update {
+            if !matches!(kind, JobType::Service | JobType::System) {
+                faults.add(format!("Job type \"{kind}\" does not allow update block"));
+            }
+            update.collect(faults);
         }
         match &self.migrate {
             Some(migrate) if *kind == JobType::Service => migrate.collect(faults),
             Some(_) => faults.add(format!("Job type \"{kind}\" does not allow migrate block")),
             None => {}
         }
-        if let Some(disconnect) = &self.disconnect {
-            disconnect.collect(faults);
-        }
-        let scaling = self.scaling.as_ref().map(|scaling| scaling.faults_for(self));
-        if let Some(inner) = scaling.filter(|inner| !inner.is_empty()) {
-            faults.add(format!("Task group scaling policy validation failed: {inner}"));
-        }
     }
 
-    fn validate_tasks(&self, kind: &JobType, faults: &mut Faults) {
+    fn validate_tasks(&self, faults: &mut Faults) {
         // A group that lives by what starts after its main tasks runs on Nomad, too.
         let lasting = |task: &Task| task.lifecycle.as_ref().is_none_or(|own| own.hook == "poststart");
         if !self.tasks.is_empty() && !self.tasks.iter().any(lasting) {
@@ -297,12 +317,6 @@ impl TaskGroup {
         }
         if self.tasks.iter().filter(|task| task.leader).count() > 1 {
             faults.add("Only one task may be marked as leader");
-        }
-        for task in &self.tasks {
-            let inner = task.faults(self, kind);
-            if !inner.is_empty() {
-                faults.add(format!("Task {} validation failed: {}", task.name, inner));
-            }
         }
     }
 }

@@ -64,6 +64,13 @@ impl Task {
             }
             targets.push(&template.dest_path);
         }
+        let mut names = BTreeSet::new();
+        for action in &self.actions {
+            if !names.insert(&action.name) {
+                faults.add(format!("Action {} defined multiple times", action.name));
+            }
+            within(&format!("Action {} validation failed", action.name), action.faults(), faults);
+        }
         for (number, mount) in self.volume_mounts.iter().enumerate() {
             if !group.volumes.contains_key(&mount.volume) {
                 faults.add(format!("Volume Mount ({number}) references undefined volume {}", mount.volume));
@@ -73,15 +80,11 @@ impl Task {
                 faults.add(format!("Volume Mount ({number}) is invalid: \"{inner}\""));
             }
         }
+        if self.identities.iter().any(|identity| identity.name == DEFAULT_IDENTITY) {
+            faults.add("Duplicate default identities found");
+        }
         for identity in self.identity.iter().chain(&self.identities) {
             within(&format!("Identity \"{}\" is invalid", identity.name), identity.faults(), faults);
-        }
-        let mut names = BTreeSet::new();
-        for action in &self.actions {
-            if !names.insert(&action.name) {
-                faults.add(format!("Action {} defined multiple times", action.name));
-            }
-            within(&format!("Action {} validation failed", action.name), action.faults(), faults);
         }
         let mut names = BTreeSet::new();
         for secret in &self.secrets {
@@ -117,8 +120,14 @@ impl Template {
         }
         match self.change_mode.as_deref().unwrap_or_default() {
             "noop" | "restart" => {}
-            "signal" if self.envvars => faults.add("cannot use signals with env var templates"),
-            "signal" => {}
+            "signal" => {
+                if self.change_signal.as_deref().is_none_or(str::is_empty) {
+                    faults.add("Must specify signal value when change mode is signal");
+                }
+                if self.envvars {
+                    faults.add("cannot use signals with env var templates");
+                }
+            }
             "script" if self.change_script.is_none() => {
                 faults.add("must specify change script configuration value when change mode is script");
             }
@@ -304,6 +313,9 @@ impl VolumeRequest {
                 }
             }
             "csi" => {
+                if self.attachment_mode.is_empty() {
+                    faults.add("CSI volumes must have an attachment mode");
+                }
                 if self.access_mode.is_empty() {
                     faults.add("CSI volumes must have an access mode");
                 }

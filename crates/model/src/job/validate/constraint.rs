@@ -42,6 +42,7 @@ fn of_constraint(constraint: &Constraint, place: Place) -> Faults {
     }
     let Some(known) = known else {
         faults.add(format!("Unknown constraint type \"{operand}\""));
+        faults.0.extend(attribute_fault(&constraint.l_target).filter(|_| place != Place::Device));
         return faults;
     };
     match known {
@@ -54,10 +55,11 @@ fn of_constraint(constraint: &Constraint, place: Place) -> Faults {
         Operand::SetContainsAll | Operand::SetContainsAny if right.is_empty() => {
             faults.add("Set contains constraint requires an RTarget");
         }
-        // Every text matches the empty pattern.
-        Operand::Regexp if right.is_empty() => {}
+        Operand::Regexp | Operand::Version | Operand::Semver => {
+            faults.0.extend(text_fault(known, right, "constraint"))
+        }
         _ if right.is_empty() => faults.add(format!("Operator \"{operand}\" requires an RTarget")),
-        known => faults.0.extend(text_fault(known, right)),
+        _ => {}
     }
     if place != Place::Device {
         faults.0.extend(attribute_fault(&constraint.l_target));
@@ -66,17 +68,17 @@ fn of_constraint(constraint: &Constraint, place: Place) -> Faults {
 }
 
 /// A right target that is read as something has to be readable.
-pub(super) fn text_fault(operand: Operand, right: &str) -> Option<String> {
+pub(super) fn text_fault(operand: Operand, right: &str, block: &str) -> Option<String> {
     match operand {
         Operand::Regexp => {
             let fault = gotext::regexp::compile(right).err()?;
             Some(format!("Regular expression failed to compile: error parsing regexp: {fault}"))
         }
         Operand::Version => {
-            version::version_fault(right).map(|fault| format!("Version constraint is invalid: {fault}"))
+            version::version_fault(right).map(|fault| format!("Version {block} is invalid: {fault}"))
         }
         Operand::Semver => {
-            version::semver_fault(right).map(|fault| format!("Semver constraint is invalid: {fault}"))
+            version::semver_fault(right).map(|fault| format!("Semver {block} is invalid: {fault}"))
         }
         _ => None,
     }

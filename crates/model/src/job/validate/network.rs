@@ -69,6 +69,8 @@ impl PortAsk {
         }
         if to < -1 {
             faults.add(format!("Port \"{label}\" cannot be mapped to negative value {to}"));
+        } else if to > MAX_PORT {
+            faults.add(format!("Port \"{label}\" cannot be mapped to a port ({to}) greater than {MAX_PORT}"));
         }
         if self.ignore_collision && !["", "host"].contains(&mode) {
             faults.add(format!(

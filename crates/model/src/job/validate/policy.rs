@@ -19,7 +19,6 @@ impl RestartPolicy {
     pub(super) fn collect(&self, faults: &mut Faults) {
         if let RestartMode::Other(mode) = &self.mode {
             faults.add(format!("Unsupported restart mode: \"{mode}\""));
-            return;
         }
         if self.attempts == 0 {
             if self.mode == RestartMode::Delay {
@@ -54,7 +53,7 @@ impl ReschedulePolicy {
             ));
             faults.add("If Attempts >0, Unlimited cannot also be set to true");
         }
-        if self.attempts == 0 && !self.unlimited {
+        if self.attempts <= 0 && !self.unlimited {
             return;
         }
         let delays = faults.lines().len();
@@ -79,6 +78,9 @@ impl ReschedulePolicy {
             ));
         }
         let sound = faults.lines().len() == delays;
+        if !self.unlimited && self.interval_ns < MINIMUM_INTERVAL_NS {
+            faults.add(format!("Interval cannot be less than 15s (got {})", go(self.interval_ns)));
+        }
         if sound && !self.unlimited && self.attempts > 0 {
             self.collect_attempts(faults);
         }
@@ -86,22 +88,18 @@ impl ReschedulePolicy {
 
     /// The attempts of an interval have to fit into it.
     fn collect_attempts(&self, faults: &mut Faults) {
-        if self.interval_ns < MINIMUM_INTERVAL_NS {
-            faults.add(format!("Interval cannot be less than 15s (got {})", go(self.interval_ns)));
-        }
         let (possible, needed_ns) = self.possible_attempts();
         if possible >= self.attempts {
             return;
         }
-        let ceiling = match self.delay_function.as_str() {
-            "constant" => String::new(),
-            _ => format!(", and delay ceiling {}", go(self.max_delay_ns)),
+        let function = match self.delay_function.as_str() {
+            "constant" => " and delay function \"constant\"".to_owned(),
+            name => format!(", delay function \"{name}\", and delay ceiling {}", go(self.max_delay_ns)),
         };
         faults.add(format!(
-            "Nomad can only make {possible} attempts in {} with initial delay {}, delay function \"{}\"{ceiling}",
+            "Nomad can only make {possible} attempts in {} with initial delay {}{function}",
             go(self.interval_ns),
             go(self.delay_ns),
-            self.delay_function
         ));
         faults.add(format!(
             "Set the interval to at least {} to accommodate {} attempts",
@@ -271,6 +269,9 @@ impl ScalingPolicy {
         if self.kind != "horizontal" {
             add(format!("scaling policy type \"{}\" is not valid", self.kind));
             return faults;
+        }
+        if group.name.is_empty() {
+            add("missing target group".to_owned());
         }
         let (min, max) = (self.min.unwrap_or(group.count), self.max.unwrap_or(-1));
         if max < 0 {

@@ -34,7 +34,17 @@ impl Affinity {
         match Operand::parse(&self.operand).filter(|_| !self.operand.is_empty()) {
             Some(Operand::DistinctHosts | Operand::DistinctProperty | Operand::IsSet | Operand::IsNotSet)
             | None => faults.add(format!("Unknown affinity operator \"{}\"", self.operand)),
-            Some(operand) => faults.0.extend(constraint::text_fault(operand, &self.r_target)),
+            Some(operand @ (Operand::Regexp | Operand::Version | Operand::Semver)) => {
+                faults.0.extend(constraint::text_fault(operand, &self.r_target, "affinity"));
+            }
+            Some(_) if !self.r_target.is_empty() => {}
+            Some(Operand::SetContainsAll | Operand::SetContainsAny) => {
+                faults.add("Set contains operators require an RTarget")
+            }
+            Some(_) => faults.add(format!("Operator \"{}\" requires an RTarget", self.operand)),
+        }
+        if self.l_target.is_empty() {
+            faults.add("No LTarget provided but is required");
         }
         match self.weight.unwrap_or(0) {
             0 => faults.add("Affinity weight cannot be zero"),
@@ -50,11 +60,11 @@ impl Affinity {
 impl Spread {
     fn faults(&self) -> Faults {
         let mut faults = Faults::default();
-        if !(1..=100).contains(&self.weight.unwrap_or(0)) {
-            faults.add("Spread block must have a positive weight from 0 to 100");
-        }
         if self.attribute.is_empty() {
             faults.add("Missing spread attribute");
+        }
+        if !(1..=100).contains(&self.weight.unwrap_or(0)) {
+            faults.add("Spread block must have a positive weight from 0 to 100");
         }
         let mut seen = BTreeSet::new();
         let mut sum = 0_i64;

@@ -1,11 +1,12 @@
 //! Services of a group or task, and their checks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::canonicalize::SECOND_NS;
-use crate::job::{CheckRestart, Service, ServiceCheck, Task, TaskGroup};
+use crate::job::implied::services;
+use crate::job::{CheckRestart, Service, ServiceCheck, TaskGroup};
 
 /// Longest name of a service, and shortest interval of a check.
 const NAME_MAX: usize = 63;
@@ -18,6 +19,11 @@ pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     let mut inner = Faults::default();
     let mut seen = BTreeSet::new();
     let mut twice = Vec::new();
+    for task in &group.tasks {
+        let mut seen = BTreeSet::new();
+        let again = task.services.iter().filter(|service| !seen.insert((&service.name, &service.port_label)));
+        twice.extend(again.map(|service| format!("{}->{}:{}", task.name, service.name, service.port_label)));
+    }
     for (number, service) in group.services.iter().enumerate() {
         let own = service.faults();
         if !own.is_empty() {
@@ -35,6 +41,9 @@ pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     }
     if !twice.is_empty() {
         inner.add(format!("Services are not unique: [{}]", twice.join(" ")));
+    }
+    if services(group).map(|service| &service.provider).collect::<BTreeSet<_>>().len() > 1 {
+        inner.add("Multiple service providers used: task group services must use the same provider");
     }
     for task in &group.tasks {
         for service in task.services.iter().filter(|service| service.task_name != task.name) {
@@ -62,40 +71,6 @@ pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     }
 }
 
-/// What is wrong with a task's own services.
-pub(super) fn of_task(task: &Task, group: &TaskGroup) -> Faults {
-    let mut faults = Faults::default();
-    let networks = || group.networks.iter().chain(&task.resources.networks);
-    let known = |label: &str| {
-        let mut ports =
-            networks().flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports));
-        ports.any(|port| port.label == label)
-    };
-    let mut absent: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (number, service) in task.services.iter().enumerate() {
-        let own = service.faults();
-        if !own.is_empty() {
-            faults.add(format!("service[{number}] \"{}\" validation failed: {own}", service.name));
-        }
-        if service.connect.is_some() {
-            faults.add(format!(
-                "service \"{}\" cannot have \"connect\" block, only services defined in a \"group\" block can",
-                service.name
-            ));
-        }
-        let port = service.port_label.as_str();
-        // What is interpolated is known only on the node; a number needs no label.
-        if !port.is_empty() && !port.contains("${") && port.parse::<u16>().is_err() && !known(port) {
-            absent.entry(port).or_default().push(&service.name);
-        }
-    }
-    for (port, services) in absent {
-        let services = services.join(", ");
-        faults.add(format!("port label \"{port}\" referenced by services {services} does not exist"));
-    }
-    faults
-}
-
 fn is_host_label(name: &str) -> bool {
     let inner = |c: char| c.is_ascii_alphanumeric() || c == '-';
     !name.is_empty()
@@ -106,7 +81,7 @@ fn is_host_label(name: &str) -> bool {
 }
 
 impl Service {
-    fn faults(&self) -> Faults {
+    pub(super) fn faults(&self) -> Faults {
         let mut faults = Faults::default();
         // What is interpolated is known only on the node.
         if !self.name.contains("${") && !is_host_label(&self.name) {
@@ -144,7 +119,16 @@ impl Service {
         }
         self.mesh_faults(&mut faults);
         for check in &self.checks {
-            if let Some(fault) = check.fault(self, native) {
+            if check.needs_port()
+                && check.port_label.is_empty()
+                && self.port_label.is_empty()
+                && self.connect.is_none()
+            {
+                faults.add(format!(
+                    "Check {} invalid: check requires a port but neither check nor service \"{}\" have a port",
+                    check.name, self.name
+                ));
+            } else if let Some(fault) = check.fault(native) {
                 faults.add(match native {
                     true => fault,
                     false => format!("Check {} invalid: {fault}", check.name),
@@ -156,15 +140,20 @@ impl Service {
 }
 
 impl ServiceCheck {
+    pub(super) fn needs_port(&self) -> bool {
+        ["grpc", "http", "tcp"].contains(&self.kind.to_lowercase().as_str())
+    }
+
     /// The first thing that is wrong with a check.
-    fn fault(&self, service: &Service, native: bool) -> Option<String> {
-        self.fault_of_kind(service, native)
+    fn fault(&self, native: bool) -> Option<String> {
+        self.fault_of_kind(native)
             .or_else(|| self.fault_of_times())
             .or_else(|| self.fault_of_words(native))
             .or_else(|| self.check_restart.as_ref().and_then(|restart| restart.fault(&self.on_update)))
+            .or_else(|| self.fault_without_consul().filter(|_| native))
     }
 
-    fn fault_of_kind(&self, service: &Service, native: bool) -> Option<String> {
+    fn fault_of_kind(&self, native: bool) -> Option<String> {
         let kind = self.kind.to_lowercase();
         let known: &[&str] = if native { &["tcp", "http"] } else { &["grpc", "tcp", "http", "script"] };
         if !known.contains(&kind.as_str()) {
@@ -172,23 +161,35 @@ impl ServiceCheck {
             return Some(format!("invalid check type (\"{}\"), must be one of {known}", self.kind));
         }
         match kind.as_str() {
-            "http" if self.path.is_empty() => return Some("http type must have http path".to_owned()),
-            "http" if self.path.contains("://") => {
-                return Some("http type must have relative http path".to_owned());
-            }
+            "http" if self.path.is_empty() => Some("http type must have http path".to_owned()),
+            "http" if self.path.contains("://") => Some("http type must have relative http path".to_owned()),
             "script" if self.command.is_empty() => {
-                return Some("script type must have a valid script path".to_owned());
+                Some("script type must have a valid script path".to_owned())
             }
-            "script" => return None,
-            _ => {}
+            _ => None,
         }
-        if native && !self.method.is_empty() && !METHODS.contains(&self.method.to_uppercase().as_str()) {
+    }
+
+    /// What a check of the provider `nomad` cannot do.
+    fn fault_without_consul(&self) -> Option<String> {
+        if self.check_restart.as_ref().is_some_and(|restart| restart.ignore_warnings) {
+            return Some(
+                "ignore_warnings on check_restart only supported for Consul service checks".to_owned(),
+            );
+        }
+        if self.kind == "http"
+            && !self.method.is_empty()
+            && !METHODS.contains(&self.method.to_uppercase().as_str())
+        {
             return Some(format!("method type \"{}\" not supported in Nomad http check", self.method));
         }
-        let portless = self.port_label.is_empty() && service.port_label.is_empty();
-        (portless && service.connect.is_none()).then(|| {
-            format!("check requires a port but neither check nor service \"{}\" have a port", service.name)
-        })
+        let consuls = [
+            ("on_update may only be set to ignore_warnings", self.on_update == "ignore_warnings"),
+            ("success_before_passing may only be set", self.success_before_passing != 0),
+            ("failures_before_critical may only be set", self.failures_before_critical != 0),
+            ("failures_before_warning may only be set", self.failures_before_warning != 0),
+        ];
+        consuls.iter().find(|(_, set)| *set).map(|(what, _)| format!("{what} for Consul service checks"))
     }
 
     fn fault_of_times(&self) -> Option<String> {

@@ -12,6 +12,10 @@ impl Task {
         if self.name.is_empty() {
             faults.add("Missing task name");
         }
+        // Its directory would be the one that the tasks of an allocation share.
+        if self.name == "alloc" {
+            faults.add("Task cannot be named \"alloc\"");
+        }
         if self.name.contains(['/', '\\']) {
             faults.add("Task name cannot include slashes");
         } else if self.name.contains('\0') {
@@ -20,7 +24,7 @@ impl Task {
         if self.driver.is_empty() {
             faults.add("Missing task driver");
         }
-        self.validate_delays(group.update.as_ref(), &mut faults);
+        self.validate_delays(group.update.as_ref().filter(|_| *kind != JobType::System), &mut faults);
         nested(self.resources.faults(), &mut faults);
         nested(self.log_config.faults(&group.ephemeral_disk), &mut faults);
         constraint::collect(&self.constraints, Place::Task, &mut faults);
@@ -31,7 +35,7 @@ impl Task {
             JobType::System => {}
             _ => preference::affinities(&self.affinities, &mut faults),
         }
-        nested(super::service::of_task(self, group), &mut faults);
+        nested(super::task_service::faults(self, group), &mut faults);
         self.validate_kind(group, &mut faults);
         if let Some(lifecycle) = &self.lifecycle {
             match lifecycle.hook.as_str() {
