@@ -18,6 +18,7 @@ pub(crate) mod plan;
 mod restore;
 pub(crate) mod variables;
 mod whatif;
+pub(crate) mod workers;
 
 use std::sync::Arc;
 
@@ -51,6 +52,7 @@ pub struct App {
     health: health::Health,
     pub(crate) keystore: Keystore,
     pub(crate) locks: Locks,
+    pub(crate) workers: watch::Sender<workers::Workers>,
     pub(crate) events: Events,
     pub(crate) liveness: Liveness,
     pub(crate) fragments: Fragments,
@@ -89,6 +91,7 @@ impl App {
             peers: peers::Peers::default(),
             health: health::Health::default(),
             locks: Locks::default(),
+            workers: watch::Sender::new(workers::Workers::new(options.workers)),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Keystore::new(options.keystore_dir.clone()),
             liveness: Liveness::default(),

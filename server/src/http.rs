@@ -53,3 +53,4 @@ pub(crate) mod upload;
 mod validate;
 mod variables;
 mod volumes;
+mod workers;

@@ -1,10 +1,14 @@
 //! The Agent, Status and Operator pages.
 
+mod config;
+mod unset;
+
 use std::collections::BTreeMap;
 
 use serde_json::Value;
 
 use crate::shape::shape;
+pub use config::complete_config;
 
 shape! {
     /// What an agent says of itself.
@@ -51,7 +55,7 @@ shape! {
     /// How many workers a server has, and for what.
     SchedulersConfig {
         "enabled_schedulers" enabled_schedulers: Vec<String>,
-        "num_schedulers" num_schedulers: u64,
+        "num_schedulers" num_schedulers: i64,
         "server_id" server_id: String,
     }
     /// Answer to a transfer of leadership.

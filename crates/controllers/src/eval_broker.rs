@@ -128,7 +128,14 @@ impl EvalBroker {
 
     /// The next evaluation to process, if any.
     pub fn deliver(&mut self, now_ms: u64) -> Option<Delivery> {
-        let (_, (.., id)) = self.ready.pop_first()?;
+        self.deliver_if(now_ms, |_| true)
+    }
+
+    /// The next evaluation of those that are wanted. The others keep their turn.
+    pub fn deliver_if(&mut self, now_ms: u64, wanted: impl Fn(&Evaluation) -> bool) -> Option<Delivery> {
+        let mut ready = self.ready.iter();
+        let next = *ready.find(|(_, (.., id))| self.known.get(id).is_none_or(|known| wanted(&known.eval)))?;
+        let (_, (.., id)) = self.ready.take(&next)?;
         let known = self.known.get_mut(&id)?;
         known.deliveries += 1;
         self.deliveries += 1;

@@ -21,6 +21,20 @@ pub(super) async fn enterprise(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Nomad Enterprise only endpoint"))
 }
 
+/// The keys that encrypt gossip.
+pub(super) async fn gossip_keyring(_: &Arc<App>, _: &Request) -> Answered {
+    Err(ApiError::NotOffered(
+        "Drover has no gossip keyring: its servers do not gossip, they keep their members in raft",
+    ))
+}
+
+/// The token that a node of Nomad signs in with.
+pub(super) async fn node_identity(_: &Arc<App>, _: &Request) -> Answered {
+    Err(ApiError::NotOffered(
+        "Drover gives nodes no identity token to read or renew: a client agent signs in with its node's id and secret",
+    ))
+}
+
 /// There is no licence to show.
 pub(super) async fn license(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::empty(StatusCode::NO_CONTENT))

@@ -43,7 +43,9 @@ pub(super) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, A
         stats.insert("client".to_owned(), agent.stats().into_iter().collect());
     }
     let member = serde_json::to_value(member).map_err(|error| ApiError::Internal(error.to_string()))?;
-    let answer = AgentSelf { config: app.options.config_json.clone(), member, stats };
+    let mut config = app.options.config_json.clone();
+    api::agent::complete_config(&mut config, runtime::COMPAT_VERSION);
+    let answer = AgentSelf { config, member, stats };
     Ok(Response::json(&answer, request.params.pretty()))
 }
 

@@ -2,16 +2,13 @@
 
 use std::sync::Arc;
 
-use api::agent::{Joined, Schedulers, SchedulersConfig, Worker};
+use api::agent::Joined;
 use http::StatusCode;
 
 use super::error::ApiError;
 use super::message::{Request, Response};
 use super::system;
 use crate::app::App;
-
-/// Kinds of evaluations that the workers of a server take.
-const SCHEDULERS: [&str; 5] = ["_core", "batch", "service", "sysbatch", "system"];
 
 /// Servers that the client of this agent knows. An agent without one has nothing to say.
 pub(super) async fn servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
@@ -70,29 +67,6 @@ pub(super) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Res
         system::remove(app, member.id).await?;
     }
     Ok(Response::empty(StatusCode::OK))
-}
-
-pub(super) async fn schedulers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let busy = app.leads();
-    let worker = |number: usize| Worker {
-        enabled_schedulers: SCHEDULERS.map(str::to_owned).into(),
-        id: format!("{}-{number}", app.raft.server_id()),
-        started: api::time::rfc3339(app.started_ns),
-        status: if busy { "Running" } else { "Paused" }.to_owned(),
-        workload_status: if busy { "WaitingToDequeue" } else { "Paused" }.to_owned(),
-    };
-    let schedulers = (0..app.options.workers.max(1)).map(worker).collect();
-    let answer = Schedulers { schedulers, server_id: app.raft.server_id().to_string() };
-    Ok(Response::json(&answer, request.params.pretty()))
-}
-
-pub(super) async fn schedulers_config(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let answer = SchedulersConfig {
-        enabled_schedulers: SCHEDULERS.map(str::to_owned).into(),
-        num_schedulers: app.options.workers.max(1) as u64,
-        server_id: app.raft.server_id().to_string(),
-    };
-    Ok(Response::json(&answer, request.params.pretty()))
 }
 
 /// Every value of a parameter that may be given more than once.

@@ -23,6 +23,8 @@ pub(crate) enum ApiError {
     MethodNotAllowed,
     /// Documented, but not built yet; the text says what.
     NotBuilt(String),
+    /// Drover works in another way; the text says how.
+    NotOffered(&'static str),
     /// Refused while being processed: the original answers 500 with the plain text.
     Server(String),
     /// A fault of ours.
@@ -48,6 +50,7 @@ impl ApiError {
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
             ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),
             ApiError::NotBuilt(what) => (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet")),
+            ApiError::NotOffered(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
             ApiError::Server(text) | ApiError::Internal(text) => (StatusCode::INTERNAL_SERVER_ERROR, text),
             ApiError::NoLeader | ApiError::NotLeader => {
                 (StatusCode::INTERNAL_SERVER_ERROR, "No cluster leader".to_owned())

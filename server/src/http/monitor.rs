@@ -1,4 +1,4 @@
-//! The log of an agent, followed from afar.
+//! The log of an agent, followed as it is written or exported from its file.
 
 use std::io;
 use std::sync::Arc;
@@ -9,9 +9,11 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::StreamExt;
+use futures::stream::BoxStream;
 use http::StatusCode;
 use runtime::trace::{Monitor, MonitorError};
 
+use super::client;
 use super::error::ApiError;
 use super::message::{Body, Request, Response};
 use super::numbers::parse_bool;
@@ -20,34 +22,84 @@ use crate::app::forward::{HOPS_MAX, Passed};
 
 /// How long a stream of frames is silent before it says that it is still there.
 const HEARTBEAT: Duration = Duration::from_secs(1);
+/// The answer when the log file of a client agent is asked for.
+pub(super) const NO_EXPORT_OF_CLIENTS: ApiError = ApiError::NotOffered(
+    "only servers export their log file: follow a client agent's log with `monitor -node-id`",
+);
 
 pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default();
     let level = if text("log_level").is_empty() { "INFO" } else { text("log_level") };
     let json = flag(request, "log_json", "Unknown option for log json")?;
     let plain = flag(request, "plain", "Unknown option for plain")?;
-    if !text("node_id").is_empty() && !text("server_id").is_empty() {
-        return Err(ApiError::BadRequest("Cannot target node and server simultaneously".into()));
+    if names_other_node(app, request)? {
+        return client::of_node(app, request).await;
     }
-    if !text("node_id").is_empty() {
-        return Err(ApiError::NotBuilt("following the log of a client agent".to_owned()));
-    }
-    if let Some(member) = other_server(app, text("server_id"))?
-        && request.hops < HOPS_MAX
-    {
-        return match app.pass_on(&member, request).await? {
-            Passed::Answer(response) => Ok(response),
-            Passed::Nothing => Err(ApiError::Server(format!("server {} was not reached", member.name))),
-        };
+    if let Some(answer) = from_other_server(app, request).await? {
+        return Ok(answer);
     }
     let monitor = Monitor::watch(level, json).map_err(|error| match error {
         MonitorError::Level(_) => ApiError::BadRequest(error.to_string()),
         MonitorError::Many => ApiError::Busy,
     })?;
+    Ok(streamed(plain, if plain { lines(monitor).boxed() } else { frames(monitor).boxed() }))
+}
+
+/// What a server has written to its `log_file` so far.
+pub(super) async fn export(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let bad = |text: &str| Err(ApiError::BadRequest(text.to_owned()));
+    let plain = flag(request, "plain", "Unknown option for plain")?;
+    match (flag(request, "on_disk", "Unknown value for on-disk")?, request.param("service_name")) {
+        (true, "") => {}
+        (false, "") => return bad("Either -service-name or -on-disk must be set"),
+        _ => {
+            return Err(ApiError::NotOffered(
+                "Drover does not read the journal: use journalctl, or -on-disk alone",
+            ));
+        }
+    }
+    if names_other_node(app, request)? {
+        return Err(NO_EXPORT_OF_CLIENTS);
+    }
+    if let Some(answer) = from_other_server(app, request).await? {
+        return Ok(answer);
+    }
+    let Some(path) = app.options.config_json["LogFile"].as_str().filter(|path| !path.is_empty()) else {
+        return bad("No nomad log file defined");
+    };
+    let file = tokio::fs::File::open(path).await;
+    let file = file.map_err(|error| ApiError::Server(format!("cannot read the log file {path}: {error}")))?;
+    let framed = |piece: io::Result<Bytes>| {
+        let frame = Frame { data: Some(STANDARD.encode(piece?)), ..Frame::default() };
+        Ok(serde_json::to_vec(&frame)?.into())
+    };
+    let pieces = tokio_util::io::ReaderStream::new(file);
+    Ok(streamed(plain, if plain { pieces.boxed() } else { pieces.map(framed).boxed() }))
+}
+
+fn streamed(plain: bool, body: BoxStream<'static, io::Result<Bytes>>) -> Response {
     let content_type = if plain { "text/plain" } else { "application/json" };
-    let mut response = Response::typed(StatusCode::OK, content_type, Bytes::new());
-    response.body = Body::Stream(if plain { lines(monitor).boxed() } else { frames(monitor).boxed() });
-    Ok(response)
+    Response { body: Body::Stream(body), ..Response::typed(StatusCode::OK, content_type, Bytes::new()) }
+}
+
+/// True when the request names a node that is not in this process.
+fn names_other_node(app: &App, request: &Request) -> Result<bool, ApiError> {
+    let node = request.param("node_id");
+    if !node.is_empty() && !request.param("server_id").is_empty() {
+        return Err(ApiError::BadRequest("Cannot target node and server simultaneously".into()));
+    }
+    let own = app.options.local_agent.as_ref().and_then(|agent| agent.node_id());
+    Ok(!node.is_empty() && own.is_none_or(|own| own.text() != node))
+}
+
+/// The answer of the server that the request names, unless that is this one.
+async fn from_other_server(app: &Arc<App>, request: &Request) -> Result<Option<Response>, ApiError> {
+    let other = other_server(app, request.param("server_id"))?;
+    let Some(member) = other.filter(|_| request.hops < HOPS_MAX) else { return Ok(None) };
+    match app.pass_on(&member, request).await? {
+        Passed::Answer(response) => Ok(Some(response)),
+        Passed::Nothing => Err(ApiError::Server(format!("server {} was not reached", member.name))),
+    }
 }
 
 /// The server that is meant, unless it is this one.

@@ -7,7 +7,7 @@ use axum::response::Response as AxumResponse;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use futures::{FutureExt, StreamExt};
+use futures::{FutureExt, StreamExt, TryStreamExt};
 use http::StatusCode;
 use runtime::Metrics;
 use tokio::net::TcpListener;
@@ -85,6 +85,20 @@ async fn answer(State(front): State<Front>, request: AxumRequest) -> AxumRespons
 
 async fn ask(front: &Front, request: AxumRequest) -> Result<Response, ApiError> {
     match read(request, &std::env::temp_dir()).await {
+        Ok(request) if request.path == "/v1/agent/self" => with_whole_config(own(front, request).await).await,
+        Ok(request) if request.path == "/v1/agent/monitor" && names_no_agent(&request) => {
+            Ok(own(front, request).await)
+        }
+        Ok(request) if request.path == "/v1/agent/monitor/export" && names_no_agent(&request) => {
+            Err(super::monitor::NO_EXPORT_OF_CLIENTS)
+        }
+        // A server would answer with its own workers, and change them.
+        Ok(request)
+            if request.path == "/v1/agent/schedulers/config" && request.method != http::Method::GET =>
+        {
+            Err(ApiError::BadRequest("Server only endpoint".into()))
+        }
+        Ok(request) if request.path.starts_with("/v1/client/identity") => from_server(front, &request).await,
         Ok(request) if OWN.iter().any(|own| request.path.starts_with(own)) => {
             let answer = own(front, request.clone()).await;
             let answer = match answer.status {
@@ -97,6 +111,24 @@ async fn ask(front: &Front, request: AxumRequest) -> Result<Response, ApiError> 
         Ok(request) => from_server(front, &request).await,
         Err(error) => Err(error),
     }
+}
+
+fn names_no_agent(request: &Request) -> bool {
+    request.param("node_id").is_empty() && request.param("server_id").is_empty()
+}
+
+/// What the agent says of itself, with the same keys in its configuration as a server shows.
+async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
+    let parts = match answer.body {
+        Body::Stream(parts) if answer.status == StatusCode::OK => parts,
+        _ => return Ok(answer),
+    };
+    let parts: Vec<Bytes> =
+        parts.try_collect().await.map_err(|error| ApiError::Internal(error.to_string()))?;
+    let text = parts.concat();
+    let mut own: serde_json::Value = api::json::from_slice(&text)?;
+    api::agent::complete_config(&mut own["config"], runtime::COMPAT_VERSION);
+    Ok(Response::json(&own, text.starts_with(b"{\n")))
 }
 
 /// A conversation with a task of this agent, or else of the one that the servers know.

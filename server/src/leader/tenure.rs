@@ -285,8 +285,11 @@ impl<'a> Tenure<'a> {
         if self.app.state().scheduler_configuration().pause_eval_broker {
             return;
         }
-        while self.busy < self.app.options.workers.max(1) {
-            let Some(delivery) = self.broker.deliver(self.now_ms()) else {
+        let workers = self.app.workers.borrow();
+        while self.busy < workers.count {
+            let Some(delivery) =
+                self.broker.deliver_if(self.now_ms(), |eval| workers.take(eval.kind.as_str()))
+            else {
                 return;
             };
             self.busy += 1;

@@ -64,6 +64,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("node", Text, "name of a server"),
     ("node_id", Text, "id of the node; without it the agent's own"),
     ("node_pool", Text, "only those of this node pool"),
+    ("on_disk", Switch, "the agent's log file"),
     ("offset", Number, "bytes from the origin"),
     ("origin", Text, "`start` or `end`"),
     ("os", Switch, "the names of the nodes' systems too"),

@@ -7,7 +7,7 @@ use crate::http::{
     absent, agent, agent_actions, allocations, client, deployment_actions, deployments, eval_actions,
     evaluations, events, explain, fuzzy, job_actions, jobs, keyring, monitor, namespaces, node_actions,
     node_pools, nodes, openapi, operator, operator_config, parse, scaling, search, services, snapshot,
-    statuses, system, validate, variables, volumes,
+    statuses, system, validate, variables, volumes, workers,
 };
 
 /// A handler takes the app, the request and the parts of the path that it names in brackets.
@@ -113,6 +113,8 @@ pub(super) const ROWS: &[Row] = rows! {
     Get    "/v1/client/stats"                    Session "node:read"                        => client::stats();
     Act    "/v1/client/gc"                       Session "node:write"                       => client::of_node();
     Put    "/v1/client/gc"                       Session "node:write"                       => client::of_node();
+    Other  "/v1/client/identity"                 Local   ""                                 => absent::node_identity();
+    Other  "/v1/client/identity/renew"           Local   ""                                 => absent::node_identity();
     Get    "/v1/client/metadata"                 Session "node:read"                        => client::of_node();
     Put    "/v1/client/metadata"                 Session "node:write"                       => client::apply_metadata();
     Get    "/v1/client/allocation/:alloc/stats"  Session "read-job"                         => client::of_alloc(alloc);
@@ -145,8 +147,11 @@ pub(super) const ROWS: &[Row] = rows! {
     Put    "/v1/agent/servers"                   Local   "agent:write"                      => agent_actions::set_servers();
     Put    "/v1/agent/join"                      Local   "agent:write"                      => agent_actions::join();
     Put    "/v1/agent/force-leave"               Write   "agent:write"                      => agent_actions::force_leave();
-    Get    "/v1/agent/schedulers"                Local   "agent:read"                       => agent_actions::schedulers();
-    Get    "/v1/agent/schedulers/config"         Local   "agent:read"                       => agent_actions::schedulers_config();
+    Get    "/v1/agent/schedulers"                Local   "agent:read"                       => workers::list();
+    Get    "/v1/agent/schedulers/config"         Local   "agent:read"                       => workers::config();
+    Put    "/v1/agent/schedulers/config"         Local   "agent:write"                      => workers::set_config();
+    Other  "/v1/agent/keyring/*rest"             Local   ""                                 => absent::gossip_keyring();
+    Get    "/v1/agent/monitor/export"            Local   "agent:read"                       => monitor::export();
     Get    "/v1/agent/monitor"                   Local   "agent:read"                       => monitor::stream();
     Get    "/v1/agent/host"                      Local   "agent:read"                       => absent::profiling();
     Get    "/v1/agent/pprof/*rest"               Local   "agent:read"                       => absent::profiling();
@@ -227,10 +232,5 @@ pub(super) const ROWS: &[Row] = rows! {
 };
 
 /// Documented paths that are not built yet: they answer 501, which says so.
-pub(super) const LATER: &[&str] = &[
-    "/v1/agent/keyring/*rest",
-    "/v1/agent/reload",
-    "/v1/operator/upgrade-check/*rest",
-    "/v1/client/*rest",
-    "/v1/volume/*rest",
-];
+pub(super) const LATER: &[&str] =
+    &["/v1/agent/reload", "/v1/operator/upgrade-check/*rest", "/v1/client/*rest", "/v1/volume/*rest"];

@@ -35,6 +35,8 @@ pub(super) const ROWS: &[Operation] = &[
     put("/v1/agent/force-leave", "node prune"),
     get("/v1/agent/schedulers", "").answers(&[Json(Schedulers::schema)]),
     get("/v1/agent/schedulers/config", "").answers(&[Json(SchedulersConfig::schema)]),
+    put("/v1/agent/schedulers/config", "").takes(SchedulersConfig::schema).answers(&[Json(SchedulersConfig::schema)]),
+    get("/v1/agent/monitor/export", "on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]).also(&[501]),
     get("/v1/agent/monitor", "log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]).also(&[501]),
     get("/v1/agent/host", "").refused().also(&[403]),
     get("/v1/agent/pprof/*rest", "").refused().also(&[403]),
