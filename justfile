@@ -15,6 +15,11 @@ ci:
 soak minutes='60':
     bash .ci/soak {{minutes}}
 
+# The same requests and command lines for Nomad and for Drover; docs/compatibility.md has the options.
+compare *arguments:
+    cargo build --bin drover
+    python3 tests/compare/compare.py {{arguments}}
+
 # What is shipped and measured. The other builds take half as long.
 dist *arguments:
     deploy/dist {{arguments}}
