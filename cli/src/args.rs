@@ -90,7 +90,9 @@ pub use operator_tool::{
 };
 pub use refusal::Refusal;
 pub use scaling::{PolicyCommand, PolicyInfo, PolicyList, ScalingCommand};
-pub use server::{AgentInfo, Monitor, ServerCommand, ServerForceLeave, ServerJoin, ServerMembers, Ui};
+pub use server::{
+    AgentInfo, Monitor, MonitorExport, ServerCommand, ServerForceLeave, ServerJoin, ServerMembers, Ui,
+};
 pub use service::{ServiceCommand, ServiceDelete, ServiceInfo};
 pub use shared::{
     Example, Format, Listed, OfJob, One, Page, Part, PartInBytes, Plain, Shown, ShownOne, Source, Talk,
@@ -174,6 +176,9 @@ pub enum Command {
     /// Follow the log of an agent
     #[command(override_usage = "drover monitor [options]")]
     Monitor(Monitor),
+    /// Print the log file of a server
+    #[command(name = "monitor export", hide = true, override_usage = "drover monitor export [options]")]
+    MonitorExport(MonitorExport),
     /// Open the web interface
     #[command(override_usage = "drover ui [options] <identifier>")]
     Ui(Ui),

@@ -114,6 +114,7 @@ async fn beside(command: &Command) -> Result<u8, Failure> {
         Command::Service(command) => service::run(command).await,
         Command::Scaling(command) => scaling::run(command).await,
         Command::AgentInfo(args) => server::agent_info(args, of(&args.general)).await,
+        Command::MonitorExport(args) => monitor_log::export(args, of(&args.general)).await,
         Command::Monitor(args) => monitor_log::run(args, of(&args.general)).await,
         Command::Ui(args) => ui::run(args, of(&args.general)).await,
         Command::Config(ConfigCommand::Validate(args)) => config_validate::run(args, Console::plain()),

@@ -115,6 +115,7 @@ const RULES: &[Rule] = &[
     rule("server force-leave", 1, 1, "This command takes one argument: <node>"),
     rule("agent-info", 0, 0, NONE),
     rule("monitor", 0, 0, NONE),
+    rule("monitor export", 0, 0, NONE),
     rule("ui", 0, 1, "This command takes no or one optional argument, [<identifier>]"),
     rule("node meta read", 0, 0, NONE),
     rule("node pool list", 0, 0, NONE),

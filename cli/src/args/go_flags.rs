@@ -12,6 +12,9 @@ use std::any::TypeId;
 use std::collections::BTreeMap;
 use std::error::Error;
 
+/// Carries the order of `-var` and `-var-file`, which clap keeps in two lists. Users cannot give it.
+const FILES_BEFORE_VAR: &str = "files-before-var";
+
 /// A line in the one form clap sees.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct NormalLine {
@@ -53,7 +56,7 @@ pub(crate) fn read(
             Some((name, value)) => (name, Some(value.to_owned())),
             None => (body, None),
         };
-        let Some(flag) = flag(command, name) else {
+        let Some(flag) = flag(command, name).filter(|_| name != FILES_BEFORE_VAR) else {
             return Err(refuse(format!("flag provided but not defined: -{name}")));
         };
         let value = if is_bool(flag) {
@@ -70,6 +73,10 @@ pub(crate) fn read(
                 None => return Err(refuse(format!("flag needs an argument: -{name}"))),
             }
         };
+        if name == "var" && self::flag(command, FILES_BEFORE_VAR).is_some() {
+            let files = values.get("var-file").map_or(0, Vec::len);
+            values.entry(FILES_BEFORE_VAR.to_owned()).or_default().push(files.to_string());
+        }
         let values = values.entry(name.to_owned()).or_default();
         if !matches!(flag.get_action(), ArgAction::Append) {
             values.clear();

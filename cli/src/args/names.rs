@@ -42,7 +42,6 @@ const UNBUILT: &[&str] = &[
     "acl binding-rule create",
     "acl binding-rule update",
     "license inspect",
-    "monitor export",
     "quota init",
     "volume claim",
     "volume detach",
@@ -128,6 +127,10 @@ pub(crate) fn spellings(group: &clap::Command, path: &[String]) -> Vec<String> {
 }
 
 fn expand(words: &[String]) -> Vec<String> {
+    // `monitor` is a command and a group at once, so the grammar has these two words as one name.
+    if let Some(rest) = words.strip_prefix(&["monitor".to_owned(), "export".to_owned()]) {
+        return [&["monitor export".to_owned()], rest].concat();
+    }
     match ALIASES.iter().find(|(alias, _)| *alias == words[0]) {
         Some((_, path)) => path.iter().map(|w| (*w).to_owned()).chain(words[1..].iter().cloned()).collect(),
         None => words.to_vec(),

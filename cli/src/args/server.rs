@@ -93,6 +93,26 @@ pub struct Monitor {
     pub server_id: Option<String>,
 }
 
+/// `monitor export`.
+#[derive(Debug, Clone, PartialEq, Args)]
+pub struct MonitorExport {
+    /// Connection and output options.
+    #[command(flatten)]
+    pub general: General,
+    /// Print the file that log_file names
+    #[arg(long)]
+    pub on_disk: bool,
+    /// Refused: use journalctl to read the journal
+    #[arg(long, value_name = "name")]
+    pub service_name: Option<String>,
+    /// Id or prefix of a node that runs in the process of the server that is asked
+    #[arg(long, value_name = "node-id")]
+    pub node_id: Option<String>,
+    /// Name or id of the server, or leader
+    #[arg(long, value_name = "server-id")]
+    pub server_id: Option<String>,
+}
+
 /// `ui`.
 #[derive(Debug, Clone, PartialEq, Args)]
 pub struct Ui {

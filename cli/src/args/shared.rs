@@ -66,12 +66,23 @@ pub struct Source {
     /// File with values of variables. May be repeated
     #[arg(long, value_name = "path")]
     pub var_file: Vec<String>,
+    /// For each `-var`, how many `-var-file` stand before it. The reader of flags fills this in.
+    #[arg(long, hide = true)]
+    pub files_before_var: Vec<usize>,
     /// Accepted and passed on
     #[arg(long, value_name = "token")]
     pub vault_token: Option<String>,
     /// Accepted and passed on
     #[arg(long, value_name = "namespace")]
     pub vault_namespace: Option<String>,
+}
+
+impl Source {
+    /// The values of `-var` that stand behind so many `-var-file`.
+    pub(crate) fn vars_behind(&self, files: usize) -> impl Iterator<Item = &String> {
+        let before = self.files_before_var.iter().copied().chain(std::iter::repeat(self.var_file.len()));
+        self.var.iter().zip(before).filter(move |(_, before)| *before == files).map(|(value, _)| value)
+    }
 }
 
 /// A command with connection and output options only.

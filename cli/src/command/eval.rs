@@ -25,7 +25,8 @@ pub(super) async fn list(args: &EvalList, console: Console) -> Result<u8, Failur
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let evals: Vec<Evaluation> = decode(doing, &answer)?;
+    let mut evals: Vec<Evaluation> = decode(doing, &answer)?;
+    evals.sort_by_key(|eval| std::cmp::Reverse(eval.create_index));
     if evals.is_empty() {
         console.line("No evals found");
         return Ok(0);

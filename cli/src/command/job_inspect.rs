@@ -69,7 +69,7 @@ async fn submission(client: &ApiClient, id: &str, version: u64) -> Result<Value,
 /// The source, and the values of its variables behind it.
 fn told(submission: &Value, variables: bool) -> String {
     let text = |name: &str| submission[name].as_str().unwrap_or_default().trim_end().to_owned();
-    let mut out = format!("{}\n", text("Source"));
+    let mut out = format!("{}\n", submission["Source"].as_str().unwrap_or_default());
     if !variables {
         return out;
     }
@@ -91,7 +91,7 @@ mod tests {
     #[test]
     fn a_source_is_told_with_its_values() {
         let submission = json!({
-            "Source": "job \"a\" {}\n\n", "VariableFlags": {"n": "3"}, "Variables": "m = 4\n",
+            "Source": "job \"a\" {}", "VariableFlags": {"n": "3"}, "Variables": "m = 4\n",
         });
         assert_eq!(told(&submission, false), "job \"a\" {}\n");
         assert_eq!(told(&submission, true), "job \"a\" {}\n\nVariables:\nm = 4\nn = \"3\"\n");

@@ -44,7 +44,7 @@ async fn plan(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     console.line(format!("{}{bold}", paint.begin(Color::Reset)));
     console.line(format!(
         "To submit the job with version verification run:\n\ndrover job run -check-index {index} {flags}{}\n\n\
-         The job is then only run if nobody has changed it since: its Job Modify Index must\n\
+         The job is then only run if it has not changed since: its Job Modify Index must\n\
          still be {index}, so that what happens is what this plan says.",
         args.path
     ));
@@ -57,10 +57,11 @@ fn repeated(args: &JobPlan) -> String {
     if args.source.json {
         flags.push_str("-json ");
     }
-    for (name, values) in [("var", &args.source.var), ("var-file", &args.source.var_file)] {
-        for value in values {
-            flags.push_str(&format!("-{name}={value} "));
-        }
+    // In the order in which they were given, because the last value of a variable wins.
+    let source = &args.source;
+    for files in 0..=source.var_file.len() {
+        flags.extend(source.vars_behind(files).map(|value| format!("-var={value} ")));
+        flags.extend(source.var_file.get(files).map(|path| format!("-var-file={path} ")));
     }
     flags
 }
@@ -74,7 +75,8 @@ fn dry_run(answer: &PlanResponse, system: bool, paint: Paint) -> String {
         let what = if system { "allocations on all nodes" } else { "all allocations" };
         lines.push(paint.sentence(Color::Yellow, &format!("- WARNING: Failed to place {what}.")));
     }
-    for (group, metric) in failed {
+    for (number, (group, metric)) in failed.into_iter().enumerate() {
+        lines.extend((number > 0).then(String::new));
         let count = metric.coalesced_failures + 1;
         let noun = if count == 1 { "allocation" } else { "allocations" };
         let mut text = vec![format!("  Task Group {group:?} (failed to place {count} {noun}):")];

@@ -144,6 +144,10 @@ async fn purge(args: &VarPurge, console: Console) -> Result<u8, Failure> {
 fn conflict_or(doing: &str, given: u64, error: &HttpError) -> Failure {
     let conflict = error.said(409).and_then(|body| serde_json::from_str::<Value>(body).ok());
     match conflict {
+        // Servers show a locked variable with the index 0. Where that is the index given, only the lock can conflict.
+        Some(stored) if given == 0 && stored["ModifyIndex"] == 0 => Failure::new(format!(
+            "{doing}: the variable is locked; only the holder of the lock can change it until the lock is released or expires"
+        )),
         Some(stored) => {
             let number = |name: &str| stored[name].as_i64().unwrap_or(0);
             let changed = output::absolute(number("ModifyTime"));

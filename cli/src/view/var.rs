@@ -109,10 +109,14 @@ fn escaped(text: &str) -> String {
 
 /// What is said when the index that was given is not the variable's. `changed` is when it was last.
 pub fn conflict(given: u64, index: i64, changed: &str) -> String {
+    let when = if index == 0 {
+        String::new()
+    } else {
+        format!("The server-side item was last updated on {changed}.")
+    };
     let text = format!(
-        "Your provided check-index ({given}) does not match the server-side index ({index}). The server-side item was last \
-         updated on {changed}. If you are sure you want to perform this operation, add the -force or -check-index={index} \
-         flag before the positional arguments."
+        "Your provided check-index ({given}) does not match the server-side index ({index}). {when} If you are sure you \
+         want to perform this operation, add the -force or -check-index={index} flag before the positional arguments."
     );
     let mut lines = vec![String::new()];
     for word in text.split(' ') {

@@ -51,8 +51,7 @@ pub enum Given {
 
 /// How a job file is read.
 pub struct Options<'a> {
-    /// Values of variables; a later one wins over an earlier one of its kind, arguments win over files, and files over
-    /// the environment.
+    /// Values of variables; of files and arguments the last one wins, and both win over the environment.
     pub given: Vec<Given>,
     /// Whether values for variables that the file does not declare are an error (the environment never is).
     pub undeclared_is_error: bool,

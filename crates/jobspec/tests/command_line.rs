@@ -30,7 +30,8 @@ fn refusal(given: Vec<Given>) -> String {
 }
 
 #[test]
-fn arguments_win_over_files_and_files_over_the_environment() {
+fn the_last_argument_or_file_wins_and_both_win_over_the_environment() {
+    assert_eq!(priority(vec![argument("n", "5"), file("n = 3\n")]), 3);
     assert_eq!(priority(vec![]), 1);
     assert_eq!(priority(vec![environment("n", "2")]), 2);
     assert_eq!(priority(vec![file("n = 3\n"), environment("n", "2")]), 3);

@@ -2,6 +2,8 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod agent_killed;
+mod agent_routes;
+mod answers;
 mod away;
 mod bad_input;
 mod blocked;
@@ -12,10 +14,13 @@ mod drain;
 mod everywhere;
 mod explain;
 mod foreign_pages;
+mod job_files;
+mod job_meaning;
 mod logs;
 mod nodes;
 mod periodic;
 mod run;
+mod shell;
 mod templates;
 mod trace;
 mod whole_job;

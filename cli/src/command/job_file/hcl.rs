@@ -37,17 +37,22 @@ fn given(source: &Source) -> Result<Vec<Given>, String> {
         })
         .collect();
     given.sort_by(|a, b| format!("{a:?}").cmp(&format!("{b:?}")));
-    for path in &source.var_file {
+    for (number, path) in source.var_file.iter().enumerate() {
+        given.extend(arguments_behind(source, number));
         let file = std::fs::File::open(path).map_err(|error| format!("{path}: {}", reason(&error)))?;
         let text = limited(file, path).map_err(|failure| failure.message)?;
         given.push(Given::File { name: path.clone(), text });
     }
-    // One without an equals sign is passed over, as the original passes over it.
-    let named = source.var.iter().filter_map(|argument| argument.split_once('='));
-    given.extend(
-        named.map(|(name, value)| Given::Argument { name: name.to_owned(), value: value.to_owned() }),
-    );
+    given.extend(arguments_behind(source, source.var_file.len()));
     Ok(given)
+}
+
+/// The values of `-var` that stand behind so many `-var-file`. Nomad ignores one without an equals sign, too.
+fn arguments_behind(source: &Source, files: usize) -> impl Iterator<Item = Given> {
+    source.vars_behind(files).filter_map(|argument| {
+        let (name, value) = argument.split_once('=')?;
+        Some(Given::Argument { name: name.to_owned(), value: value.to_owned() })
+    })
 }
 
 /// The values that were given one by one, and the texts of the files with values, one behind the other.
@@ -58,7 +63,10 @@ pub(super) fn variables(source: &Source) -> Result<(BTreeMap<String, String>, St
             Given::Environment { name, value } | Given::Argument { name, value } => {
                 flags.insert(name, value);
             }
-            Given::File { text, .. } => {
+            Given::File { name, text } => {
+                // Readers of the stored source let flags win, so a flag that this file overrides is left out.
+                let set = runtime::config::values(&text, Path::new(&name)).unwrap_or_default();
+                flags.retain(|name: &String, _| set.get(name).is_none());
                 files.push_str(text.trim_end());
                 files.push('\n');
             }

@@ -48,8 +48,10 @@ pub fn sections(console: Console, job: &Job, summary: Option<&JobSummary>, child
         parts.push(format!("{}\n{}", console.heading(counts), output::list(&rows)));
     }
     let table = if children.is_empty() {
-        "No instances of ".to_owned()
-            + if job.parameterized_job.is_some() { "parameterized job found" } else { "periodic job found" }
+        match job.parameterized_job {
+            Some(_) => "No dispatched instances of parameterized job found".to_owned(),
+            None => "No instances of periodic job found".to_owned(),
+        }
     } else {
         let heading = ["ID", "Status"].map(str::to_owned);
         let rows = children.iter().map(|child| [child.id.clone(), super::status(&child.status, child.stop)]);

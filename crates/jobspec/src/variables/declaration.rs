@@ -39,9 +39,9 @@ pub(super) struct Declaration {
 }
 
 impl Declaration {
-    /// The value that counts: the last one of the strongest source.
+    /// The value that counts: the last one of the strongest source. Files and arguments are equally strong.
     pub(super) fn winner(&self) -> Option<(&Value, &Origin)> {
-        let best = self.values.iter().max_by_key(|(_, origin)| origin.source)?;
+        let best = self.values.iter().max_by_key(|(_, origin)| origin.source.min(Source::File))?;
         Some((&best.0, &best.1))
     }
 }
