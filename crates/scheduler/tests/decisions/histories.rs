@@ -142,13 +142,20 @@ impl Play {
         }
     }
 
-    /// Looking at every job again changes nothing.
+    /// Looking at every job again changes nothing, except that a system job starts again where it has failed.
     fn nothing_more_is_done(&mut self) {
         let keys: Vec<JobKey> = self.cluster.state.jobs().map(|(key, ..)| key.clone()).collect();
         for key in keys {
             let eval = self.eval_of(&key, model::Trigger::JobRegister);
             let decision = self.cluster.decide(&eval);
-            let quiet = decision.plan.placements.is_empty()
+            let failed_there = |node| {
+                self.cluster.state.allocs_of_job(&key).any(|alloc| {
+                    alloc.job.kind == JobType::System
+                        && alloc.node_id == node
+                        && alloc.client_status == model::ClientStatus::Failed
+                })
+            };
+            let quiet = decision.plan.placements.iter().all(|placement| failed_there(placement.node_id))
                 && decision.plan.stops.is_empty()
                 && decision.plan.in_place.is_empty();
             assert!(quiet, "{key}: {:?}", decision.plan);
