@@ -26,6 +26,8 @@ CHOSEN = [
     (r"Scaling\.Enabled \| false \| true", "a stop leaves scaling policies as the job file has them"),
     (r"\|.*\|.*\|.*Periodic can only be used", "a service with a disabled periodic block is refused too"),
     (r"release operation doesn't take", "the release of a lock ignores items, which `drover var lock` sends"),
+    (r'/scale \| status \| "0 no answer"', "a scaling event without a count is taken where Nomad drops the connection"),
+    (r'/scale \| \S*EvalID \| "<id>" \| (""|null)$', "scaling a stopped job makes no evaluation"),
     (r"%!s\(\*string=", "templates see a text where Nomad's see a pointer to it"),
     (r"^job revert.*job versions not found", "job revert takes a prefix of the job's id, also with a tag"),
 ]

@@ -69,3 +69,20 @@ async fn a_server_exports_its_log_file() {
     cluster.leader().await.unwrap();
     prints(&cluster, "monitor export -on-disk -server-id leader", 0, "an earlier line\n").await;
 }
+
+#[tokio::test]
+async fn a_client_agents_log_is_followed_through_a_server_and_at_the_agent() {
+    let cluster = cluster(1, 1).await;
+    let node = cluster.get(0, "/v1/nodes").await.unwrap()[0]["ID"].as_str().unwrap().to_owned();
+    for (agent, node) in [(0, node.as_str()), (1, "")] {
+        let url = format!("{}/v1/agent/monitor?plain=true&node_id={node}", cluster.address(agent));
+        let asked = reqwest::Client::new().get(url).timeout(std::time::Duration::from_secs(60));
+        let mut log = asked.send().await.unwrap();
+        let job = tests::job::raw_exec(&format!("seen{agent}"), "batch", 1, "/bin/true", &[]);
+        cluster.put(0, "/v1/jobs", &job).await.unwrap();
+        let mut text = String::new();
+        while !text.contains("task started") {
+            text.push_str(&String::from_utf8_lossy(&log.chunk().await.unwrap().expect(&text)));
+        }
+    }
+}
