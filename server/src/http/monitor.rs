@@ -67,7 +67,9 @@ pub(super) async fn export(app: &Arc<App>, request: &Request) -> Result<Response
     let Some(path) = app.options.config_json["LogFile"].as_str().filter(|path| !path.is_empty()) else {
         return bad("No nomad log file defined");
     };
-    let file = tokio::fs::File::open(path).await;
+    let is_directory = tokio::fs::metadata(path).await.is_ok_and(|found| found.is_dir());
+    let path = if is_directory { format!("{path}/nomad.log") } else { path.to_owned() };
+    let file = tokio::fs::File::open(&path).await;
     let file = file.map_err(|error| ApiError::Server(format!("cannot read the log file {path}: {error}")))?;
     let framed = |piece: io::Result<Bytes>| {
         let frame = Frame { data: Some(STANDARD.encode(piece?)), ..Frame::default() };
