@@ -35,13 +35,15 @@ pub(crate) async fn watchers(bin: &Path, dir: &Path, agents: usize) -> anyhow::R
     watchers::run(bin, dir, agents).await
 }
 
-/// Row 9: an agent is gone; how long until its allocations run elsewhere.
+/// Row 9: a node falls silent; how long until its allocations run elsewhere.
 pub(crate) async fn lost(
     bin: &Path,
     dir: &Path,
     agents: usize,
     rounds: usize,
 ) -> anyhow::Result<Vec<Figure>> {
-    let mut fleet = Fleet::start(bin, dir, 3, agents).await?;
+    let setup = tests::cluster::Setup { times: lost::SHORT, ..Default::default() };
+    let cluster = tests::cluster::Cluster::start_with(bin, dir, 3, 0, &setup).await?;
+    let mut fleet = Fleet::on(cluster, 3, agents).await?;
     Ok(vec![lost::run(&mut fleet, rounds).await?])
 }

@@ -111,6 +111,11 @@ impl Swarm {
         self.agents[number].running = None;
     }
 
+    /// Has an agent send nothing while its connection stays, as when its host is gone; or talk again.
+    pub fn set_silent(&self, number: usize, silent: bool) {
+        self.agents[number].memory.lock().unwrap_or_else(PoisonError::into_inner).silent = silent;
+    }
+
     /// How many agents there are, running or not.
     pub fn len(&self) -> usize {
         self.agents.len()

@@ -1,4 +1,4 @@
-//! Row 9: an agent is gone.
+//! Row 9: a node falls silent.
 
 use std::time::Instant;
 
@@ -10,7 +10,10 @@ use super::fleet::{Fleet, until};
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
-/// Ends the agent that has the allocation of a service, again and again.
+/// The shortest silence that servers are meant to be configured with. The default is 10 s.
+pub(super) const SHORT: tests::cluster::Times = tests::cluster::Times { silent_ms: 2_000, away_ms: 30_000 };
+
+/// Silences the agent that has the allocation of a service, again and again.
 pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figure> {
     let leader = fleet.cluster.leader().await?;
     fleet.cluster.put(leader, "/v1/jobs", &raw_exec("moving", "service", 1, "/bin/true", &[])).await?;
@@ -28,10 +31,10 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
         let number =
             (0..agents).find(|number| fleet.swarm.node(*number) == node).context("an agent has it")?;
         let start = Instant::now();
-        fleet.swarm.stop(number);
+        fleet.swarm.set_silent(number, true);
         until("a replacement running", || at(Some(node)).is_some()).await?;
         times.push(start.elapsed());
-        fleet.swarm.start(number);
+        fleet.swarm.set_silent(number, false);
         until("the old copy ended", || {
             books.copies().get("moving.g[0]").is_some_and(|copies| copies.len() == 1)
         })
@@ -41,7 +44,10 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
     let worst = times.quantile(1.0).as_secs_f64();
     Ok(Figure::cost(
         "9",
-        format!("agent gone -> replacement running, {} nodes, worst of {rounds}", fleet.swarm.len()),
+        format!(
+            "node silent (limit set to 2 s) -> replacement running, {} nodes, worst of {rounds}",
+            fleet.swarm.len()
+        ),
         worst,
         "s",
     )

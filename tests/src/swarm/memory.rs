@@ -17,6 +17,8 @@ pub(super) struct Memory {
     pub(super) secret: String,
     /// Empty before the first session.
     pub(super) cluster_id: String,
+    /// It sends nothing, and its connection stays.
+    pub(super) silent: bool,
     last_index: u64,
     allocs: BTreeMap<AllocId, Known>,
     jobs: BTreeMap<(String, u64, u64), Arc<Job>>,
@@ -43,6 +45,7 @@ impl Memory {
             node,
             secret,
             cluster_id: String::new(),
+            silent: false,
             last_index: 0,
             allocs: BTreeMap::new(),
             jobs: BTreeMap::new(),

@@ -157,6 +157,9 @@ impl<'a> Session<'a> {
     }
 
     async fn say(&self, body: FromAgent) -> bool {
+        if lock(self.memory).silent {
+            return true;
+        }
         matches!(timeout(HELLO_LIMIT, self.outgoing.send(message(body))).await, Ok(Ok(())))
     }
 
