@@ -28,6 +28,7 @@ pub const KINDS: &[Kind] = &[
     Kind::PauseLeader,
     Kind::Rolling,
     Kind::KillFollower,
+    Kind::LoseQuorum,
 ];
 
 /// Everything but what needs a server's files (P8) or an agent without its machine (P6).
@@ -229,6 +230,7 @@ impl Site for Containers {
                 let all: Vec<usize> = (0..self.servers.len()).collect();
                 self.kill(scene, &all, length / 4).await
             }
+            Kind::LoseQuorum => self.kill(scene, &followers, Duration::from_secs(25)).await,
             Kind::PauseLeader => self.pause(leader, length).await,
             Kind::PauseFollower => self.pause(follower, length).await,
             Kind::MinorityLeads => self.cut_off(scene, leader, length).await,

@@ -5,6 +5,8 @@
 mod autopilot;
 mod backup;
 mod clocks;
+mod collection;
+mod connections;
 mod damaged;
 mod fixture;
 mod grow;

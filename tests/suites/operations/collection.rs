@@ -1,0 +1,25 @@
+//! `system gc` removes the ended allocations of a service that goes on, and the dead node that held them.
+
+use serde_json::{Value, json};
+use tests::cluster::Cluster;
+
+use super::tasks::{self, until};
+use super::{bin, succeeds};
+
+#[tokio::test]
+async fn ended_allocations_and_their_dead_node_go() {
+    let mut cluster = Cluster::start(bin(), &std::env::temp_dir(), 1, 1).await.unwrap();
+    tasks::run(&cluster, "web").await;
+    let first = cluster.get(0, "/v1/allocations").await.unwrap()[0]["ID"].clone();
+    cluster.put(0, &format!("/v1/allocation/{}/stop", first.as_str().unwrap()), &json!({})).await.unwrap();
+    tasks::processes(&cluster, "web", &[false, true]).await;
+    cluster.kill(1).unwrap();
+    cluster.add_client("").unwrap();
+    let moved = |alloc: &Value| alloc["NodeName"] == "client2" && alloc["ClientStatus"] == "running";
+    until(&cluster, "/v1/allocations", |all| all.as_array().unwrap().iter().any(moved)).await;
+    succeeds(&cluster, 0, &["system", "gc"]);
+    for list in ["/v1/allocations", "/v1/nodes"] {
+        let left = cluster.get(0, list).await.unwrap();
+        assert_eq!(left.as_array().unwrap().len(), 1, "{left}");
+    }
+}

@@ -1,0 +1,18 @@
+//! Connections on which nothing happens stay usable, as proxies and pools expect.
+
+use std::time::Duration;
+
+use tokio::io::AsyncReadExt;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+#[tokio::test]
+async fn a_quiet_stream_shows_that_it_lives_and_an_idle_connection_stays() {
+    let cluster = super::servers(1).await;
+    let address = cluster.address(0);
+    let mut stream = reqwest::get(format!("{address}/v1/event/stream?topic=Job:absent")).await.unwrap();
+    let first = timeout(Duration::from_secs(20), stream.chunk()).await.expect("it comes at once");
+    assert_eq!(first.unwrap().unwrap(), "{}\n");
+    let mut idle = TcpStream::connect(address.trim_start_matches("http://")).await.unwrap();
+    assert!(timeout(Duration::from_secs(11), idle.read_u8()).await.is_err(), "the server closed it");
+}
