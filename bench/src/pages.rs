@@ -46,7 +46,7 @@ async fn requests(address: &str, round: usize) -> anyhow::Result<Vec<(&'static s
         page("first page in reverse", "jobs?reverse=true"),
         page("last page of evaluations", &format!("evaluations?next_token={eval}")),
         page("a page of deployments", "deployments?"),
-        page("a page of statuses", "jobs/statuses?reverse=true"),
+        page("a page of statuses", "jobs/statuses?"),
         page("scaling policies", "scaling/policies?"),
         page("a filter that no job passes", "jobs?filter=Name%3D%3Dnone"),
         ("fuzzy search", "/v1/search/fuzzy".to_owned(), Some(json!({ "Text": "-77", "Context": "all" }))),

@@ -30,7 +30,7 @@ const CONNECTIONS_PER_ADDRESS: usize = 100;
 /// Messages of a conversation that wait in either direction.
 const MESSAGES_MAX: usize = 16;
 /// Paths that the agent answers itself.
-const OWN: [&str; 3] = ["/v1/client/", "/v1/agent/self", "/v1/agent/health"];
+const OWN: [&str; 4] = ["/v1/client/", "/v1/agent/self", "/v1/agent/health", "/v1/metrics"];
 
 /// What an agent answers itself.
 pub struct Proxied {

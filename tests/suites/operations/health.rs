@@ -65,3 +65,14 @@ async fn a_follower_that_cannot_write_is_unhealthy_until_it_can() {
     }
     well().await;
 }
+
+#[tokio::test]
+async fn each_agent_serves_its_own_metrics() {
+    let cluster = super::tasks::cluster(1).await;
+    for (agent, own, foreign) in
+        [(0, "nomad.raft.", "nomad.client.allocations."), (1, "nomad.client.allocations.", "nomad.raft.")]
+    {
+        let metrics = cluster.get(agent, "/v1/metrics").await.unwrap().to_string();
+        assert!(metrics.contains(own) && !metrics.contains(foreign), "{metrics}");
+    }
+}
