@@ -2,7 +2,7 @@
 
 use model::job::canonicalize::DEFAULT_PRIORITY;
 use model::job::submission::SOURCE_MAX;
-use model::job::validate::PRIORITY_MAX;
+use model::job::validate::{JOB_MAX_COUNT, PRIORITY_MAX};
 
 /// The limits of one server. For writes, those of the leader count.
 #[derive(Debug, Clone)]
@@ -11,7 +11,7 @@ pub struct Limits {
     pub default_priority: i64,
     /// Of jobs.
     pub priority_max: i64,
-    /// The sum of a job's counts; 0 for any.
+    /// The sum of a job's counts.
     pub count_max: i64,
     /// Of a job's source that is kept, bytes.
     pub source_max: usize,
@@ -39,7 +39,7 @@ impl Default for Limits {
         Limits {
             default_priority: DEFAULT_PRIORITY,
             priority_max: PRIORITY_MAX,
-            count_max: 0,
+            count_max: JOB_MAX_COUNT,
             source_max: SOURCE_MAX,
             event_buffer: Some(100),
             search: SearchLimits { fuzzy: true, text_min: 2, objects_max: usize::MAX, matches_max: 20 },
@@ -48,13 +48,6 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// What is wrong with a job whose groups have these counts.
-    pub(crate) fn count_fault(&self, counts: impl Iterator<Item = i64>) -> Option<String> {
-        let (total, max) = (counts.fold(0, i64::saturating_add), self.count_max);
-        (max > 0 && total > max)
-            .then(|| format!("total count was greater than configured job_max_count: {total} > {max}"))
-    }
-
     /// A job with the default priority, unless it names one.
     pub(crate) fn with_priority(&self, job: api::job::Job) -> api::job::Job {
         let named = job.priority.filter(|priority| *priority != 0);

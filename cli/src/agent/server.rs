@@ -65,7 +65,7 @@ fn limits(server: &Server) -> Limits {
     Limits {
         default_priority: server.job_default_priority.into(),
         priority_max: server.job_max_priority.into(),
-        count_max: server.job_max_count.into(),
+        count_max: if server.job_max_count == 0 { usual.count_max } else { server.job_max_count.into() },
         source_max: source_max.unwrap_or(usual.source_max),
         event_buffer: server.enable_event_broker.then_some(server.event_buffer_size as usize),
         search: SearchLimits {

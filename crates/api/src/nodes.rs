@@ -278,7 +278,7 @@ fn devices(node: &model::Node) -> Option<Vec<Value>> {
 fn reserved_resources(node: &model::Node) -> Value {
     let ports: Vec<_> = node.reserved.ports.iter().map(u16::to_string).collect();
     json!({
-        "Cpu": { "CpuShares": node.reserved.cpu_shares, "ReservedCpuCores": null },
+        "Cpu": { "CpuShares": node.reserved.cpu_shares, "ReservedCpuCores": Some(&node.reserved.cores).filter(|cores| !cores.is_empty()) },
         "Memory": { "MemoryMB": node.reserved.memory_mb },
         "Disk": { "DiskMB": node.reserved.disk_mb },
         "Networks": { "ReservedHostPorts": ports.join(",") },

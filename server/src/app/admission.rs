@@ -51,9 +51,11 @@ impl App {
         let limits = &self.options.limits;
         let mut lines = self.place_faults(job);
         lines.extend(
-            job.validate_up_to(limits.priority_max).err().iter().flat_map(|faults| faults.lines().to_vec()),
+            job.validate_up_to(limits.priority_max, limits.count_max)
+                .err()
+                .iter()
+                .flat_map(|faults| faults.lines().to_vec()),
         );
-        lines.extend(limits.count_fault(job.task_groups.iter().map(|group| group.count)));
         lines.extend(job.needs_consul());
         lines
     }

@@ -7,7 +7,7 @@ use model::alloc::DesiredTransition;
 use model::id::JobKey;
 use model::job::ScalingEvent;
 use model::job::admission::warnings_text;
-use model::job::validate::JOB_MAX_COUNT;
+use model::job::validate::count_fault;
 use model::{Allocation, ClientStatus, Job, JobType, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
@@ -152,13 +152,10 @@ impl App {
             return Err(ApiError::NotFound(format!("job \"{}\" not found", key.id())));
         };
         check_scaling(job, &group, &request).map_err(ApiError::BadRequest)?;
-        // Validation holds a registration to `JOB_MAX_COUNT` whatever is configured, and so it is with scaling.
-        let mut limits = self.options.limits.clone();
-        if !(1..=JOB_MAX_COUNT).contains(&limits.count_max) {
-            limits.count_max = JOB_MAX_COUNT;
-        }
         let others = job.task_groups.iter().filter(|other| other.name != group).map(|other| other.count);
-        if let Some(fault) = request.count.and_then(|count| limits.count_fault(others.chain([count]))) {
+        if let Some(fault) =
+            request.count.and_then(|count| count_fault(others.chain([count]), self.options.limits.count_max))
+        {
             return Err(ApiError::Server(fault));
         }
         let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());

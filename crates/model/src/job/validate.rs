@@ -18,8 +18,14 @@ use std::collections::BTreeSet;
 use super::{Job, JobType, Task, TaskGroup};
 use constraint::Place;
 
-/// Most allocations that one job may ask for: `job_max_count` of the original.
+/// Most allocations that one job may ask for, unless `job_max_count` says otherwise.
 pub const JOB_MAX_COUNT: i64 = 50_000;
+
+/// What is wrong with a job whose groups have these counts.
+pub fn count_fault(counts: impl Iterator<Item = i64>, max: i64) -> Option<String> {
+    let total = counts.map(|count| count.max(0)).fold(0, i64::saturating_add);
+    (total > max).then(|| format!("total count was greater than configured job_max_count: {total} > {max}"))
+}
 
 /// All that is wrong with a job, in the order in which it is printed.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -65,11 +71,11 @@ pub const PRIORITY_MAX: i64 = 100;
 impl Job {
     /// Finds what is wrong with a canonical job.
     pub fn validate(&self) -> Result<(), Faults> {
-        self.validate_up_to(PRIORITY_MAX)
+        self.validate_up_to(PRIORITY_MAX, JOB_MAX_COUNT)
     }
 
-    /// The same with another highest priority.
-    pub fn validate_up_to(&self, priority_max: i64) -> Result<(), Faults> {
+    /// The same with another highest priority and sum of counts.
+    pub fn validate_up_to(&self, priority_max: i64, count_max: i64) -> Result<(), Faults> {
         let mut faults = Faults::default();
         self.validate_mesh(&mut faults);
         self.validate_clusters(&mut faults);
@@ -94,7 +100,7 @@ impl Job {
         self.validate_preferences(&mut faults);
         self.validate_groups(&mut faults);
         self.validate_launching(&mut faults);
-        self.validate_count(&mut faults);
+        faults.0.extend(count_fault(self.task_groups.iter().map(|group| group.count), count_max));
         if !(1..=priority_max).contains(&self.priority) {
             faults.add(format!("job priority must be between [1, {priority_max}]"));
         }
@@ -205,15 +211,6 @@ impl Job {
             if !inner.is_empty() {
                 faults.add(format!("Task group {} validation failed: {}", group.name, inner));
             }
-        }
-    }
-
-    fn validate_count(&self, faults: &mut Faults) {
-        let total = self.task_groups.iter().map(|group| group.count.max(0)).fold(0, i64::saturating_add);
-        if total > JOB_MAX_COUNT {
-            faults.add(format!(
-                "total count was greater than configured job_max_count: {total} > {JOB_MAX_COUNT}"
-            ));
         }
     }
 }

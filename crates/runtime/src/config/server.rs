@@ -79,7 +79,7 @@ pub struct Server {
     pub job_max_priority: i32,
     /// Priority of a job that names none. Default 50.
     pub job_default_priority: i32,
-    /// Largest total count of a job; 0 (the default) for no limit.
+    /// Largest total count of a job; 0 (the default) stands for 50,000.
     pub job_max_count: u32,
     /// Largest job source kept for display, bytes or a text such as `"1M"`. Default 1M.
     pub job_max_source_size: String,
