@@ -57,7 +57,7 @@ fn every_key_is_read_or_named_at_the_start() {
     let lists = fs::read_to_string(config.join("unsupported.rs")).unwrap();
     let listed = |name: &str| lists.contains(&format!(".{name}\"")) || lists.contains(&format!("\"{name}\""));
     // What only checks or tests a key does nothing with it.
-    let idle = ["validate.rs", "tests.rs", "unsupported.rs"];
+    let idle = ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs"];
     let reads = |path: &Path| {
         let rooms = ["crates/runtime/src", "cli/src/agent", "client-agent/src", "server/src/metrics"];
         let name = path.file_name().unwrap().to_string_lossy().into_owned();

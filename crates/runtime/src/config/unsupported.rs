@@ -94,6 +94,8 @@ const UNREAD: &[&str] = &[
     "limits.rpc_handshake_timeout",
     "limits.rpc_max_conns_per_client",
     "server.authoritative_region",
+    // Only the leader schedules: a kind of job that it left out would never be placed.
+    "server.enabled_schedulers",
     "server.max_heartbeats_per_second",
     "server.rejoin_after_leave",
 ];
