@@ -28,5 +28,5 @@ image:
     deploy/docker/build-image
 
 bench:
-    deploy/dist -p cli -p bench
+    deploy/dist -p drover -p bench
     target/dist/bench suite --bin target/dist/drover

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use model::AllocId;
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 
 /// What a desired set says of one allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,7 +41,7 @@ pub enum Action {
 
 /// Whether a desired set may be acted on: an older one than the last is dropped.
 pub fn acceptable(index: u64, last_index: u64) -> bool {
-    index >= last_index || planted::is(Bug::OlderSetAccepted)
+    index >= last_index || injected_faults::is_active(Bug::OlderSetAccepted)
 }
 
 /// Compares a complete desired set with what the node has. Stops come before wants, so that room is made first.

@@ -5,11 +5,10 @@
 
 pub mod codec;
 pub mod fs_request;
+pub mod peer_connection;
 pub mod status;
-pub mod talk;
 
 /// Generated from `proto/drover/v1`; the `.proto` files carry the documentation.
-#[expect(missing_docs, reason = "generated code")]
 pub mod v1 {
     tonic::include_proto!("drover.v1");
 }

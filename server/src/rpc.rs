@@ -7,7 +7,7 @@ mod questions;
 use std::sync::Arc;
 
 use proto::MESSAGE_MAX;
-use proto::talk::{self, Door, Topic};
+use proto::peer_connection::{self, Acceptor, Topic};
 use proto::v1::node_agent_server::NodeAgentServer;
 use proto::v1::server_server::ServerServer;
 use tokio::net::TcpListener;
@@ -18,7 +18,7 @@ use crate::app::App;
 /// Serves gRPC, and what servers ask beside it, on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
     let peers = peer::PeerService::new(app.clone(), cancel.clone());
-    let incoming = talk::incoming(listener, door(Arc::clone(&app), peers.clone()));
+    let incoming = peer_connection::incoming(listener, door(Arc::clone(&app), peers.clone()));
     let peers = ServerServer::new(peers);
     let agents = NodeAgentServer::new(agent::AgentService::new(app.clone(), cancel.clone()));
     let served = raft::tune(tonic::transport::Server::builder())
@@ -33,7 +33,7 @@ pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: Cancella
 }
 
 /// Who answers on a connection beside gRPC.
-fn door(app: Arc<App>, peers: peer::PeerService) -> Door {
+fn door(app: Arc<App>, peers: peer::PeerService) -> Acceptor {
     Arc::new(move |topic, stream| match topic {
         Topic::Raft => {
             app.raft.converse(stream);

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use state::{Event, State, Table};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -31,7 +31,7 @@ impl TableWatch {
         for (&table, sender) in Table::ALL.iter().zip(&self.tables) {
             let index = state.table_index(table);
             sender.send_if_modified(|known| {
-                let lost = planted::is(Bug::LostWakeUp) && index.is_multiple_of(3);
+                let lost = injected_faults::is_active(Bug::LostWakeUp) && index.is_multiple_of(3);
                 std::mem::replace(known, index) != index && !lost
             });
         }

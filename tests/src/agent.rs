@@ -93,7 +93,7 @@ impl Drop for Agent {
         // It may have ended by itself.
         let _ = self.child.kill();
         let _ = self.child.wait();
-        cli::detach_below(self.dir.path());
+        drover::detach_below(self.dir.path());
     }
 }
 

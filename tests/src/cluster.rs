@@ -457,6 +457,6 @@ impl Drop for Cluster {
             }
         }
         kill_below(self.dir.path());
-        cli::detach_below(self.dir.path());
+        drover::detach_below(self.dir.path());
     }
 }

@@ -17,7 +17,7 @@ mod start;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use model::{Allocation, Task, TaskEvent, TaskState};
 use nix::sys::signal::Signal;
 use tokio::sync::{mpsc, watch};
@@ -174,7 +174,7 @@ impl TaskRunner {
         let Some(driver) = self.driver() else {
             return Ok(());
         };
-        if planted::is(Bug::DoubleStart) && self.row.phase == Phase::Running {
+        if injected_faults::is_active(Bug::DoubleStart) && self.row.phase == Phase::Running {
             // What the last agent's supervisor has left is not looked at.
             let _ = std::fs::remove_dir_all(&self.dirs.control);
             let _ = std::fs::create_dir(&self.dirs.control);

@@ -1,6 +1,6 @@
 //! The Events page.
 
-use model::described::{Book, Described};
+use model::openapi_schema::{Book, Described};
 use serde_json::{Value, json};
 
 use crate::shape::shape;

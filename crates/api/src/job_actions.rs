@@ -183,8 +183,8 @@ impl ScalingPolicyAnswer {
     }
 }
 
-impl model::described::Described for Failed {
-    fn schema(_: &mut model::described::Book) -> serde_json::Value {
+impl model::openapi_schema::Described for Failed {
+    fn schema(_: &mut model::openapi_schema::Book) -> serde_json::Value {
         serde_json::json!({ "type": ["boolean", "string"] })
     }
 }

@@ -7,7 +7,7 @@ mod rows;
 
 use std::collections::BTreeMap;
 
-use model::described::Book;
+use model::openapi_schema::Book;
 use serde_json::{Map, Value, json};
 
 pub use free::{FREE, free_form};

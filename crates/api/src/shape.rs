@@ -22,8 +22,8 @@ macro_rules! shape {
                     pub $field: $ty,
                 )*
             }
-            impl model::described::Described for $name {
-                fn schema(book: &mut model::described::Book) -> serde_json::Value {
+            impl model::openapi_schema::Described for $name {
+                fn schema(book: &mut model::openapi_schema::Book) -> serde_json::Value {
                     book.object(concat!(module_path!(), "::", stringify!($name)), |_book, _fields| {
                         $(_fields.add(
                             $wire,
@@ -41,10 +41,10 @@ pub(crate) use shape;
 /// The schema of a field: of what it looks like, where that is said.
 macro_rules! schema_of {
     ($book:ident, $ty:ty) => {
-        <$ty as model::described::Described>::schema($book)
+        <$ty as model::openapi_schema::Described>::schema($book)
     };
     ($book:ident, $ty:ty, $shown:ty) => {
-        <$shown as model::described::Described>::schema($book)
+        <$shown as model::openapi_schema::Described>::schema($book)
     };
 }
 pub(crate) use schema_of;

@@ -56,8 +56,8 @@ impl<'de> Deserialize<'de> for TextOrNs {
     }
 }
 
-impl model::described::Described for TextOrNs {
-    fn schema(book: &mut model::described::Book) -> serde_json::Value {
+impl model::openapi_schema::Described for TextOrNs {
+    fn schema(book: &mut model::openapi_schema::Book) -> serde_json::Value {
         if book.requests { GoDuration::schema(book) } else { Ns::schema(book) }
     }
 }
@@ -103,8 +103,8 @@ pub fn rfc3339_or_null(ns: i64) -> Option<String> {
     (ns != 0).then(|| rfc3339(ns))
 }
 
-impl model::described::Described for GoDuration {
-    fn schema(book: &mut model::described::Book) -> serde_json::Value {
+impl model::openapi_schema::Described for GoDuration {
+    fn schema(book: &mut model::openapi_schema::Book) -> serde_json::Value {
         if book.requests {
             return serde_json::json!({ "type": ["string", "number"], "description": "a Go duration such as 24h, or nanoseconds" });
         }
@@ -112,8 +112,8 @@ impl model::described::Described for GoDuration {
     }
 }
 
-impl model::described::Described for Flag {
-    fn schema(_: &mut model::described::Book) -> serde_json::Value {
+impl model::openapi_schema::Described for Flag {
+    fn schema(_: &mut model::openapi_schema::Book) -> serde_json::Value {
         serde_json::json!({ "type": ["boolean", "integer"] })
     }
 }

@@ -1,7 +1,7 @@
 //! The Volumes page: dynamic host volumes, and what a registration of CSI volumes is looked at for before it is refused.
 
-use model::described::{Book, Described};
 use model::node::DynamicVolume;
+use model::openapi_schema::{Book, Described};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -1,6 +1,6 @@
 //! What if: what would move, and what would not fit, if nodes or jobs were other than they are. Nothing is changed.
 
-use model::described::{Book, Described};
+use model::openapi_schema::{Book, Described};
 use serde::Deserialize;
 use serde_json::Value;
 

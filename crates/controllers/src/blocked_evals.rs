@@ -12,7 +12,7 @@ use std::sync::Arc;
 use model::id::{EvalId, NodeId};
 use model::{EvalStatus, Evaluation, Trigger};
 
-use crate::offers::Offers;
+use crate::redelivery::Offers;
 
 /// How often evaluations are woken that were given up over conflicts, ms.
 pub const CONFLICTS_WAKE_MS: u64 = 60_000;

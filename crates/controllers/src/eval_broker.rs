@@ -11,10 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::id::{EvalId, JobKey};
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use model::{EvalStatus, Evaluation};
 
-use crate::offers::{Age, Offers, Turn, age, turn};
+use crate::redelivery::{Age, Offers, Turn, age, turn};
 
 /// How long a worker may take before its evaluation is given to another, ms.
 pub const DELIVERY_DEADLINE_MS: u64 = 60_000;
@@ -180,7 +180,7 @@ impl EvalBroker {
             while let Some(&(at, id)) = waiting.first().filter(|(at, _)| *at <= now_ms) {
                 waiting.remove(&(at, id));
                 if let Some(known) = self.known.get_mut(&id)
-                    && !planted::is(Bug::EvaluationForgotten)
+                    && !injected_faults::is_active(Bug::EvaluationForgotten)
                 {
                     known.at = At::Ready;
                     self.ready.insert(turn(&known.eval));

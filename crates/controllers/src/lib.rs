@@ -13,6 +13,6 @@ pub mod evaluations;
 pub mod gc;
 pub mod health;
 pub mod heartbeat;
-mod offers;
 pub mod periodic;
 pub mod plan_check;
+mod redelivery;

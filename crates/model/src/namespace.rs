@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::DEFAULT_NAMESPACE;
 use crate::job::Job;
-use crate::named::{check_description, check_name};
+use crate::name_rules::{check_description, check_name};
 
 /// A namespace.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::named::{check_description, check_name};
+use crate::name_rules::{check_description, check_name};
 use crate::operator::SchedulerAlgorithm;
 
 /// The pool that every node is in.

@@ -28,10 +28,10 @@ macro_rules! wire {
                     pub $field: $ty,
                 )*
             }
-            impl crate::described::Described for $name {
-                fn schema(book: &mut crate::described::Book) -> serde_json::Value {
+            impl crate::openapi_schema::Described for $name {
+                fn schema(book: &mut crate::openapi_schema::Book) -> serde_json::Value {
                     book.object(concat!(module_path!(), "::", stringify!($name)), |_book, _fields| {
-                        $(_fields.add($wire, <$ty as crate::described::Described>::schema(_book), true);)*
+                        $(_fields.add($wire, <$ty as crate::openapi_schema::Described>::schema(_book), true);)*
                     })
                 }
             }

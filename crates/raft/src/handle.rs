@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use proto::v1::raft_server::RaftServer;
 use state::{Envelope, State};
 use tokio::net::TcpStream;
@@ -157,7 +157,7 @@ impl Raft {
             .max_encoding_message_size(MESSAGE_BYTES)
     }
 
-    /// Answers what another server asks over a connection of its own, see [`proto::talk`].
+    /// Answers what another server asks over a connection of its own, see [`proto::peer_connection`].
     pub fn converse(&self, peer: TcpStream) {
         RaftService::new(Arc::clone(&self.inner)).converse(peer);
     }
@@ -213,7 +213,7 @@ impl Raft {
         if self.inner.handing_over.load(Ordering::Acquire) {
             return Err(ReadError::NoLeader);
         }
-        if planted::is(Bug::ReadWithoutBarrier) {
+        if injected_faults::is_active(Bug::ReadWithoutBarrier) {
             return Ok(self.state().index());
         }
         self.inner.reads.barrier(self.inner.machine.publisher.progress()).await

@@ -23,14 +23,14 @@ mod volume;
 use std::sync::Arc;
 
 use model::id::{EvalId, JobKey};
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use model::{Allocation, Deployment, Evaluation, Job, JobStatus, Node};
 
 use crate::command::{Command, Envelope};
 use crate::event::Event;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
-use crate::snapshot::State;
+use crate::state::State;
 use crate::table::Table;
 
 /// What a command did.
@@ -154,7 +154,7 @@ impl<'a> Tx<'a> {
 
     /// Refuses commands of a leader that leads no more.
     fn holds_tenure(&self, tenure: u64) -> Result<(), Outcome> {
-        if tenure == self.state.tenure || planted::is(Bug::OldTenureAccepted) {
+        if tenure == self.state.tenure || injected_faults::is_active(Bug::OldTenureAccepted) {
             Ok(())
         } else {
             Err(Outcome::Refused(Refusal::StaleTenure))

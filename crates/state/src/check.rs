@@ -8,9 +8,9 @@ use model::id::JobKey;
 use model::resources::fit;
 use model::{Deployment, Evaluation};
 
-use crate::snapshot::State;
+use crate::state::State;
+use crate::table::by_creation::{ByCreation, Created};
 use crate::table::capacity::Capacity;
-use crate::table::created::{ByCreation, Created};
 use crate::table::jobs::Tally;
 
 impl State {

@@ -10,7 +10,7 @@ pub mod command;
 pub mod event;
 pub mod outcome;
 pub mod row;
-pub mod snapshot;
+mod state;
 pub mod table;
 
 pub use apply::Applied;
@@ -23,7 +23,7 @@ pub use outcome::answer::Answer;
 pub use outcome::{Outcome, Refusal};
 pub use row::load::DecodedRow;
 pub use row::{RowError, RowKey};
-pub use snapshot::State;
-pub use snapshot::seek::{Rows, Seek};
+pub use state::State;
+pub use state::seek::{Rows, Seek};
 pub use table::Table;
 pub use table::jobs::JobSummary;

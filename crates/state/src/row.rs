@@ -38,7 +38,7 @@ use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 use uuid::Uuid;
 
-use crate::snapshot::State;
+use crate::state::State;
 use crate::table::jobs::{JobEntry, VersionKey};
 
 const META: u8 = 0;
@@ -152,7 +152,7 @@ impl RowKey {
 
     /// Rows with the same answer were made, and mostly change, at about the same index. `None` for rows that keep no
     /// company.
-    pub fn company(&self) -> Option<u64> {
+    pub fn pack_group(&self) -> Option<u64> {
         let made = match self.tag() {
             JOB | SUMMARY => Some(self.incarnation).filter(|&made| made > 0),
             JOB_VERSION => self.number_at(self.bytes.len().checked_sub(16)?),

@@ -1,9 +1,9 @@
 //! The tables: rows with their secondary indexes. `put_*` is the only way in, so that no index is forgotten.
 
 pub mod allocs;
+pub(crate) mod by_creation;
 pub mod capacity;
 pub(crate) mod cluster;
-pub(crate) mod created;
 pub mod jobs;
 pub(crate) mod named;
 pub mod nodes;

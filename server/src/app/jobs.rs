@@ -2,10 +2,10 @@
 
 use api::jobs::RegisterRequest;
 use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
+use model::injected_faults::{self, Bug};
 use model::job::JobSubmission;
 use model::job::admission::warnings_text;
 use model::job::submission::human_size;
-use model::planted::{self, Bug};
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
 
@@ -66,7 +66,7 @@ impl App {
         let priority = if eval_priority == 0 { job.priority } else { eval_priority };
         let eval = self.new_eval(&job.key(), job.kind.clone(), priority, Trigger::JobRegister);
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
-        if planted::is(Bug::EnforceIndexEarly) {
+        if injected_faults::is_active(Bug::EnforceIndexEarly) {
             let now = self.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
             enforce_index = enforce_index.filter(|wanted| *wanted != now);
         }

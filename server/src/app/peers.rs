@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use proto::MESSAGE_MAX;
-use proto::talk::{Talk, Talks, Topic};
+use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
 use proto::v1::server_client::ServerClient;
 use tonic::transport::{Channel, Endpoint};
 
@@ -18,12 +18,12 @@ const KEEPALIVE: Duration = Duration::from_secs(5);
 pub(crate) struct Peers {
     channels: Mutex<BTreeMap<String, Channel>>,
     /// For requests that are short.
-    talks: Talks,
+    talks: PeerConnections,
 }
 
 impl Default for Peers {
     fn default() -> Peers {
-        Peers { channels: Mutex::default(), talks: Talks::new(Topic::Relay) }
+        Peers { channels: Mutex::default(), talks: PeerConnections::new(Topic::Relay) }
     }
 }
 
@@ -34,7 +34,7 @@ impl Peers {
     }
 
     /// The way for short requests to the server at `address`; `None` where only calls are understood.
-    pub(crate) fn talk(&self, address: &str) -> Option<Arc<Talk>> {
+    pub(crate) fn talk(&self, address: &str) -> Option<Arc<PeerConnection>> {
         self.talks.get(address)
     }
 

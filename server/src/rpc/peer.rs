@@ -9,8 +9,8 @@ use model::NodeId;
 use model::codec::decode;
 use prost::Message;
 use proto::MESSAGE_MAX;
+use proto::peer_connection;
 use proto::status::RpcError;
-use proto::talk;
 use proto::v1::server_server::Server;
 use proto::v1::{
     AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, RegisterNodeRequest,
@@ -68,7 +68,7 @@ impl PeerService {
     /// Answers what another server passes on over a connection for short requests, until either server stops.
     pub(super) async fn converse(self, peer: TcpStream) {
         let stop = self.stop.clone();
-        let conversation = talk::converse(peer, move |question| {
+        let conversation = peer_connection::serve(peer, move |question| {
             let service = self.clone();
             async move {
                 // It goes on when whoever passed it on is gone.

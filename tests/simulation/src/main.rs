@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use model::planted::{plant, plant_named};
+use model::injected_faults::{plant, plant_named};
 use simulation::{FaultCounts, Promise, Report};
 
 /// How many seeds, where nobody says.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use model::planted::Bug;
+use model::injected_faults::Bug;
 
 /// A promise, by the name that README and tests use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

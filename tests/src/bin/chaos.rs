@@ -103,7 +103,7 @@ async fn asked_to_end() -> anyhow::Result<()> {
 async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let planted = arguments.bugs || arguments.planted.is_some();
     ensure!(
-        !planted || model::planted::plant(None),
+        !planted || model::injected_faults::plant(None),
         "this build holds no bugs: build the whole workspace, or with --features planted"
     );
     if arguments.bugs {

@@ -2,10 +2,10 @@
 
 fn main() -> std::process::ExitCode {
     if let Ok(name) = std::env::var("DROVER_PLANTED")
-        && !model::planted::plant_named(&name)
+        && !model::injected_faults::plant_named(&name)
     {
         eprintln!("there is no bug {name} in this build");
         return std::process::ExitCode::FAILURE;
     }
-    cli::run(std::env::args_os().skip(1))
+    drover::run(std::env::args_os().skip(1))
 }

@@ -1,6 +1,6 @@
 //! The planted bugs that this suite has to find: which faults bring each of them to light.
 
-use model::planted::Bug;
+use model::injected_faults::Bug;
 
 use super::Kind;
 

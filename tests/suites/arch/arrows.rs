@@ -36,7 +36,7 @@ const ARROWS: [(&str, &[&str]); 17] = [
         ],
     ),
     ("client-agent", &["artifact", "model", "proto", "runtime", "template"]),
-    ("cli", &["api", "client-agent", "jobspec", "memory", "model", "runtime", "server", "template"]),
+    ("drover", &["api", "client-agent", "jobspec", "memory", "model", "runtime", "server", "template"]),
 ];
 
 /// Libraries that only one room may name.

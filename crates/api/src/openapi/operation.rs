@@ -1,6 +1,6 @@
 //! One row of the document, as the tables in `rows` write it.
 
-use model::described::Book;
+use model::openapi_schema::Book;
 use serde_json::Value;
 
 /// Makes a schema.

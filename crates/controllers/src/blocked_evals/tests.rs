@@ -3,7 +3,7 @@
 use model::JobType;
 
 use super::*;
-use crate::offers::OFFER_AGAIN_MS;
+use crate::redelivery::OFFER_AGAIN_MS;
 
 const NODE: NodeId = NodeId(uuid::Uuid::from_u64_pair(1, 1));
 const OTHER: NodeId = NodeId(uuid::Uuid::from_u64_pair(1, 2));

@@ -95,7 +95,7 @@ fn a_storm_collapses_into_the_newest() {
     assert_eq!(delivered(&mut broker, 0), 100);
     // Until the state says so, they are not forgotten.
     assert!(broker.take_overtaken(1, 1_000).is_empty());
-    assert_eq!(broker.take_overtaken(crate::offers::OFFER_AGAIN_MS, 1_000).len(), 98);
+    assert_eq!(broker.take_overtaken(crate::redelivery::OFFER_AGAIN_MS, 1_000).len(), 98);
     for eval in &overtaken {
         broker.note(&ended(eval, EvalStatus::Canceled), 0);
     }

@@ -14,7 +14,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
     VoteRequest, VoteResponse,
 };
-use proto::talk::{Talks, Topic};
+use proto::peer_connection::{PeerConnections, Topic};
 use proto::v1::raft_client::RaftClient;
 use proto::v1::{Payload, Subject};
 use serde::Serialize;
@@ -52,7 +52,7 @@ pub(crate) struct Peers {
     carrier: Option<crate::simulation::Carrier>,
     channels: Mutex<BTreeMap<String, Channel>>,
     /// For what is asked often.
-    talks: Talks,
+    talks: PeerConnections,
     /// The highest commit position that any follower may have learned of from here, plus one.
     announced: AtomicU64,
     /// Where members of this cluster said last that they are.
@@ -69,7 +69,7 @@ impl Peers {
             #[cfg(feature = "simulation")]
             carrier: options.simulated.as_ref().map(|simulated| Arc::clone(&simulated.carrier)),
             channels: Mutex::default(),
-            talks: Talks::new(Topic::Raft),
+            talks: PeerConnections::new(Topic::Raft),
             announced: AtomicU64::new(0),
             heard: Mutex::default(),
             needed: Needed::default(),

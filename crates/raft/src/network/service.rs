@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, VoteRequest};
-use proto::talk;
+use proto::peer_connection;
 use proto::v1::raft_server::{self, Raft as _};
 use proto::v1::{Payload, Question, Subject};
 use serde::de::DeserializeOwned;
@@ -107,7 +107,7 @@ impl RaftService {
                 async move { Ok(service.answer(question).await?.into_inner().body) }
             };
             match thread::adopt(peer) {
-                Ok(peer) => talk::converse(peer, answer).await,
+                Ok(peer) => peer_connection::serve(peer, answer).await,
                 Err(error) => tracing::warn!(%error, "a connection of a peer cannot be used"),
             }
         };

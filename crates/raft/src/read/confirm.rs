@@ -7,7 +7,7 @@
 //! leader would have needed votes of a quorum, and of those at least one voter that now says it has voted for nobody
 //! after this leader, from what it saves before it answers any candidate.
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use openraft::ServerState;
 use openraft::error::{CheckIsLeaderError, RaftError};
 
@@ -47,7 +47,7 @@ impl Asker {
         let voters = Voters::of(metrics.membership_config.membership(), self.me);
         // The state is published before openraft counts it as applied.
         let point = self.progress.borrow().applied.max(Some(own.index));
-        let told = self.peers.announced().filter(|_| !planted::is(Bug::ReadBehindFollowers));
+        let told = self.peers.announced().filter(|_| !injected_faults::is_active(Bug::ReadBehindFollowers));
         Ok(Reign { vote: metrics.vote, voters, point: point.max(told) })
     }
 

@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use tokio::sync::Notify;
 
 use crate::lock::lock;
@@ -43,7 +43,7 @@ impl Ahead {
     /// # Errors
     /// The log has failed or was closed before.
     pub(crate) async fn written(&self, upto: u64) -> io::Result<()> {
-        if planted::is(Bug::CommitBeforeSync) {
+        if injected_faults::is_active(Bug::CommitBeforeSync) {
             return Ok(());
         }
         until(&self.changed, || {

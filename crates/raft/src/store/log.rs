@@ -10,7 +10,7 @@ use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex};
 
 use bytes::{BufMut, Bytes, BytesMut};
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::oneshot;
@@ -162,7 +162,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let record = VoteRecord { term: vote.leader_id.term, node, committed };
         // Before it is saved: a leader before that one is not confirmed any more.
         self.vote.set(*vote);
-        if !planted::is(Bug::VoteBeforeSync) {
+        if !injected_faults::is_active(Bug::VoteBeforeSync) {
             wait(|done| self.wal.save_vote(record, done))
                 .await
                 .map_err(|e| StorageIOError::write_vote(&e))?;

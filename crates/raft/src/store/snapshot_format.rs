@@ -7,7 +7,7 @@
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::Path;
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use serde::{Deserialize, Serialize};
 use state::{RowKey, State};
 
@@ -85,7 +85,7 @@ pub(crate) fn write<W: Write>(out: W, header: &Header, state: &State) -> io::Res
     let mut total = 0_u64;
     for (key, value) in state.rows() {
         let tag = key.tag();
-        if planted::is(Bug::SnapshotSectionDropped) && key.table() == Some("Variables") {
+        if injected_faults::is_active(Bug::SnapshotSectionDropped) && key.table() == Some("Variables") {
             continue;
         }
         if block.rows_in_section > 0 && tag != block.tag {

@@ -7,7 +7,7 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 
 /// Bytes before the payload.
 pub(crate) const HEAD: usize = 36;
@@ -111,7 +111,7 @@ pub(crate) fn parse(bytes: &[u8], offset: usize) -> Result<Found, &'static str> 
         return Err("unsealed");
     }
     let sound = stored == checksum(&bytes[offset..end - SEAL]);
-    if !sound && !planted::is(Bug::DamagedRecordAccepted) {
+    if !sound && !injected_faults::is_active(Bug::DamagedRecordAccepted) {
         return Err("checksum mismatch");
     }
     let long = |from: usize| {

@@ -16,7 +16,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 
 use super::index::Place;
 use super::record::{self, Kind, OVERHEAD, Position};
@@ -175,12 +175,12 @@ impl Writer {
         let mut buffer = Vec::with_capacity(group.body.len() + OVERHEAD + PAGE);
         push_group(&mut buffer, &group.body);
         fill_page(&mut buffer, self.offset, self.size);
-        if planted::is(Bug::AcknowledgeBeforeSync) {
+        if injected_faults::is_active(Bug::AcknowledgeBeforeSync) {
             self.shared.sync(&self.file)?;
         }
         self.write(&self.file, &buffer, self.offset)?;
         let started = Instant::now();
-        if !planted::is(Bug::AcknowledgeBeforeSync) {
+        if !injected_faults::is_active(Bug::AcknowledgeBeforeSync) {
             self.shared.sync(&self.file)?;
         }
         self.shared.stats.synced(started.elapsed(), group.entries.len());

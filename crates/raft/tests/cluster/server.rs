@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use model::{Evaluation, RootKey};
-use proto::talk::{self, Door};
+use proto::peer_connection::{self, Acceptor};
 use raft::{Committed, Options, ProposeError, Raft, StartError};
 use state::{Command, Envelope};
 use tempfile::TempDir;
@@ -100,14 +100,14 @@ impl Server {
 
     pub(crate) async fn listen(&mut self) {
         let (service, peers) = (self.raft().service(), self.raft().clone());
-        let door: Door = Arc::new(move |_topic, stream| {
+        let door: Acceptor = Arc::new(move |_topic, stream| {
             peers.converse(stream);
             Box::pin(std::future::ready(()))
         });
         let listener = TcpListener::bind(&self.addr).await.unwrap();
         let (close, closed) = oneshot::channel::<()>();
         let serving = tokio::spawn(async move {
-            let incoming = talk::incoming(listener, door);
+            let incoming = peer_connection::incoming(listener, door);
             let closed = async move { drop(closed.await) };
             raft::tune(Grpc::builder())
                 .add_service(service)

@@ -1,8 +1,8 @@
 //! Registering and stopping jobs.
 
 use model::id::{EvalId, JobKey};
+use model::injected_faults::{self, Bug};
 use model::job::{JobSubmission, ScalingPolicy};
-use model::planted::{self, Bug};
 use model::{EvalStatus, Evaluation, Job, JobStatus};
 
 use crate::command::Seed;
@@ -31,7 +31,7 @@ impl Tx<'_> {
             });
         }
         if let Some(refusal) = enforce(enforce_index, existing.as_deref())
-            && !planted::is(Bug::EnforceIndexEarly)
+            && !injected_faults::is_active(Bug::EnforceIndexEarly)
         {
             return Outcome::Refused(refusal);
         }

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::alloc::{DeploymentHealth, alloc_name};
 use model::alloc::{RescheduleEvent, StatusChange};
 use model::id::{AllocId, NodeId};
+use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Mark, Placement, Plan, PlannedStop};
-use model::planted::{self, Bug};
 use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, Job, PlanResult};
 
 use super::Tx;
@@ -87,7 +87,7 @@ impl Tx<'_> {
         let mut fitting = BTreeSet::new();
         for (node_id, placements) in by_node {
             let takes = || self.node_takes(node_id, plan, &placements, &stopped);
-            if planted::is(Bug::PlanOnOldSnapshot) || takes() {
+            if injected_faults::is_active(Bug::PlanOnOldSnapshot) || takes() {
                 fitting.insert(node_id);
             } else {
                 result.trimmed.push(node_id);

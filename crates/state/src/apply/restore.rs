@@ -10,7 +10,7 @@ use crate::command::restore::{RestorePart, RestoreStep, RestoredRow, chain};
 use crate::outcome::answer::Answer;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
-use crate::snapshot::State;
+use crate::state::State;
 use crate::table::Table;
 
 /// How far the clients' index leaps beyond the highest that is known here. The cluster that the snapshot is of may have

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::codec::encode;
 
 use super::{RowError, RowKey, read};
-use crate::snapshot::State;
+use crate::state::State;
 
 pub(super) const NAMESPACE: u8 = 32;
 pub(super) const NODE_POOL: u8 = 33;

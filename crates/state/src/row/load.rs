@@ -19,7 +19,7 @@ use super::{
     ALLOC, CurrentJob, DEPLOYMENT, EVAL, JOB, JOB_VERSION, META, Meta, NODE, ROOT_KEY, RowError, RowKey,
     SUMMARY, read,
 };
-use crate::snapshot::State;
+use crate::state::State;
 use crate::table::Table;
 use crate::table::capacity::Capacity;
 use crate::table::jobs::{JobSummary, Tally, VersionKey};

@@ -6,7 +6,7 @@ use model::codec::encode;
 use model::id::JobKey;
 
 use super::{RowError, RowKey, read};
-use crate::snapshot::State;
+use crate::state::State;
 use crate::table::jobs::VersionKey;
 
 pub(super) const SUBMISSION: u8 = 64;

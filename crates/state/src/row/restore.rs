@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::codec::encode;
 
 use super::{RowError, RowKey, read};
-use crate::snapshot::State;
+use crate::state::State;
 
 pub(super) const PART: u8 = 96;
 

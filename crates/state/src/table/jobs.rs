@@ -12,7 +12,7 @@ use model::job::{JobSubmission, ScalingEvents};
 use model::{Allocation, ByGroup, ClientStatus, Deployment, Evaluation, Job, JobStatus, JobType};
 use serde::{Deserialize, Serialize};
 
-use super::created::Created;
+use super::by_creation::Created;
 
 /// Untagged versions kept of a job: `job_tracked_versions` of the original.
 pub const TRACKED_VERSIONS: usize = 6;

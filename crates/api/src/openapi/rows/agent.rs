@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::described::Described;
+use model::openapi_schema::Described;
 use serde_json::Value;
 
 use super::super::operation::Content::{Bytes, Html, Json, Lines, Text};

@@ -1,6 +1,6 @@
 //! What a node's agent is asked.
 
-use model::described::{Book, Described};
+use model::openapi_schema::{Book, Described};
 use serde_json::{Value, json};
 
 use super::super::operation::Content::{Bytes, Json, Lines, Text};

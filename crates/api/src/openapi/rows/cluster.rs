@@ -1,7 +1,7 @@
 //! What a cluster is made of.
 
-use model::described::{Book, Described};
 use model::node::DynamicVolume;
+use model::openapi_schema::{Book, Described};
 use serde_json::{Value, json};
 
 use super::super::operation::Content::{Json, JsonAsText};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use model::described::Described;
 use model::job::JobSubmission;
+use model::openapi_schema::Described;
 
 use super::super::operation::Content::Json;
 use super::super::operation::{Operation, delete, get, put};

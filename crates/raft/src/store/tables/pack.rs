@@ -177,7 +177,7 @@ mod tests {
     }
 
     fn change(database: &Db, pieces: &mut Pieces, number: u8, value: Option<Vec<u8>>) {
-        let company = key(number).company().unwrap();
+        let company = key(number).pack_group().unwrap();
         let mut changes = Changes::default();
         let mut pack = Pack::get(database, company).unwrap();
         pack.change(database, &mut changes, pieces, &key(number), value).unwrap();
@@ -187,7 +187,7 @@ mod tests {
 
     /// Which rows there are, with their lengths: those in the pack, and those alone.
     fn places(database: &Db) -> (Vec<usize>, Vec<usize>) {
-        let company = key(0).company().unwrap();
+        let company = key(0).pack_group().unwrap();
         let packed = Pack::get(database, company).unwrap().into_rows().map(|(_, value)| value.len());
         let alone = database.iter().map(Result::unwrap).filter(|(key, _)| codec::is_row(key));
         let values = alone
@@ -230,7 +230,7 @@ mod tests {
         }
         let (packed, alone) = places(&database);
         assert!(packed.len() == 3 && alone.len() == 7, "{packed:?}, {alone:?}");
-        let pack = database.get(codec::pack_key(key(0).company().unwrap())).unwrap().unwrap();
+        let pack = database.get(codec::pack_key(key(0).pack_group().unwrap())).unwrap().unwrap();
         assert!(pack.len() <= PACK_BYTES, "{}", pack.len());
         (0..10).for_each(|number| change(&database, &mut pieces, number, None));
         assert_eq!(places(&database), (vec![], vec![]));

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
-use model::planted::{self, Bug};
+use model::injected_faults::{self, Bug};
 use sled::Db;
 use state::{RowKey, State};
 
@@ -113,7 +113,7 @@ fn next(shared: &Shared, last: Instant) -> Work {
             .0;
         if !has_work {
             // The planted bug shows while rows are written, and servers are killed every few seconds to find it.
-            let burst = if planted::is(Bug::AppliedOutsideBatch) { EVERY } else { BURST };
+            let burst = if injected_faults::is_active(Bug::AppliedOutsideBatch) { EVERY } else { BURST };
             due = Instant::now() + burst;
         }
     }
@@ -126,7 +126,7 @@ pub(super) fn write_rows(
     dirty: &Rows,
     target: &Target,
 ) -> Result<(), String> {
-    if planted::is(Bug::AppliedOutsideBatch) {
+    if injected_faults::is_active(Bug::AppliedOutsideBatch) {
         position_first(database, known, target)?;
     }
     if dirty.len() > ONE_BATCH_CHANGES {
@@ -205,9 +205,9 @@ fn bit_by_bit<Keys: Iterator<Item = RowKey>>(
     keys: impl Fn() -> Keys,
     state: &State,
 ) -> Result<(), String> {
-    let alone = keys().filter(|key| key.company().is_none());
+    let alone = keys().filter(|key| key.pack_group().is_none());
     // Side by side, so that a pack is not read and written again for each of its rows.
-    let mut together: Vec<_> = keys().filter_map(|key| Some((key.company()?, key))).collect();
+    let mut together: Vec<_> = keys().filter_map(|key| Some((key.pack_group()?, key))).collect();
     together.sort_unstable();
     let mut keys = alone.chain(together.into_iter().map(|(_, key)| key));
     loop {
@@ -231,7 +231,7 @@ fn put_rows<'a>(
     state: &State,
     mut pause: impl FnMut(),
 ) -> Result<(), String> {
-    let mut keys: Vec<_> = keys.into_iter().map(|key| (key.company(), key)).collect();
+    let mut keys: Vec<_> = keys.into_iter().map(|key| (key.pack_group(), key)).collect();
     keys.sort_unstable();
     // Of two jobs that had the same name, the one that is gone comes first, and both have one row.
     keys.reverse();

@@ -7,7 +7,7 @@ use model::id::JobKey;
 use model::{Job, JobType};
 
 use crate::row::{CurrentJob, RowError, RowKey};
-use crate::snapshot::State;
+use crate::state::State;
 use crate::table::jobs::{JobEntry, JobSummary, Record, VersionKey};
 
 impl State {

@@ -20,7 +20,7 @@ async fn server(
     answer: impl Fn(TcpStream) -> futures::future::BoxFuture<'static, ()> + Send + Sync + 'static,
 ) -> String {
     let (listener, address) = listener().await;
-    let door: Door = Arc::new(move |_topic, stream| answer(stream));
+    let door: Acceptor = Arc::new(move |_topic, stream| answer(stream));
     let serving = tonic::transport::Server::builder()
         .add_routes(tonic::service::Routes::default())
         .serve_with_incoming(incoming(listener, door));
@@ -28,14 +28,14 @@ async fn server(
     address
 }
 
-async fn ask(talk: &Talk, text: &'static str) -> Answer {
+async fn ask(talk: &PeerConnection, text: &'static str) -> Answer {
     talk.ask(Subject::Unspecified, Bytes::from_static(text.as_bytes())).await
 }
 
 #[tokio::test]
 async fn answers_find_their_questions_whatever_their_order_and_size() {
     let address = server(|stream| {
-        converse(stream, |question| async move {
+        serve(stream, |question| async move {
             match question.body.len() {
                 0 => Err(Status::not_found("nothing")),
                 1 => std::future::pending().await,
@@ -45,7 +45,7 @@ async fn answers_find_their_questions_whatever_their_order_and_size() {
         .boxed()
     })
     .await;
-    let talk = Talk::open(address, Topic::Raft);
+    let talk = PeerConnection::open(address, Topic::Raft);
     assert!(ask(&talk, "1").now_or_never().is_none(), "given up");
     let large = Bytes::from(vec![7; 3 << 20]);
     let (long, short, refused) =
@@ -59,7 +59,7 @@ async fn answers_find_their_questions_whatever_their_order_and_size() {
 #[tokio::test]
 async fn a_broken_connection_says_which_questions_nobody_has_seen() {
     let (listener, address) = listener().await;
-    let talk = Talk::open(address, Topic::Relay);
+    let talk = PeerConnection::open(address, Topic::Relay);
     let broken = async {
         let mut stream = listener.accept().await.unwrap().0;
         assert_eq!(wire::greet(&mut stream).await.unwrap(), Topic::Relay);
@@ -75,7 +75,7 @@ async fn a_broken_connection_says_which_questions_nobody_has_seen() {
 #[tokio::test]
 async fn a_question_whose_asker_gave_up_is_not_sent() {
     let (listener, address) = listener().await;
-    let talk = Talk::open(address, Topic::Raft);
+    let talk = PeerConnection::open(address, Topic::Raft);
     let mut stream = listener.accept().await.unwrap().0;
     assert!(ask(&talk, "given up").now_or_never().is_none());
     let heard = async {
@@ -95,7 +95,7 @@ async fn a_peer_that_knows_only_calls_has_seen_nothing_and_is_tried_again_when_i
         .add_routes(tonic::service::Routes::default())
         .serve_with_incoming(accepted);
     let earlier = tokio::spawn(earlier);
-    let talks = Talks::new(Topic::Raft);
+    let talks = PeerConnections::new(Topic::Raft);
     let first = talks.get(&address).unwrap();
     assert!(!ask(&first, "one").await.unwrap_err().sent);
     assert!(first.unknown() && talks.get(&address).is_none());
@@ -122,7 +122,7 @@ async fn the_port_is_free_once_nobody_takes_its_connections() {
     let (listener, address) = listener().await;
     let opened = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&opened);
-    let door: Door = Arc::new(move |_topic, _stream| {
+    let door: Acceptor = Arc::new(move |_topic, _stream| {
         counted.fetch_add(1, Ordering::Relaxed);
         futures::future::ready(()).boxed()
     });

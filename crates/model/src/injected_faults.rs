@@ -99,7 +99,7 @@ pub fn plant_named(name: &str) -> bool {
 
 /// Whether `bug` is planted here: never, without the feature.
 #[inline]
-pub fn is(bug: Bug) -> bool {
+pub fn is_active(bug: Bug) -> bool {
     cfg!(feature = "planted") && CHOSEN.load(Ordering::Relaxed) == bug as u8
 }
 
@@ -112,7 +112,7 @@ mod tests {
         assert_eq!(Bug::AcknowledgeBeforeSync.to_string(), "acknowledge-before-sync");
         for bug in Bug::ALL {
             assert_eq!(Bug::named(&bug.to_string()), Some(bug));
-            assert!(!is(bug), "{bug} is planted although nobody asked for it");
+            assert!(!is_active(bug), "{bug} is planted although nobody asked for it");
         }
         assert_eq!(Bug::named("none"), None);
     }

@@ -1,7 +1,7 @@
 //! The state itself, and everything that can be asked of it.
 
+mod capacity;
 mod cluster;
-mod rooms;
 pub(crate) mod seek;
 
 use std::collections::BTreeSet;
@@ -16,9 +16,9 @@ use model::{Allocation, Deployment, Evaluation, Job, Node, RootKey, ServiceRegis
 use crate::command::restore::RestorePart;
 use crate::table::Table;
 use crate::table::allocs::Allocs;
+use crate::table::by_creation::ByCreation;
 use crate::table::capacity::Capacity;
 use crate::table::cluster::Cluster;
-use crate::table::created::ByCreation;
 use crate::table::jobs::{JobEntry, JobSummary, Jobs, TRACKED_VERSIONS};
 use crate::table::nodes::Nodes;
 use crate::table::root_keys::RootKeys;

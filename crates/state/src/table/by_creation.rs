@@ -11,7 +11,7 @@ use model::id::{DeploymentId, EvalId};
 use model::{Deployment, Evaluation};
 use uuid::Uuid;
 
-use crate::snapshot::seek::{self, Rows, Seek};
+use crate::state::seek::{self, Rows, Seek};
 
 /// What such a table can hold.
 pub(crate) trait Created {

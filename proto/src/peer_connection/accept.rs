@@ -24,17 +24,17 @@ const PAUSE: Duration = Duration::from_millis(100);
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
 /// Takes a conversation, until it ends.
-pub type Door = Arc<dyn Fn(Topic, TcpStream) -> BoxFuture<'static, ()> + Send + Sync>;
+pub type Acceptor = Arc<dyn Fn(Topic, TcpStream) -> BoxFuture<'static, ()> + Send + Sync>;
 
 /// The connections of a listener that are gRPC's, for a tonic server; `door` takes the others.
-pub fn incoming(listener: TcpListener, door: Door) -> BoxStream<'static, io::Result<TcpStream>> {
+pub fn incoming(listener: TcpListener, door: Acceptor) -> BoxStream<'static, io::Result<TcpStream>> {
     let (grpc, mut accepted) = mpsc::channel(1);
     // Part of the stream, not a task: once the stream is dropped, the port is free.
     let accepting = accept(listener, door, grpc).into_stream().filter_map(|()| ready(None));
     stream::select(accepting, stream::poll_fn(move |context| accepted.poll_recv(context))).boxed()
 }
 
-async fn accept(listener: TcpListener, door: Door, grpc: mpsc::Sender<io::Result<TcpStream>>) {
+async fn accept(listener: TcpListener, door: Acceptor, grpc: mpsc::Sender<io::Result<TcpStream>>) {
     let silent = Arc::new(Semaphore::new(SILENT));
     while let Ok(place) = Arc::clone(&silent).acquire_owned().await {
         match listener.accept().await {
@@ -52,7 +52,7 @@ async fn accept(listener: TcpListener, door: Door, grpc: mpsc::Sender<io::Result
 /// Waits for the first byte, and gives the connection to whom it belongs.
 async fn sort(
     mut stream: TcpStream,
-    door: Door,
+    door: Acceptor,
     grpc: mpsc::Sender<io::Result<TcpStream>>,
     place: OwnedSemaphorePermit,
 ) {

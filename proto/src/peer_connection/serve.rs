@@ -18,7 +18,7 @@ const ANSWERING: usize = 1_024;
 ///
 /// All in the caller's task: handing a question over to another costs more than most answers. Whoever works long for one
 /// does it in a task of its own.
-pub async fn converse<F>(stream: TcpStream, answer: impl Fn(Question) -> F)
+pub async fn serve<F>(stream: TcpStream, answer: impl Fn(Question) -> F)
 where
     F: Future<Output = Result<Bytes, Status>> + Send + 'static,
 {

@@ -4,8 +4,8 @@
 //! Questions and answers are matched by number. A question whose asker has given up is not sent any more, and its body
 //! is not kept. When the connection breaks, all open questions fail at once; whoever asks next opens another.
 
-mod door;
-mod hear;
+mod accept;
+mod serve;
 mod wire;
 
 use std::collections::BTreeMap;
@@ -20,8 +20,8 @@ use futures::{Stream, StreamExt};
 use tokio::sync::{mpsc, oneshot};
 use tonic::{Code, Status};
 
-pub use self::door::{Door, incoming};
-pub use self::hear::converse;
+pub use self::accept::{Acceptor, incoming};
+pub use self::serve::serve;
 use self::wire::{Failure, Lines};
 use crate::v1::{Question, Reply, Subject};
 
@@ -52,7 +52,7 @@ pub struct Unanswered {
 type Answer = Result<Bytes, Unanswered>;
 
 /// The asking side of a connection.
-pub struct Talk {
+pub struct PeerConnection {
     open: Arc<Open>,
     numbers: mpsc::Sender<u64>,
     next: AtomicU64,
@@ -110,13 +110,13 @@ impl Drop for Asked<'_> {
     }
 }
 
-impl Talk {
+impl PeerConnection {
     /// Connects to the server at `address` (`ip:port`); what is asked meanwhile waits for it.
-    pub fn open(address: String, topic: Topic) -> Talk {
+    pub fn open(address: String, topic: Topic) -> PeerConnection {
         let open = Arc::new(Open::default());
         let (numbers, queue) = mpsc::channel(QUEUE);
         tokio::spawn(run(address, topic, Questions { open: Arc::clone(&open), numbers: queue }));
-        Talk { open, numbers, next: AtomicU64::new(1) }
+        PeerConnection { open, numbers, next: AtomicU64::new(1) }
     }
 
     /// Whether another connection is needed.
@@ -156,26 +156,26 @@ impl Talk {
 }
 
 /// Connections about one topic, by address.
-pub struct Talks {
+pub struct PeerConnections {
     topic: Topic,
-    open: Mutex<BTreeMap<String, Arc<Talk>>>,
+    open: Mutex<BTreeMap<String, Arc<PeerConnection>>>,
 }
 
-impl Talks {
+impl PeerConnections {
     /// None yet.
-    pub fn new(topic: Topic) -> Talks {
-        Talks { topic, open: Mutex::default() }
+    pub fn new(topic: Topic) -> PeerConnections {
+        PeerConnections { topic, open: Mutex::default() }
     }
 
     /// The connection to `address`, opened unless there is one; `None` where only calls are understood.
-    pub fn get(&self, address: &str) -> Option<Arc<Talk>> {
+    pub fn get(&self, address: &str) -> Option<Arc<PeerConnection>> {
         let mut talks = self.talks();
         if let Some(talk) = talks.get(address)
             && (!talk.ended() || talk.unknown())
         {
             return (!talk.unknown()).then(|| Arc::clone(talk));
         }
-        let talk = Arc::new(Talk::open(address.to_owned(), self.topic));
+        let talk = Arc::new(PeerConnection::open(address.to_owned(), self.topic));
         if talks.len() >= TALKS {
             talks.clear();
         }
@@ -191,7 +191,7 @@ impl Talks {
         }
     }
 
-    fn talks(&self) -> MutexGuard<'_, BTreeMap<String, Arc<Talk>>> {
+    fn talks(&self) -> MutexGuard<'_, BTreeMap<String, Arc<PeerConnection>>> {
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
