@@ -34,6 +34,8 @@ const NONCE: usize = 12;
 pub(crate) struct Keystore {
     dir: PathBuf,
     loaded: Mutex<BTreeMap<String, Arc<Secrets>>>,
+    /// Held while a received key is written: two writes of one key share a temporary file.
+    writing: Arc<tokio::sync::Mutex<()>>,
 }
 
 /// A key's file.
@@ -57,7 +59,7 @@ pub(crate) struct Secrets {
 impl Keystore {
     /// Keys in `dir`, which is made when the first key is.
     pub(crate) fn new(dir: PathBuf) -> Self {
-        Keystore { dir, loaded: Mutex::default() }
+        Keystore { dir, loaded: Mutex::default(), writing: Arc::default() }
     }
 
     /// Where it is, for errors.
@@ -92,8 +94,17 @@ impl Keystore {
         self.keep(Secrets { id: content.id, data_key, signing_key, file })
     }
 
-    /// Keeps a key that another server made.
-    pub(crate) fn store(&self, file: Vec<u8>) -> io::Result<Arc<Secrets>> {
+    /// Keeps a key that another server made. The write runs on a blocking thread, so a disk that hangs holds up no request.
+    pub(crate) async fn receive(self: &Arc<Self>, file: Vec<u8>) -> io::Result<Arc<Secrets>> {
+        let (keystore, writing) = (Arc::clone(self), Arc::clone(&self.writing).lock_owned().await);
+        let write = move || {
+            let _writing = writing;
+            keystore.store(file)
+        };
+        tokio::task::spawn_blocking(write).await?
+    }
+
+    fn store(&self, file: Vec<u8>) -> io::Result<Arc<Secrets>> {
         let secrets = Secrets::read(file)?;
         match self.get(&secrets.id) {
             Some(held) => Ok(held),

@@ -31,7 +31,7 @@ impl App {
         let wrong_key = !keys.is_empty() && !sealed.is_empty() && opened.is_empty();
         for file in opened {
             let failed = |error| ApiError::Server(format!("{}: {error}", self.keystore.dir().display()));
-            self.share_key(&*self.keystore.store(file).map_err(failed)?).await?;
+            self.share_key(&*self.keystore.receive(file).await.map_err(failed)?).await?;
         }
         let mut by_key: BTreeMap<&str, usize> = BTreeMap::new();
         for variable in saved.variables_with_prefix(None, "") {

@@ -79,7 +79,7 @@ impl App {
             .collect();
         while let Some(answer) = answers.next().await {
             let Some(file) = answer else { continue };
-            match self.keystore.store(file.to_vec()) {
+            match self.keystore.receive(file.to_vec()).await {
                 Ok(_) => return self.keystore.get(id),
                 Err(error) => self.complain(&error),
             }

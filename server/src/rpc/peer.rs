@@ -221,7 +221,7 @@ impl Server for PeerService {
         &self,
         request: Request<RootKeyMaterial>,
     ) -> Result<Response<RootKeyStored>, Status> {
-        let stored = self.app.keystore.store(request.into_inner().file.to_vec());
+        let stored = self.app.keystore.receive(request.into_inner().file.to_vec()).await;
         stored.map_err(|error| Status::internal(error.to_string()))?;
         Ok(Response::new(RootKeyStored {}))
     }

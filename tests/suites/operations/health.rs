@@ -67,6 +67,21 @@ async fn a_follower_that_cannot_write_is_unhealthy_until_it_can() {
 }
 
 #[tokio::test]
+async fn a_follower_answers_while_its_disk_hangs_on_a_root_key() {
+    let (cluster, hosts) = on_bad_hosts(3);
+    until(&cluster, AUTOPILOT, |health| health["FailureTolerance"] == 1).await;
+    let leader = cluster.leader().await.unwrap();
+    let ill = (leader + 1) % 3;
+    hosts.disk(&ill.to_string(), Disk::Hangs).unwrap();
+    let empty = json!({});
+    for _ in 0..2 {
+        eventually("a new key", || cluster.put(leader, "/v1/operator/keyring/rotate", &empty)).await;
+    }
+    eventually("an answer", || cluster.get(ill, "/v1/agent/self")).await;
+    hosts.heal(&ill.to_string()).unwrap();
+}
+
+#[tokio::test]
 async fn each_agent_serves_its_own_metrics() {
     let cluster = super::tasks::cluster(1).await;
     for (agent, own, foreign) in
