@@ -12,7 +12,7 @@ use state::State;
 use uuid::Uuid;
 
 use crate::feasible::{Checker, datacenter};
-use crate::stack::{Stack, Wish};
+use crate::stack::{PlacementHints, Stack};
 
 /// Nodes that are named as the nearest to having room.
 const NEAREST_MAX: usize = 5;
@@ -80,7 +80,7 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let metric = funnel.through_constraints(job, group, &nodes);
     let mut stack = Stack::new(state, job, &[], seed);
     stack.enter_group(group);
-    let found = stack.select(group, &Wish::default()).is_ok();
+    let found = stack.select(group, &PlacementHints::default()).is_ok();
     let best = stack.placed().map(|metric| metric.scores).unwrap_or_default();
     let room = stack.leave_group().unwrap_or_default();
     funnel.by_count(&room.constraint_filtered, &metric.constraint_filtered);

@@ -15,7 +15,7 @@ use state::State;
 use deployment::of_version;
 
 use crate::reconcile::{self, GroupChanges, Question, Wanted};
-use crate::stack::{Refused, Stack, Wish};
+use crate::stack::{PlacementHints, Refused, Stack};
 use crate::{Context, Decision, kind};
 
 /// Numbers drawn from the seed: allocations come after these, and other evaluations far beyond them.
@@ -226,12 +226,16 @@ impl<'a> Work<'a> {
         changes: &mut GroupChanges,
         wanted: Wanted,
     ) -> Result<(), Refused> {
-        let wish =
-            Wish { avoid: wanted.avoid, prefer: wanted.prefer, only: wanted.only, index: wanted.index };
-        let choice = match stack.select(group, &wish) {
+        let hints = PlacementHints {
+            avoid: wanted.avoid,
+            prefer: wanted.prefer,
+            only: wanted.only,
+            index: wanted.index,
+        };
+        let choice = match stack.select(group, &hints) {
             Ok(choice) => choice,
             Err(refused) => {
-                self.note_refused(changes, wish.only.is_some(), refused);
+                self.note_refused(changes, hints.only.is_some(), refused);
                 return Err(refused);
             }
         };

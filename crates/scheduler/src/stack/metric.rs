@@ -1,9 +1,9 @@
-//! What is told of a search: counts of nodes by what stood in their way.
+//! Updates the counters of an `AllocMetric`.
 
 use model::metric::Exhausted;
 use model::{AllocMetric, Node, TaskGroup};
 
-/// Counts nodes of one class that may not hold the group.
+/// Counts infeasible nodes of one class.
 pub(super) fn count_filtered(metric: &mut AllocMetric, node: &Node, reason: String, nodes: u64) {
     metric.nodes_filtered += nodes;
     *metric.constraint_filtered.entry(reason).or_default() += nodes;
@@ -12,7 +12,7 @@ pub(super) fn count_filtered(metric: &mut AllocMetric, node: &Node, reason: Stri
     }
 }
 
-/// Counts nodes of one class that may, but have no room.
+/// Counts feasible nodes of one class that lack capacity.
 pub(super) fn count_exhausted(metric: &mut AllocMetric, node: &Node, dimension: String, nodes: u64) {
     metric.nodes_exhausted += nodes;
     *metric.dimension_exhausted.entry(dimension).or_default() += nodes;
@@ -21,8 +21,8 @@ pub(super) fn count_exhausted(metric: &mut AllocMetric, node: &Node, dimension: 
     }
 }
 
-/// Adds what one allocation of the group would have needed of CPU and memory, where those ran out. Tasks are named also
-/// where something else did, as the original does.
+/// Adds one allocation's CPU and memory to `resources_exhausted`, for the dimensions that ran out. As in Nomad, tasks
+/// are listed even when another dimension ran out.
 pub(super) fn add_wanted(metric: &mut AllocMetric, group: &TaskGroup) {
     if metric.dimension_exhausted.is_empty() {
         return;
@@ -33,17 +33,5 @@ pub(super) fn add_wanted(metric: &mut AllocMetric, group: &TaskGroup) {
         let wanted: &mut Exhausted = metric.resources_exhausted.entry(task.name.clone()).or_default();
         wanted.cpu += if cpu { task.resources.cpu } else { 0 };
         wanted.memory_mb += if memory { task.resources.memory_mb } else { 0 };
-    }
-}
-
-/// Adds the counts of another search over other nodes.
-pub(super) fn merge_filtered(into: &mut AllocMetric, other: &AllocMetric) {
-    into.nodes_evaluated += other.nodes_evaluated;
-    into.nodes_filtered += other.nodes_filtered;
-    for (reason, nodes) in &other.constraint_filtered {
-        *into.constraint_filtered.entry(reason.clone()).or_default() += nodes;
-    }
-    for (class, nodes) in &other.class_filtered {
-        *into.class_filtered.entry(class.clone()).or_default() += nodes;
     }
 }

@@ -1,7 +1,8 @@
-//! The ranking: every candidate with room, in one heap for each cell and number of score parts. Within a heap the order
-//! is that of the sum of the parts that belong to the node alone, whatever the spreads add to the cell; so one placement
-//! moves one entry, and the best of all nodes is the best of the heaps' tops. Sums are worked out exactly only for those
-//! that come to the top; the others wait with a limit that they cannot exceed.
+//! Finds the best candidate without scoring every node for every placement.
+//!
+//! There is one heap per attribute group and number of score parts. Spreads add the same to all nodes of a heap, so it
+//! can be ordered by the sum of the node-local parts. A placement then moves one entry, and the best node is at the top
+//! of one of the heaps. Entries start with a cheap upper bound and get their exact sum when they reach the top.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -9,26 +10,27 @@ use std::collections::binary_heap::PeekMut;
 
 use model::id::NodeId;
 
-use super::cells::Cells;
-use super::field::{Candidate, Field};
+use super::attribute_groups::AttributeGroups;
+use super::candidates::{Candidate, Candidates};
 use crate::rank::RESCHEDULE_PENALTY;
 
-/// Most parts that a node has by itself: fit, anti-affinity, affinity, devices.
+/// Maximum number of node-local score parts: fit, anti-affinity, affinity, devices.
 const PARTS_MAX: usize = 4;
 
-/// What a node's own parts come to.
+/// The score parts that depend only on the node itself.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub(super) struct Own {
+pub(super) struct LocalScore {
     pub(super) sum: f64,
-    /// How many there are, at least one.
+    /// Number of parts, at least one.
     pub(super) parts: usize,
 }
 
-impl Own {
-    /// The mean with one part more, if that says something.
+impl LocalScore {
+    /// The mean of these parts and the non-zero values of `more`.
     pub(super) fn mean_with(self, more: &[f64]) -> f64 {
-        let said = more.iter().filter(|part| **part != 0.0);
-        let (sum, parts) = said.fold((self.sum, self.parts), |(sum, parts), part| (sum + part, parts + 1));
+        let non_zero = more.iter().filter(|part| **part != 0.0);
+        let (sum, parts) =
+            non_zero.fold((self.sum, self.parts), |(sum, parts), part| (sum + part, parts + 1));
         sum / parts as f64
     }
 }
@@ -36,25 +38,25 @@ impl Own {
 #[derive(Debug, Clone, Copy)]
 struct Entry {
     sum: f64,
-    lot: u64,
+    tie_break: u64,
     at: u32,
-    /// The candidate's count of changes, twice; one more when the sum is what it comes to, not what it can come to at
-    /// most. In one number, so that three words are all there is to an entry.
+    /// The candidate's stamp shifted left by one. The low bit is set when `sum` is exact instead of an upper bound.
+    /// Packing both keeps an entry at three words.
     mark: u32,
 }
 
 impl Entry {
-    fn new(candidate: &Candidate<'_>, at: usize, own: Own, exact: bool) -> Self {
+    fn new(candidate: &Candidate<'_>, at: usize, local: LocalScore, exact: bool) -> Self {
         let mark = candidate.stamp << 1 | u32::from(exact);
-        Entry { sum: own.sum, lot: candidate.lot, at: at as u32, mark }
+        Entry { sum: local.sum, tie_break: candidate.tie_break, at: at as u32, mark }
     }
 
     fn at(&self) -> usize {
         self.at as usize
     }
 
-    fn outdated(&self, field: &Field<'_>) -> bool {
-        field.candidates[self.at()].stamp != self.mark >> 1
+    fn outdated(&self, candidates: &Candidates<'_>) -> bool {
+        candidates[self.at()].stamp != self.mark >> 1
     }
 
     fn exact(&self) -> bool {
@@ -64,7 +66,7 @@ impl Entry {
 
 impl Ord for Entry {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.sum.total_cmp(&other.sum).then(self.lot.cmp(&other.lot)).then(self.at.cmp(&other.at))
+        self.sum.total_cmp(&other.sum).then(self.tie_break.cmp(&other.tie_break)).then(self.at.cmp(&other.at))
     }
 }
 
@@ -82,82 +84,83 @@ impl PartialEq for Entry {
 
 impl Eq for Entry {}
 
-/// See the head of this file.
 #[derive(Default)]
 pub(super) struct Ranking {
     heaps: Vec<[BinaryHeap<Entry>; PARTS_MAX]>,
 }
 
-/// A ranking in the making: heaps are cheaper to build of many at once.
+/// Collects entries first, because building a heap in one pass is cheaper than pushing each entry.
 #[derive(Default)]
-pub(super) struct Entries {
+pub(super) struct RankingBuilder {
     lists: Vec<[Vec<Entry>; PARTS_MAX]>,
 }
 
-impl Entries {
-    /// Adds a node by what it can come to at most.
-    pub(super) fn add(&mut self, candidate: &Candidate, at: usize, own: Own) {
-        while self.lists.len() <= candidate.cell() {
+impl RankingBuilder {
+    /// Adds a candidate with an upper bound of its score.
+    pub(super) fn add(&mut self, candidate: &Candidate, at: usize, local: LocalScore) {
+        while self.lists.len() <= candidate.attribute_group() {
             self.lists.push(Default::default());
         }
-        self.lists[candidate.cell()][own.parts - 1].push(Entry::new(candidate, at, own, false));
+        self.lists[candidate.attribute_group()][local.parts - 1]
+            .push(Entry::new(candidate, at, local, false));
     }
 
-    pub(super) fn ranked(self) -> Ranking {
+    pub(super) fn build(self) -> Ranking {
         Ranking { heaps: self.lists.into_iter().map(|lists| lists.map(BinaryHeap::from)).collect() }
     }
 }
 
-/// The best of a heap, or of all.
+/// An entry from the top of a heap, with its final score.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Best {
     pub(super) at: usize,
     pub(super) score: f64,
-    lot: u64,
+    tie_break: u64,
     heap: (usize, usize),
     entry: Entry,
 }
 
 impl Best {
     fn beats(&self, other: &Best) -> bool {
-        self.score.total_cmp(&other.score).then(self.lot.cmp(&other.lot)).is_gt()
+        self.score.total_cmp(&other.score).then(self.tie_break.cmp(&other.tie_break)).is_gt()
     }
 }
 
 impl Ranking {
-    /// Ranks one, again after a change.
-    pub(super) fn put(&mut self, field: &Field, at: usize, own: Own) {
-        let candidate = &field.candidates[at];
-        while self.heaps.len() <= candidate.cell() {
+    /// Inserts a changed candidate with its exact score.
+    pub(super) fn put(&mut self, candidates: &Candidates, at: usize, local: LocalScore) {
+        let candidate = &candidates[at];
+        while self.heaps.len() <= candidate.attribute_group() {
             self.heaps.push(Default::default());
         }
-        self.heaps[candidate.cell()][own.parts - 1].push(Entry::new(candidate, at, own, true));
+        self.heaps[candidate.attribute_group()][local.parts - 1].push(Entry::new(candidate, at, local, true));
     }
 
-    /// Puts one back that was taken out and not changed.
+    /// Reinserts an entry that was taken but not used.
     pub(super) fn put_back(&mut self, best: Best) {
         self.heaps[best.heap.0][best.heap.1].push(best.entry);
     }
 
-    /// Takes out the best node of all. Those to avoid have one bad part more; `exact` says what a node's own parts are.
+    /// Removes and returns the best candidate. Nodes in `avoid` get the reschedule penalty. `exact` computes a
+    /// candidate's local score.
     pub(super) fn take(
         &mut self,
-        field: &Field,
-        cells: &Cells<'_>,
+        candidates: &Candidates,
+        attribute_groups: &AttributeGroups<'_>,
         avoid: &[NodeId],
-        exact: &dyn Fn(usize) -> Own,
+        exact: &dyn Fn(usize) -> LocalScore,
     ) -> Option<Best> {
         let mut avoided: Vec<Best> = Vec::new();
         let plain = loop {
-            let Some(best) = self.top(field, cells, exact) else {
+            let Some(best) = self.top(candidates, attribute_groups, exact) else {
                 break None;
             };
             self.heaps[best.heap.0][best.heap.1].pop();
-            if !avoid.contains(&field.candidates[best.at].id) {
+            if !avoid.contains(&candidates[best.at].id) {
                 break Some(best);
             }
-            let own = Own { sum: best.entry.sum, parts: best.heap.1 + 1 };
-            let score = own.mean_with(&[cells.spread_score(best.heap.0), RESCHEDULE_PENALTY]);
+            let local = LocalScore { sum: best.entry.sum, parts: best.heap.1 + 1 };
+            let score = local.mean_with(&[attribute_groups.spread_score(best.heap.0), RESCHEDULE_PENALTY]);
             avoided.push(Best { score, ..best });
         };
         let mut winner = plain;
@@ -174,18 +177,33 @@ impl Ranking {
         winner
     }
 
-    fn top(&mut self, field: &Field, cells: &Cells<'_>, exact: &dyn Fn(usize) -> Own) -> Option<Best> {
+    fn top(
+        &mut self,
+        candidates: &Candidates,
+        attribute_groups: &AttributeGroups<'_>,
+        exact: &dyn Fn(usize) -> LocalScore,
+    ) -> Option<Best> {
         let mut top: Option<Best> = None;
-        for (cell, heaps) in self.heaps.iter_mut().enumerate() {
-            if !cells.is_empty() && cells.shut(cell) {
+        for (attribute_group, heaps) in self.heaps.iter_mut().enumerate() {
+            if !attribute_groups.is_empty() && attribute_groups.excludes(attribute_group) {
                 continue;
             }
-            let spread = if cells.spread() { cells.spread_score(cell) } else { 0.0 };
+            let spread = if attribute_groups.has_spreads() {
+                attribute_groups.spread_score(attribute_group)
+            } else {
+                0.0
+            };
             for (number, heap) in heaps.iter_mut().enumerate() {
-                let Some(entry) = settle(heap, field, exact) else { continue };
-                let own = Own { sum: entry.sum, parts: number + 1 };
-                let score = own.mean_with(&[spread]);
-                let best = Best { at: entry.at(), score, lot: entry.lot, heap: (cell, number), entry };
+                let Some(entry) = exact_top(heap, candidates, exact) else { continue };
+                let local = LocalScore { sum: entry.sum, parts: number + 1 };
+                let score = local.mean_with(&[spread]);
+                let best = Best {
+                    at: entry.at(),
+                    score,
+                    tie_break: entry.tie_break,
+                    heap: (attribute_group, number),
+                    entry,
+                };
                 if top.as_ref().is_none_or(|top| best.beats(top)) {
                     top = Some(best);
                 }
@@ -195,11 +213,15 @@ impl Ranking {
     }
 }
 
-/// The first of a heap that is neither outdated nor a mere limit.
-fn settle(heap: &mut BinaryHeap<Entry>, field: &Field, exact: &dyn Fn(usize) -> Own) -> Option<Entry> {
+/// Returns the top entry, after dropping outdated entries and replacing upper bounds with exact sums.
+fn exact_top(
+    heap: &mut BinaryHeap<Entry>,
+    candidates: &Candidates,
+    exact: &dyn Fn(usize) -> LocalScore,
+) -> Option<Entry> {
     loop {
         let mut top = heap.peek_mut()?;
-        if top.outdated(field) {
+        if top.outdated(candidates) {
             PeekMut::pop(top);
         } else if top.exact() {
             return Some(*top);

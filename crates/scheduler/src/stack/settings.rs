@@ -1,17 +1,16 @@
-//! What operators have set, as far as it concerns one job.
+//! The scheduler configuration that applies to one job.
 
 use model::operator::SchedulerAlgorithm;
 use model::{Job, JobType};
 use state::State;
 
-/// How a job is placed.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Settings {
-    /// How nodes are chosen: the pool's word before the cluster's.
+    /// The node pool's setting overrides the cluster's.
     pub(super) algorithm: SchedulerAlgorithm,
-    /// Tasks may use more memory than they reserve: the pool's word before the cluster's.
+    /// Tasks may use more memory than they reserve. The node pool's setting overrides the cluster's.
     pub(super) oversubscribed: bool,
-    /// Less important work makes way for jobs of this type.
+    /// Preemption is enabled for this job type.
     pub(super) preempts: bool,
 }
 

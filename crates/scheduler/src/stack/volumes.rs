@@ -1,97 +1,55 @@
-//! Placements whose nodes differ from allocation to allocation: volumes that are `per_alloc`, `sticky`, or for one writer.
-//! Each looks at every node that has such a volume.
+//! Host volume rules that differ between the allocations of a task group: `per_alloc`, `sticky` and single-writer.
 
 use std::collections::BTreeMap;
 
 use model::alloc::alloc_name;
 use model::{Node, TaskGroup};
 
-use super::metric::{add_wanted, count_exhausted, count_filtered};
-use super::work::Work;
-use super::{Choice, Refused, Stack, Wish};
+use super::cluster_view::ClusterView;
 use crate::feasible::volume::MISSING_HOST_VOLUMES;
 
-/// The node of each claim, by the names of allocation and volume.
-pub(super) type Claims<'a> = BTreeMap<(&'a str, &'a str), &'a Node>;
+pub(super) struct VolumeRules<'a> {
+    group: &'a TaskGroup,
+    /// The node of each of the job's sticky claims, by allocation name and volume name.
+    claims: BTreeMap<(&'a str, &'a str), &'a Node>,
+}
 
-impl<'a> Stack<'a> {
-    /// The job's claims; `None` for a group whose allocations all fit the same nodes.
-    pub(super) fn claims(&self, group: &TaskGroup) -> Option<Claims<'a>> {
-        let dynamic =
-            |name: &str| self.stocks.iter().any(|stock| stock.node.dynamic_volumes.contains_key(name));
-        if !group.host_volumes(0).any(|(name, request)| request.per_alloc || request.sticky || dynamic(&name))
-        {
-            return None;
+impl<'a> VolumeRules<'a> {
+    /// `None` for a group whose allocations all fit the same nodes.
+    pub(super) fn of(cluster: &ClusterView<'a>, group: &'a TaskGroup) -> Option<Self> {
+        // Finding claims reads every node, and only sticky volumes need them.
+        if group.host_volumes(0).any(|(_, request)| request.sticky) {
+            let nodes = cluster.state().nodes();
+            let all = nodes.flat_map(|node| node.volume_claims.iter().map(move |claim| (claim, &**node)));
+            let own = all.filter(|(claim, _)| claim.job_create_index == cluster.job().create_index);
+            let claims = own.map(|(claim, node)| ((&*claim.alloc_name, &*claim.volume), node)).collect();
+            return Some(VolumeRules { group, claims });
         }
-        let all =
-            self.state.nodes().flat_map(|node| node.volume_claims.iter().map(move |claim| (claim, &**node)));
-        let own = all.filter(|(claim, _)| claim.job_create_index == self.job.create_index);
-        Some(own.map(|(claim, node)| ((&*claim.alloc_name, &*claim.volume), node)).collect())
+        let dynamic =
+            |name: &str| cluster.classes().iter().any(|class| class.node.dynamic_volumes.contains_key(name));
+        let needed = group.host_volumes(0).any(|(name, request)| request.per_alloc || dynamic(&name));
+        needed.then(|| VolumeRules { group, claims: BTreeMap::new() })
     }
 
-    /// Why the allocation with that index cannot have its volumes on a node.
-    pub(super) fn reason_against_volumes(&self, work: &Work<'a>, node: &Node, index: u64) -> Option<String> {
-        let claims = work.claims.as_ref()?;
-        let wanted: Vec<_> = work.group.host_volumes(index).collect();
+    /// Why the allocation with this name index cannot mount its volumes on a node.
+    pub(super) fn reason_against(
+        &self,
+        cluster: &ClusterView<'_>,
+        node: &Node,
+        index: u64,
+    ) -> Option<String> {
+        let wanted: Vec<_> = self.group.host_volumes(index).collect();
+        let alloc = alloc_name(&cluster.job().id, &self.group.name, index);
         for (name, request) in &wanted {
-            if !node.offers_volume(&self.job.namespace, name, request) {
+            if !node.offers_volume(&cluster.job().namespace, name, request) {
                 return Some(MISSING_HOST_VOLUMES.to_owned());
             }
-            let alloc = alloc_name(&self.job.id, &work.group.name, index);
-            if let Some(home) =
-                claims.get(&(&*alloc, &**name)).filter(|home| request.sticky && home.id != node.id)
-            {
-                return Some(format!("sticky host volume {name} is on node {}", home.name));
+            let claimed = self.claims.get(&(&*alloc, &**name));
+            if let Some(other) = claimed.filter(|other| request.sticky && other.id != node.id) {
+                return Some(format!("sticky host volume {name} is on node {}", other.name));
             }
         }
-        let mounted = self.mounted.get(&node.id).into_iter().flatten().cloned();
-        let contested =
-            node.contested_volume(&wanted, self.state.held_volumes(node.id, &self.gone).chain(mounted))?;
+        let contested = node.contested_volume(&wanted, cluster.volumes_in_use(node.id))?;
         Some(format!("host volume {contested} has its one writer"))
-    }
-
-    /// The best of the nodes that have this allocation's volumes.
-    pub(super) fn select_by_volumes(&mut self, work: &mut Work<'a>, wish: &Wish) -> Result<Choice, Refused> {
-        let mut metric = work.metric.clone();
-        let (mut fitting, mut full) = (Vec::new(), Vec::new());
-        for (at, candidate) in work.field.candidates.iter().enumerate() {
-            let Some(node) = self.state.node(candidate.id) else { continue };
-            if let Some(reason) =
-                work.reason_shut(at).or_else(|| self.reason_against_volumes(work, node, wish.index))
-            {
-                count_filtered(&mut metric, node, reason, 1);
-                continue;
-            }
-            match self.grant(work, node, &self.used(node.id), candidate.lot) {
-                Ok(given) => fitting.push((
-                    wish.prefer == Some(node.id),
-                    self.explained(work, at, &wish.avoid),
-                    at,
-                    given,
-                )),
-                Err(dimension) => {
-                    count_exhausted(&mut metric, node, dimension.to_string(), 1);
-                    full.push(at);
-                }
-            }
-        }
-        let best =
-            fitting.into_iter().max_by(|a, b| a.0.cmp(&b.0).then(a.1.norm_score.total_cmp(&b.1.norm_score)));
-        if let Some((_, score, at, given)) = best {
-            if !work.placed_any {
-                metric.scores = vec![score];
-                work.placed = Some(metric);
-            }
-            return Ok(self.commit(work, at, given, &[]));
-        }
-        if let Some(choice) = full.iter().find_map(|at| self.preempt_on(work, *at)) {
-            return Ok(choice);
-        }
-        let refused = if full.is_empty() { Refused::Filtered } else { Refused::Exhausted };
-        let again = work.failed.is_some();
-        let (metric, _) = work.failed.get_or_insert((metric, refused));
-        metric.coalesced_failures += u64::from(again);
-        add_wanted(metric, work.group);
-        Err(refused)
     }
 }

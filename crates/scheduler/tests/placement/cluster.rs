@@ -7,7 +7,7 @@ use model::{
     AllocMetric, ByGroup, ClientStatus, EvalId, EvalStatus, Evaluation, Job, Node, Plan,
     SchedulerConfiguration,
 };
-use scheduler::stack::{Choice, Refused, Stack, Wish};
+use scheduler::stack::{Choice, PlacementHints, Refused, Stack};
 use scheduler::{Context, Decision};
 use state::{Command, Envelope, Operation, Outcome, State};
 use uuid::Uuid;
@@ -109,12 +109,12 @@ impl Cluster {
         &self,
         job: &Job,
         count: usize,
-        wish: &Wish,
+        hints: &PlacementHints,
     ) -> (Vec<Result<Choice, Refused>>, Vec<NodeScore>) {
         let mut stack = Stack::new(&self.state, job, &[], seed());
         let group = &job.task_groups[0];
         stack.enter_group(group);
-        let found = (0..count).map(|_| stack.select(group, wish)).collect();
+        let found = (0..count).map(|_| stack.select(group, hints)).collect();
         let scores = stack.placed().map(|metric| metric.scores).unwrap_or_default();
         (found, scores)
     }

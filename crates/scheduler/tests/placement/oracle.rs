@@ -9,7 +9,7 @@ use model::node::{NodeNetwork, NodeResources};
 use model::operator::SchedulerAlgorithm;
 use model::resources::{Given, fit};
 use model::{AllocatedResources, Job, Node, Task, TaskGroup};
-use scheduler::stack::{Stack, Wish};
+use scheduler::stack::{PlacementHints, Stack};
 
 use crate::cluster::{Cluster, driver, seed};
 
@@ -278,7 +278,7 @@ fn a_thousand_random_clusters() {
             let places = cluster.state.nodes().filter_map(|node| Some((node, seen.resources(node)?)));
             let scores: Vec<(NodeId, f64)> =
                 places.map(|(node, resources)| (node.id, seen.score(node, &resources, algorithm))).collect();
-            match stack.select(seen.group(), &Wish::default()) {
+            match stack.select(seen.group(), &PlacementHints::default()) {
                 Err(_) => {
                     assert!(scores.is_empty(), "round {round}: {scores:?} would do");
                     refused += 1;

@@ -2,7 +2,7 @@
 
 use model::Job;
 use model::job::{NetworkAsk, PortAsk};
-use scheduler::stack::{Refused, Wish};
+use scheduler::stack::{PlacementHints, Refused};
 
 use crate::cluster::Cluster;
 use crate::resources::{job, node};
@@ -25,7 +25,7 @@ fn cluster(preempts: bool) -> Cluster {
 fn preempted(cluster: &mut Cluster, job: &Job) -> Result<Vec<String>, Refused> {
     cluster.register(job);
     let job = cluster.state.job(&job.key()).unwrap();
-    let (mut found, _) = cluster.place(job, 1, &Wish::default());
+    let (mut found, _) = cluster.place(job, 1, &PlacementHints::default());
     let choice = found.remove(0)?;
     Ok(choice.preempted.iter().map(|id| cluster.state.alloc(*id).unwrap().job_id.clone()).collect())
 }

@@ -6,7 +6,7 @@ use model::node::{DeviceInstance, NodeDevice, NodeNetwork, NodeResources};
 use model::node_pool::PoolScheduler;
 use model::operator::SchedulerAlgorithm;
 use model::{AllocatedResources, Job, Node, NodePool, Task, TaskGroup};
-use scheduler::stack::{Choice, Refused, Wish};
+use scheduler::stack::{Choice, PlacementHints, Refused};
 use state::{Command, Operation};
 
 use crate::cluster::{Cluster, driver};
@@ -50,10 +50,10 @@ pub(crate) fn job(id: &str, count: i64, cpu: i64, memory_mb: i64) -> Job {
     }
 }
 
-fn place(cluster: &mut Cluster, job: &Job, wish: &Wish) -> Vec<Result<Choice, Refused>> {
+fn place(cluster: &mut Cluster, job: &Job, hints: &PlacementHints) -> Vec<Result<Choice, Refused>> {
     cluster.register(job);
     let job = cluster.state.job(&job.key()).unwrap();
-    cluster.place(job, job.task_groups[0].count as usize, wish).0
+    cluster.place(job, job.task_groups[0].count as usize, hints).0
 }
 
 fn nodes(found: &[Result<Choice, Refused>]) -> Vec<NodeId> {
@@ -66,7 +66,7 @@ fn cores_are_chosen_and_count_as_cpu() {
     cluster.add(node(4000, 4000));
     let mut job = job("pinned", 3, 0, 10);
     job.task_groups[0].tasks[0].resources.cores = 2;
-    let found = place(&mut cluster, &job, &Wish::default());
+    let found = place(&mut cluster, &job, &PlacementHints::default());
     let cores: Vec<_> =
         found.iter().filter_map(|choice| Some(choice.as_ref().ok()?.given.cores["t"].clone())).collect();
     assert_eq!(cores, [[0, 1], [2, 3]]);
@@ -101,7 +101,7 @@ fn memory_beyond_the_reserved_only_where_operators_allow_it() {
     let mut greedy = job("greedy", 1, 10, 100);
     greedy.task_groups[0].tasks[0].resources.memory_max_mb = 1000;
     let max = |cluster: &mut Cluster| {
-        let found = place(cluster, &greedy, &Wish::default());
+        let found = place(cluster, &greedy, &PlacementHints::default());
         AllocatedResources::of_group(&greedy.task_groups[0], &found[0].as_ref().unwrap().given).tasks["t"]
             .memory_max_mb
     };
@@ -122,11 +122,11 @@ fn the_algorithm_of_the_pool_before_that_of_the_cluster() {
     cluster.run(&filler);
     let full = cluster.state.allocs().next().unwrap().node_id;
     let probe = Job { node_pool: "own".into(), ..job("probe", 1, 100, 100) };
-    assert_eq!(nodes(&place(&mut cluster, &probe, &Wish::default())), [full]);
+    assert_eq!(nodes(&place(&mut cluster, &probe, &PlacementHints::default())), [full]);
     let scheduler = PoolScheduler { algorithm: Some(SchedulerAlgorithm::Spread), ..PoolScheduler::default() };
     let pool = NodePool { scheduler: Some(scheduler), ..NodePool::of_nodes("own") };
     cluster.apply(Command::Operate { operation: Operation::PutNodePool { pool: Box::new(pool) } });
-    assert_ne!(nodes(&place(&mut cluster, &probe, &Wish::default())), [full]);
+    assert_ne!(nodes(&place(&mut cluster, &probe, &PlacementHints::default())), [full]);
 }
 
 #[test]
@@ -135,15 +135,15 @@ fn wishes_for_nodes() {
     let (big, small) = (cluster.add(node(4000, 4000)), cluster.add(node(1000, 1000)));
     let probe = job("probe", 1, 500, 500);
     // Binpack fills the small one.
-    assert_eq!(nodes(&place(&mut cluster, &probe, &Wish::default())), [small]);
-    let wish = Wish { prefer: Some(big), ..Wish::default() };
-    assert_eq!(nodes(&place(&mut cluster, &probe, &wish)), [big]);
-    let wish = Wish { avoid: vec![small], ..Wish::default() };
-    assert_eq!(nodes(&place(&mut cluster, &probe, &wish)), [big]);
-    let wish = Wish { avoid: vec![big, small], ..Wish::default() };
-    assert_eq!(nodes(&place(&mut cluster, &probe, &wish)), [small], "somewhere it has to run");
-    let wish = Wish { only: Some(big), ..Wish::default() };
-    assert_eq!(nodes(&place(&mut cluster, &probe, &wish)), [big]);
+    assert_eq!(nodes(&place(&mut cluster, &probe, &PlacementHints::default())), [small]);
+    let hints = PlacementHints { prefer: Some(big), ..PlacementHints::default() };
+    assert_eq!(nodes(&place(&mut cluster, &probe, &hints)), [big]);
+    let hints = PlacementHints { avoid: vec![small], ..PlacementHints::default() };
+    assert_eq!(nodes(&place(&mut cluster, &probe, &hints)), [big]);
+    let hints = PlacementHints { avoid: vec![big, small], ..PlacementHints::default() };
+    assert_eq!(nodes(&place(&mut cluster, &probe, &hints)), [small], "somewhere it has to run");
+    let hints = PlacementHints { only: Some(big), ..PlacementHints::default() };
+    assert_eq!(nodes(&place(&mut cluster, &probe, &hints)), [big]);
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn the_best_five_are_told_with_their_parts() {
     probe.spreads = vec![Spread { attribute: "${meta.rack}".into(), ..Spread::default() }].into();
     cluster.register(&probe);
     let probe = cluster.state.job(&probe.key()).unwrap();
-    let (found, scores) = cluster.place(probe, 4, &Wish::default());
+    let (found, scores) = cluster.place(probe, 4, &PlacementHints::default());
     assert_eq!(scores.len(), 5);
     assert!(scores.is_sorted_by(|one, other| one.norm_score >= other.norm_score));
     let parts: Vec<&str> = scores[0].scores.keys().map(String::as_str).collect();

@@ -1,4 +1,4 @@
-//! What a group asks of a node, and what it is given there.
+//! The resources that one allocation of a task group requests, and their assignment on a node.
 
 use model::job::TaskGroup;
 use model::resources::fit::{Dimension, Room};
@@ -8,28 +8,27 @@ use model::{AllocatedResources, Node};
 
 use crate::feasible::device::Devices;
 
-/// What a group asks, gathered once.
-pub(super) struct Asked<'a> {
+pub(super) struct GroupRequest<'a> {
     group: &'a TaskGroup,
-    /// Without what reserved cores come to.
+    /// CPU, memory and disk, excluding the CPU of reserved cores.
     room: Room,
-    /// Whole cores of all tasks.
+    /// Reserved cores of all tasks.
     cores: i64,
     ports: bool,
-    /// Some nodes take only so many allocations.
-    counted: bool,
+    /// Some nodes limit their number of allocations.
+    limits_allocs: bool,
     oversubscribed: bool,
 }
 
-impl<'a> Asked<'a> {
-    pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool, counted: bool) -> Self {
+impl<'a> GroupRequest<'a> {
+    pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool, limits_allocs: bool) -> Self {
         let mut without_cores = AllocatedResources::of_group(group, &Given::default());
         for task in group.tasks.iter().filter(|task| task.resources.cores > 0) {
             without_cores.tasks.entry(task.name.clone()).or_default().cpu_shares = 0;
         }
-        Asked {
+        GroupRequest {
             group,
-            counted,
+            limits_allocs,
             room: Room::of_alloc(&without_cores),
             cores: group.tasks.iter().map(|task| task.resources.cores.max(0)).sum(),
             ports: ports::asked(group)
@@ -38,30 +37,30 @@ impl<'a> Asked<'a> {
         }
     }
 
-    /// True when what it comes to depends on the node.
+    /// True when the requested CPU depends on the node's clock speed.
     pub(super) fn depends_on_node(&self) -> bool {
         self.cores > 0
     }
 
-    /// True when CPU, memory and disk are not all that it asks.
-    pub(super) fn special(&self, devices: &Devices<'_>) -> bool {
-        self.counted || self.ports || self.cores > 0 || !devices.is_empty()
+    /// True when comparing CPU, memory and disk is not enough to decide whether the request fits.
+    pub(super) fn needs_assignment(&self, devices: &Devices<'_>) -> bool {
+        self.limits_allocs || self.ports || self.cores > 0 || !devices.is_empty()
     }
 
-    /// What a place is given where nothing has to be chosen.
+    /// The assignment for a request without ports, cores or devices.
     pub(super) fn plain(&self) -> Given {
         Given { oversubscribed: self.oversubscribed, ..Given::default() }
     }
 
-    /// What it comes to on a node; of one that [`Asked::depends_on_node`] says nothing of, any will do.
-    pub(super) fn room_on(&self, node: Option<&Node>) -> Room {
+    /// CPU, memory and disk needed on a node. `node` matters only if [`Self::depends_on_node`].
+    pub(super) fn need_on(&self, node: Option<&Node>) -> Room {
         let mhz = node.map_or(0, Node::core_mhz);
         Room { cpu: self.room.cpu.saturating_add(self.cores.saturating_mul(mhz)), ..self.room }
     }
 
-    /// Chooses ports, devices and cores, and sees whether the rest fits; the first thing that ran out is the error, in
-    /// the order that the original looks for them.
-    pub(super) fn grant(
+    /// Assigns ports, devices and cores, then checks CPU, memory and disk. The error is the first exhausted dimension,
+    /// in Nomad's order.
+    pub(super) fn assign(
         &self,
         node: &Node,
         used: &Used,
@@ -79,7 +78,7 @@ impl<'a> Asked<'a> {
             core_mhz = node.core_mhz();
         }
         let free = Room::of_node(node).minus(used.room);
-        if let Some(lacking) = free.lacking(self.room_on(Some(node))) {
+        if let Some(lacking) = free.lacking(self.need_on(Some(node))) {
             return Err(lacking);
         }
         Ok(Given {

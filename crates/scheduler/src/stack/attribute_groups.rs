@@ -1,45 +1,44 @@
-//! Cells: nodes that spreads and distinct properties see as one, since they have the same values. What one more
-//! allocation does to the score, or to the limit, is worked out once for each cell.
+//! Groups nodes that have the same values for all `spread` and `distinct_property` attributes. Spread scores and
+//! property limits are then computed once per attribute group instead of once per node.
 
 use std::collections::BTreeMap;
 
 use model::{Job, Node, TaskGroup};
 
-use super::field::Places;
+use super::candidates::Membership;
 use crate::feasible::constraint::escapes;
 use crate::feasible::distinct::{Property, Scope, properties};
 use crate::feasible::target::resolve;
 use crate::rank::spread::{Goal, Tally, goals};
 
-/// The cells of one group.
-pub(super) struct Cells<'a> {
+/// The attribute groups for one task group, with their allocation counts.
+pub(super) struct AttributeGroups<'a> {
     goals: Vec<Goal<'a>>,
     properties: Vec<Property<'a>>,
-    /// Of the goals, then of the properties.
+    /// One tally per spread, followed by one per property.
     tallies: Vec<Tally>,
-    /// Values of each cell, by their number in the tallies.
+    /// The values of each attribute group, as indexes into the tallies.
     values: Vec<Vec<Option<usize>>>,
     by_values: BTreeMap<Vec<Option<usize>>, usize>,
 }
 
-impl<'a> Cells<'a> {
+impl<'a> AttributeGroups<'a> {
     pub(super) fn of(job: &'a Job, group: &'a TaskGroup) -> Self {
         let (goals, properties) = (goals(job, group), properties(job, group));
         let tallies = vec![Tally::default(); goals.len() + properties.len()];
-        Cells { goals, properties, tallies, values: Vec::new(), by_values: BTreeMap::new() }
+        AttributeGroups { goals, properties, tallies, values: Vec::new(), by_values: BTreeMap::new() }
     }
 
-    /// True when nothing distinguishes nodes.
+    /// True when the task group has no spread and no distinct property.
     pub(super) fn is_empty(&self) -> bool {
         self.tallies.is_empty()
     }
 
-    /// True with spreads.
-    pub(super) fn spread(&self) -> bool {
+    pub(super) fn has_spreads(&self) -> bool {
         !self.goals.is_empty()
     }
 
-    /// True when a value belongs to one node alone.
+    /// True when an attribute can differ between nodes of one class.
     pub(super) fn escape_class(&self) -> bool {
         self.targets().any(escapes)
     }
@@ -55,24 +54,23 @@ impl<'a> Cells<'a> {
         numbers.map(|(target, tally)| Some(tally.number(&resolve(target, node)?))).collect()
     }
 
-    /// The cell of a node.
-    fn cell(&mut self, node: &Node) -> usize {
+    /// Returns the index of the node's attribute group, adding the group if it is new.
+    fn attribute_group(&mut self, node: &Node) -> usize {
         let values = self.values_of(node);
-        if let Some(&cell) = self.by_values.get(&values) {
-            return cell;
+        if let Some(&attribute_group) = self.by_values.get(&values) {
+            return attribute_group;
         }
-        let cell = self.values.len();
+        let attribute_group = self.values.len();
         self.values.push(values.clone());
-        self.by_values.insert(values, cell);
-        cell
+        self.by_values.insert(values, attribute_group);
+        attribute_group
     }
 
-    /// Where a node belongs.
-    pub(super) fn places(&mut self, stock: usize, node: &Node) -> Places {
-        Places { stock, cell: if self.is_empty() { 0 } else { self.cell(node) } }
+    pub(super) fn membership(&mut self, class: usize, node: &Node) -> Membership {
+        Membership { class, attribute_group: if self.is_empty() { 0 } else { self.attribute_group(node) } }
     }
 
-    /// Counts an allocation of the job that is there already, of this group or of another.
+    /// Counts an existing allocation of the job.
     pub(super) fn count(&mut self, node: &Node, same_group: bool) {
         let values = self.values_of(node);
         let goals = self.goals.len();
@@ -87,41 +85,44 @@ impl<'a> Cells<'a> {
         }
     }
 
-    /// Counts an allocation of the group that was just placed.
-    pub(super) fn place(&mut self, cell: usize) {
-        for (tally, value) in self.tallies.iter_mut().zip(&self.values[cell]) {
+    /// Counts a newly placed allocation of the task group.
+    pub(super) fn place(&mut self, attribute_group: usize) {
+        for (tally, value) in self.tallies.iter_mut().zip(&self.values[attribute_group]) {
             if let Some(value) = value {
                 tally.add(*value);
             }
         }
     }
 
-    /// What all spreads together give a node of this cell.
-    pub(super) fn spread_score(&self, cell: usize) -> f64 {
+    /// The sum of all spread scores for a node of this attribute group.
+    pub(super) fn spread_score(&self, attribute_group: usize) -> f64 {
         if self.goals.is_empty() {
             return 0.0;
         }
-        let parts = self.goals.iter().zip(&self.tallies).zip(&self.values[cell]);
+        let parts = self.goals.iter().zip(&self.tallies).zip(&self.values[attribute_group]);
         parts.map(|((goal, tally), value)| goal.score(tally, *value)).sum()
     }
 
-    /// True when a property has as many allocations as it may have, or is missing.
-    pub(super) fn shut(&self, cell: usize) -> bool {
-        self.broken(cell).next().is_some()
+    /// True when a distinct property is missing or has reached its limit.
+    pub(super) fn excludes(&self, attribute_group: usize) -> bool {
+        self.violations(attribute_group).next().is_some()
     }
 
-    /// The reason why it is shut.
-    pub(super) fn reason_against(&self, cell: usize) -> Option<String> {
-        let (property, tally, value) = self.broken(cell).next()?;
+    /// The filter reason for [`Self::excludes`].
+    pub(super) fn reason_against(&self, attribute_group: usize) -> Option<String> {
+        let (property, tally, value) = self.violations(attribute_group).next()?;
         Some(match value {
             Some(value) => property.full(tally.value(value), tally.count(value)),
             None => property.missing(),
         })
     }
 
-    fn broken(&self, cell: usize) -> impl Iterator<Item = (&Property<'a>, &Tally, Option<usize>)> {
+    fn violations(
+        &self,
+        attribute_group: usize,
+    ) -> impl Iterator<Item = (&Property<'a>, &Tally, Option<usize>)> {
         let goals = self.goals.len();
-        let own = self.tallies[goals..].iter().zip(&self.values[cell][goals..]);
+        let own = self.tallies[goals..].iter().zip(&self.values[attribute_group][goals..]);
         let all = self.properties.iter().zip(own).map(|(property, (tally, value))| (property, tally, *value));
         all.filter(|(property, tally, value)| {
             value.is_none_or(|value| tally.count(value) >= property.allowed)

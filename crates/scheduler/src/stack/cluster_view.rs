@@ -1,0 +1,137 @@
+//! The cluster as one job's evaluation sees it: the snapshot plus the stops and placements decided so far.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::id::{AllocId, NodeId, Seed};
+use model::job::VolumeRequest;
+use model::resources::Given;
+use model::resources::fit::Room;
+use model::resources::used::Used;
+use model::{AllocMetric, AllocatedResources, Allocation, Job, TaskGroup};
+use state::State;
+
+use super::candidates::NodeClass;
+use super::settings::Settings;
+use crate::feasible::in_reach;
+
+pub(super) struct ClusterView<'a> {
+    state: &'a State,
+    job: &'a Job,
+    seed: Seed,
+    settings: Settings,
+    classes: Vec<NodeClass<'a>>,
+    base_metric: AllocMetric,
+    /// Allocations that this evaluation stops or preempts.
+    removed: BTreeSet<AllocId>,
+    siblings: Vec<(&'a str, NodeId)>,
+    /// Host volumes of the allocations that this evaluation has placed.
+    mounted: BTreeMap<NodeId, Vec<(String, &'a VolumeRequest)>>,
+    changed: BTreeMap<NodeId, Used>,
+}
+
+impl<'a> ClusterView<'a> {
+    pub(super) fn new(state: &'a State, job: &'a Job, stopped: &[AllocId], seed: Seed) -> Self {
+        let mut base_metric = AllocMetric { node_pool: job.node_pool.clone(), ..AllocMetric::default() };
+        let mut classes = Vec::new();
+        for (name, members) in state.ready_classes() {
+            let Some(node) = members.first().and_then(|id| state.node(id)) else { continue };
+            if in_reach(job, node) {
+                let nodes = members.len() as u64;
+                base_metric.nodes_in_pool += nodes;
+                *base_metric.nodes_available.entry(node.datacenter.clone()).or_default() += nodes;
+                classes.push(NodeClass { name, members, node });
+            }
+        }
+        let removed: BTreeSet<AllocId> = stopped.iter().copied().collect();
+        let key = job.key();
+        let live =
+            state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() && !removed.contains(&alloc.id));
+        let siblings = live.map(|alloc| (alloc.task_group.as_str(), alloc.node_id)).collect();
+        let mut changed: BTreeMap<NodeId, Used> = BTreeMap::new();
+        for alloc in removed.iter().filter_map(|&id| state.alloc(id)).filter(|alloc| alloc.occupies()) {
+            let used = || state.used_of_node(alloc.node_id).cloned().unwrap_or_default();
+            changed.entry(alloc.node_id).or_insert_with(used).remove(&alloc.resources);
+        }
+        let (settings, mounted) = (Settings::of(state, job), BTreeMap::new());
+        ClusterView { state, job, seed, settings, classes, base_metric, removed, siblings, mounted, changed }
+    }
+
+    pub(super) fn state(&self) -> &'a State {
+        self.state
+    }
+
+    pub(super) fn job(&self) -> &'a Job {
+        self.job
+    }
+
+    pub(super) fn seed(&self) -> Seed {
+        self.seed
+    }
+
+    pub(super) fn settings(&self) -> Settings {
+        self.settings
+    }
+
+    /// The node classes in the job's pool and datacenters, sorted by name.
+    pub(super) fn classes(&self) -> &[NodeClass<'a>] {
+        &self.classes
+    }
+
+    /// The node counts that all placement metrics of the job start from.
+    pub(super) fn base_metric(&self) -> AllocMetric {
+        self.base_metric.clone()
+    }
+
+    /// Task group and node of the job's allocations that stay or were just placed.
+    pub(super) fn siblings(&self) -> &[(&'a str, NodeId)] {
+        &self.siblings
+    }
+
+    /// Resource usage of the nodes that differ from the snapshot.
+    pub(super) fn changed(&self) -> &BTreeMap<NodeId, Used> {
+        &self.changed
+    }
+
+    pub(super) fn is_removed(&self, alloc: AllocId) -> bool {
+        self.removed.contains(&alloc)
+    }
+
+    pub(super) fn used(&self, node: NodeId) -> Cow<'_, Used> {
+        match self.changed.get(&node).or_else(|| self.state.used_of_node(node)) {
+            Some(used) => Cow::Borrowed(used),
+            None => Cow::Owned(Used::default()),
+        }
+    }
+
+    pub(super) fn volumes_in_use(&self, node: NodeId) -> impl Iterator<Item = (String, &VolumeRequest)> {
+        let mounted =
+            self.mounted.get(&node).into_iter().flatten().map(|(name, request)| (name.clone(), *request));
+        self.state.held_volumes(node, &self.removed).chain(mounted)
+    }
+
+    /// Records a placement and its evictions. Returns the node's new usage of CPU, memory and disk.
+    pub(super) fn place(
+        &mut self,
+        node: NodeId,
+        group: &'a TaskGroup,
+        given: &Given,
+        preempted: &[&Allocation],
+    ) -> Room {
+        let state = self.state;
+        let used =
+            self.changed.entry(node).or_insert_with(|| state.used_of_node(node).cloned().unwrap_or_default());
+        for alloc in preempted {
+            used.remove(&alloc.resources);
+            self.removed.insert(alloc.id);
+        }
+        used.add(&AllocatedResources::of_group(group, given));
+        self.siblings.push((&group.name, node));
+        used.room
+    }
+
+    /// Records the host volumes of the group's allocation with this name index.
+    pub(super) fn mount_volumes(&mut self, node: NodeId, group: &'a TaskGroup, index: u64) {
+        self.mounted.entry(node).or_default().extend(group.host_volumes(index));
+    }
+}

@@ -1,0 +1,244 @@
+//! Places the allocations of one task group: on the best node, on a given node, or where their volumes are.
+//! Each search falls back to preemption.
+
+use model::id::NodeId;
+use model::resources::Given;
+use model::{AllocMetric, Allocation, Node, TaskGroup};
+
+use super::candidates::find_class;
+use super::cluster_view::ClusterView;
+use super::feasible_nodes::FeasibleNodes;
+use super::group_metrics::GroupMetrics;
+use super::metric::{add_wanted, count_exhausted, count_filtered};
+use super::preemption::{self, PreemptionQueue};
+use super::ranking::Ranking;
+use super::reasons::{self, Exhaustion};
+use super::score::Scorer;
+use super::volumes::VolumeRules;
+use super::{Choice, PlacementHints, Refused};
+use crate::rank::{part, preempt};
+
+pub(super) struct GroupPlacement<'a> {
+    nodes: FeasibleNodes<'a>,
+    volumes: Option<VolumeRules<'a>>,
+    /// Built by the first search over all nodes.
+    ranking: Option<(Ranking, Exhaustion)>,
+    /// Built by the first search over all nodes that needs preemption.
+    preemption: Option<PreemptionQueue>,
+    metrics: GroupMetrics,
+}
+
+impl<'a> GroupPlacement<'a> {
+    pub(super) fn new(cluster: &ClusterView<'a>, nodes: FeasibleNodes<'a>) -> Self {
+        let volumes = VolumeRules::of(cluster, nodes.group());
+        GroupPlacement { nodes, volumes, ranking: None, preemption: None, metrics: GroupMetrics::default() }
+    }
+
+    pub(super) fn group(&self) -> &'a TaskGroup {
+        self.nodes.group()
+    }
+
+    pub(super) fn metrics(&mut self) -> &mut GroupMetrics {
+        &mut self.metrics
+    }
+
+    pub(super) fn select(
+        &mut self,
+        cluster: &mut ClusterView<'a>,
+        hints: &PlacementHints,
+    ) -> Result<Choice, Refused> {
+        let choice = match hints.only {
+            Some(node) => self.select_on(cluster, node),
+            None if self.volumes.is_some() => self.select_by_volumes(cluster, hints),
+            None => self.select_among_all(cluster, hints),
+        }?;
+        if self.volumes.is_some() {
+            cluster.mount_volumes(choice.node_id, self.group(), hints.index);
+        }
+        Ok(choice)
+    }
+
+    fn select_among_all(
+        &mut self,
+        cluster: &mut ClusterView<'a>,
+        hints: &PlacementHints,
+    ) -> Result<Choice, Refused> {
+        // After one failure, another search would fail for the same reasons.
+        if let Some(refused) = self.metrics.coalesce_failure(self.nodes.group()) {
+            return Err(refused);
+        }
+        if let Some(at) = hints.prefer.and_then(|node| self.nodes.find(cluster, node))
+            && !self.nodes.excluded_by_siblings(at)
+            && let Some(given) = self.nodes.try_fit(cluster, at)
+        {
+            self.metrics.record_placement(|| None);
+            return Ok(self.commit(cluster, at, given, &[]));
+        }
+        if let Some(choice) =
+            self.select_best(cluster, &hints.avoid).or_else(|| self.preempt_on_best(cluster))
+        {
+            return Ok(choice);
+        }
+        let metric = reasons::after_failure(cluster, &self.nodes);
+        let refused = if metric.nodes_exhausted > 0 { Refused::Exhausted } else { Refused::Filtered };
+        Err(self.metrics.record_failure(self.nodes.group(), metric, refused))
+    }
+
+    fn select_best(&mut self, cluster: &mut ClusterView<'a>, avoid: &[NodeId]) -> Option<Choice> {
+        let (ranking, exhaustion) =
+            self.ranking.get_or_insert_with(|| Scorer::new(cluster, &self.nodes).rank());
+        let (at, given) = loop {
+            let at = Scorer::new(cluster, &self.nodes).take_best(ranking, avoid)?.at;
+            match self.nodes.try_fit(cluster, at) {
+                Some(given) => break (at, given),
+                // Only preemption frees capacity while a group is placed, so the node is not tried again.
+                None => self.nodes.mark_exhausted(at),
+            }
+        };
+        self.metrics.record_placement(|| {
+            let scores = Scorer::new(cluster, &self.nodes).top_scores(ranking, at, avoid);
+            Some(AllocMetric { scores, ..reasons::after_success(cluster, &self.nodes, exhaustion) })
+        });
+        Some(self.commit(cluster, at, given, &[]))
+    }
+
+    /// Places an allocation of a system job on its node.
+    fn select_on(&mut self, cluster: &mut ClusterView<'a>, id: NodeId) -> Result<Choice, Refused> {
+        let node = cluster.state().node(id).ok_or(Refused::Filtered)?;
+        let class = find_class(cluster.classes(), node).ok_or(Refused::Filtered)?;
+        let nodes = &self.nodes;
+        let found = nodes.candidates().find(cluster.classes(), node);
+        let reason = match found {
+            Some(at) => self.reason_against(cluster, at, node, 0),
+            None => {
+                nodes.reason_against_class(class).cloned().or_else(|| nodes.checker().reason_against(node))
+            }
+        };
+        let (Some(at), None) = (found, &reason) else {
+            self.metrics.record_filtered_node(node, reason.unwrap_or_default());
+            return Err(Refused::Filtered);
+        };
+        let assigned = nodes.assign(at, node, &cluster.used(id));
+        match assigned {
+            Ok(given) => {
+                self.metrics.record_placement(|| {
+                    let scores = vec![Scorer::new(cluster, nodes).explain(at, &[])];
+                    Some(AllocMetric { nodes_evaluated: 1, scores, ..cluster.base_metric() })
+                });
+                Ok(self.commit(cluster, at, given, &[]))
+            }
+            Err(dimension) => self.preempt_on(cluster, at).ok_or_else(|| {
+                let group = self.group();
+                if self.metrics.coalesce_failure(group).is_some() {
+                    return Refused::Exhausted;
+                }
+                let mut metric = AllocMetric { nodes_evaluated: 1, ..cluster.base_metric() };
+                count_exhausted(&mut metric, node, dimension.to_string(), 1);
+                add_wanted(&mut metric, group);
+                self.metrics.record_failure(group, metric, Refused::Exhausted)
+            }),
+        }
+    }
+
+    /// Checks every candidate instead of using the ranking, because each allocation may need different nodes.
+    fn select_by_volumes(
+        &mut self,
+        cluster: &mut ClusterView<'a>,
+        hints: &PlacementHints,
+    ) -> Result<Choice, Refused> {
+        let mut metric = self.nodes.metric();
+        let (mut fitting, mut full) = (Vec::new(), Vec::new());
+        for (at, candidate) in self.nodes.candidates().iter().enumerate() {
+            let Some(node) = cluster.state().node(candidate.id) else { continue };
+            if let Some(reason) = self.reason_against(cluster, at, node, hints.index) {
+                count_filtered(&mut metric, node, reason, 1);
+                continue;
+            }
+            match self.nodes.assign(at, node, &cluster.used(node.id)) {
+                Ok(given) => {
+                    let score = Scorer::new(cluster, &self.nodes).explain(at, &hints.avoid);
+                    fitting.push((hints.prefer == Some(node.id), score, at, given));
+                }
+                Err(dimension) => {
+                    count_exhausted(&mut metric, node, dimension.to_string(), 1);
+                    full.push(at);
+                }
+            }
+        }
+        let best =
+            fitting.into_iter().max_by(|a, b| a.0.cmp(&b.0).then(a.1.norm_score.total_cmp(&b.1.norm_score)));
+        if let Some((_, score, at, given)) = best {
+            self.metrics.record_placement(|| Some(AllocMetric { scores: vec![score], ..metric }));
+            return Ok(self.commit(cluster, at, given, &[]));
+        }
+        if let Some(choice) = full.iter().find_map(|at| self.preempt_on(cluster, *at)) {
+            return Ok(choice);
+        }
+        let refused = if full.is_empty() { Refused::Filtered } else { Refused::Exhausted };
+        add_wanted(&mut metric, self.group());
+        Err(self.metrics.record_failure(self.nodes.group(), metric, refused))
+    }
+
+    fn reason_against(
+        &self,
+        cluster: &ClusterView<'a>,
+        at: usize,
+        node: &Node,
+        index: u64,
+    ) -> Option<String> {
+        self.nodes
+            .exclusion_reason(at)
+            .or_else(|| self.volumes.as_ref()?.reason_against(cluster, node, index))
+    }
+
+    fn preempt_on_best(&mut self, cluster: &mut ClusterView<'a>) -> Option<Choice> {
+        if !cluster.settings().preempts {
+            return None;
+        }
+        loop {
+            let at =
+                self.preemption.get_or_insert_with(|| PreemptionQueue::new(cluster, &self.nodes)).pop()?;
+            // Placements since the queue was built may have ruled the node out.
+            if let Some(choice) = self.preempt_on(cluster, at) {
+                if let Some(queue) = &mut self.preemption {
+                    queue.requeue(cluster, &self.nodes, at);
+                }
+                return Some(choice);
+            }
+        }
+    }
+
+    fn preempt_on(&mut self, cluster: &mut ClusterView<'a>, at: usize) -> Option<Choice> {
+        if !cluster.settings().preempts {
+            return None;
+        }
+        let victims = preemption::victims(cluster, &self.nodes, at)?;
+        let node = cluster.state().node(self.nodes.candidates()[at].id)?;
+        let mut used = cluster.used(node.id).into_owned();
+        victims.iter().for_each(|alloc| used.remove(&alloc.resources));
+        let given = self.nodes.assign(at, node, &used).ok()?;
+        self.metrics.record_placement(|| {
+            let mut score = Scorer::new(cluster, &self.nodes).explain(at, &[]);
+            score.scores.insert(part::PREEMPTION.to_owned(), preempt::score(&victims));
+            Some(AllocMetric { scores: vec![score], ..reasons::after_failure(cluster, &self.nodes) })
+        });
+        Some(self.commit(cluster, at, given, &victims))
+    }
+
+    /// Reserves the resources on the chosen node and ranks the node again.
+    fn commit(
+        &mut self,
+        cluster: &mut ClusterView<'a>,
+        at: usize,
+        given: Given,
+        preempted: &[&Allocation],
+    ) -> Choice {
+        let node_id = self.nodes.candidates()[at].id;
+        let used = cluster.place(node_id, self.group(), &given, preempted);
+        let may_fit_more = self.nodes.place(at, used, !preempted.is_empty());
+        if may_fit_more && let Some((ranking, _)) = &mut self.ranking {
+            ranking.put(self.nodes.candidates(), at, Scorer::new(cluster, &self.nodes).local(at));
+        }
+        Choice { node_id, given, preempted: preempted.iter().map(|alloc| alloc.id).collect() }
+    }
+}
