@@ -1,4 +1,4 @@
-//! One client agent: its start, what the process around it may ask of it, and its end.
+//! Startup, public interface and shutdown of the client agent.
 
 use std::fs::{self, File};
 use std::io;
@@ -12,10 +12,9 @@ use tokio::sync::{OnceCell, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use crate::alloc::means::AllocMeans;
-use crate::alloc::quota;
-use crate::answers::Answers;
-use crate::directory::Listing;
+use crate::alloc::context::AllocContext;
+use crate::alloc::disk_usage;
+use crate::alloc_registry::Listing;
 use crate::driver::{Drivers, NodeFacts};
 use crate::host::Host;
 use crate::http::responder::Responder;
@@ -25,42 +24,34 @@ use crate::metrics::ClientMetrics;
 use crate::network::Networks;
 use crate::node::LiveNode;
 use crate::options::Options;
-use crate::session::{Pace, Session};
+use crate::session::{Session, SessionTiming};
 use crate::signing::Signing;
 use crate::stats::Stats;
 use crate::stats::recent::Recent;
 use crate::store::Store;
+use crate::task::context::TaskContext;
 use crate::task::env::host_env;
-use crate::task::hook::artifacts::Fetching;
-use crate::task::means::TaskMeans;
+use crate::task::hook::artifacts::ArtifactFetcher;
+use crate::template_data::TemplateData;
 use crate::volumes::Volumes;
-use crate::{fingerprint, roster};
+use crate::{allocations, fingerprint};
 
-/// Held in the state directory by the agent that uses it.
+/// Locks the state directory against a second agent.
 const LOCK_FILE: &str = "agent.lock";
-/// How long the parts of an agent may take to end, tasks apart.
-const END_PATIENCE: Duration = Duration::from_secs(10);
-/// How long a killed agent may keep its lock after its successor has started.
-const LOCK_PATIENCE: Duration = Duration::from_secs(2);
+/// Shutdown timeout for the agent's components, excluding tasks.
+const END_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long to wait for a killed agent to release the lock.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Why an agent did not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// A directory cannot be made or read.
     #[error("cannot use the directory {path}: {source}")]
-    Directory {
-        /// The directory.
-        path: PathBuf,
-        /// What the file system says.
-        source: io::Error,
-    },
+    Directory { path: PathBuf, source: io::Error },
     /// Another agent runs with the same state.
     #[error("another client agent uses the state directory {path}")]
-    Locked {
-        /// The directory.
-        path: PathBuf,
-    },
-    /// The node does not know who it is.
+    Locked { path: PathBuf },
     #[error(transparent)]
     Identity(#[from] IdentityError),
     /// The client state can be neither read nor set aside.
@@ -68,7 +59,7 @@ pub enum StartError {
     State(String),
 }
 
-/// A running client agent. Dropping it ends nothing; see [`ClientAgent::shutdown`].
+/// A running client agent. Dropping it does not stop it; see [`ClientAgent::shutdown`].
 pub struct ClientAgent {
     inner: Arc<Inner>,
 }
@@ -76,19 +67,19 @@ pub struct ClientAgent {
 struct Inner {
     /// Development mode: tasks end with the agent.
     kill_tasks: bool,
-    allocs: Arc<AllocMeans>,
+    allocs: Arc<AllocContext>,
     responder: Arc<Responder>,
-    /// Scrapes ask it for as long as it is held.
+    /// Keeps the metrics collector registered.
     _metrics: Arc<ClientMetrics>,
     tracker: TaskTracker,
-    roster: mpsc::Sender<roster::Message>,
+    allocations: mpsc::Sender<allocations::Message>,
     /// Released once everything has ended.
     lock: Mutex<Option<File>>,
     ended: OnceCell<()>,
 }
 
-/// Starts a client agent: what it ran before runs on at once, servers are looked for in the background. It ends with
-/// `cancel` as with [`ClientAgent::shutdown`].
+/// Starts a client agent. It resumes its stored allocations at once and connects to the servers in the background.
+/// Cancelling `cancel` has the same effect as [`ClientAgent::shutdown`].
 pub fn start(
     options: Options,
     cancel: CancellationToken,
@@ -111,7 +102,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
     let facts = NodeFacts { id: node.id, cpu_mhz: node.resources.cpu_shares };
     let drivers = Drivers::of_options(&options, facts);
     let node = fingerprint::drivers(node, &drivers).await;
-    tracing::info!(node = %node.id, name = node.name, allocs = restored.allocs.len(), "client agent starts");
+    tracing::info!(node = %node.id, name = node.name, allocs = restored.allocs.len(), "starting client agent");
     let cancel_parts = CancellationToken::new();
     let mint = runtime::Mint::random();
     let contact = watch::Sender::new(Some(crate::clock::now_ns()));
@@ -122,9 +113,9 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         cores: Default::default(),
         tallies: Default::default(),
     });
-    let answers = Arc::new(Answers::default());
+    let answers = Arc::new(TemplateData::default());
     let signing = Arc::new(Signing::default());
-    let tasks = Arc::new(TaskMeans {
+    let tasks = Arc::new(TaskContext {
         host: Arc::clone(&host),
         answers: Arc::clone(&answers),
         signing: Arc::clone(&signing),
@@ -133,7 +124,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         drivers: drivers.clone(),
         users: options.users.clone(),
         http_address: options.http_advertise.clone(),
-        artifacts: Fetching {
+        artifacts: ArtifactFetcher {
             program: options.supervisor_exe.clone(),
             limits: options.artifact_limits,
             variables: options.artifact_variables.clone(),
@@ -142,18 +133,18 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         max_kill_timeout_ns: options.max_kill_timeout_ns,
         cancel: cancel_parts.clone(),
     });
-    let allocs = Arc::new(AllocMeans {
+    let allocs = Arc::new(AllocContext {
         tasks,
         alloc_dir: options.alloc_dir.clone(),
         networks: Networks::new(drivers.docker(), options.bridge_network, &options.cni),
-        directory: Arc::default(),
+        registry: Arc::default(),
         outbox: Arc::default(),
         contact: contact.subscribe(),
     });
     let responder = Arc::new(Responder {
         volumes: Volumes::open(options.volumes, &options.state_dir, Arc::clone(&host)).await,
         host: Arc::clone(&host),
-        directory: Arc::clone(&allocs.directory),
+        registry: Arc::clone(&allocs.registry),
         drivers: drivers.clone(),
         remote_exec: options.remote_exec,
         store: store.clone(),
@@ -167,7 +158,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
     let watching = fingerprint::driver::watch(drivers.clone(), Arc::clone(&host));
     let cancelled = cancel_parts.clone();
     tracker.spawn(async move {
-        // It never ends by itself.
+        // The watcher runs until it is cancelled.
         let _ = cancelled.run_until_cancelled(watching).await;
     });
     if let Some(docker) = drivers.docker() {
@@ -180,16 +171,17 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         let collecting = crate::gc::watch(Arc::clone(&allocs), limits);
         tracker.spawn(cancel_parts.clone().run_until_cancelled_owned(collecting));
     }
-    let looking = quota::watch(Arc::clone(&allocs.directory), Duration::from_millis(options.disk_look_ms));
+    let looking =
+        disk_usage::watch(Arc::clone(&allocs.registry), Duration::from_millis(options.disk_look_ms));
     let cancelled = cancel_parts.clone();
     tracker.spawn(async move {
         let _ = cancelled.run_until_cancelled(looking).await;
     });
     let cluster_id = std::mem::take(&mut restored.cluster_id);
-    let roster = roster::begin(&allocs, &tracker, restored);
+    let allocations = allocations::begin(&allocs, &tracker, restored);
     let session = Session {
         servers: options.servers,
-        pace: Pace {
+        pace: SessionTiming {
             reconnect_min_ms: options.reconnect_min_ms,
             reconnect_max_ms: options.reconnect_max_ms,
             status_gather_ms: options.status_gather_ms,
@@ -205,7 +197,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         cancel: cancel_parts,
         secret: identity.secret,
         cluster_id,
-        roster: roster.clone(),
+        allocations: allocations.clone(),
     };
     tracker.spawn(session.run());
     let inner = Arc::new(Inner {
@@ -214,7 +206,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         allocs,
         responder,
         tracker,
-        roster,
+        allocations,
         lock: Mutex::new(Some(lock)),
         ended: OnceCell::new(),
     });
@@ -232,7 +224,7 @@ pub(crate) async fn take_lock(state_dir: &Path) -> Result<File, StartError> {
     let path = state_dir.join(LOCK_FILE);
     let io = |source| StartError::Directory { path: path.clone(), source };
     let file = File::options().create(true).truncate(false).write(true).open(&path).map_err(io)?;
-    let deadline = tokio::time::Instant::now() + LOCK_PATIENCE;
+    let deadline = tokio::time::Instant::now() + LOCK_TIMEOUT;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
@@ -248,23 +240,21 @@ pub(crate) async fn take_lock(state_dir: &Path) -> Result<File, StartError> {
 }
 
 impl ClientAgent {
-    /// The node's id.
     pub fn node_id(&self) -> NodeId {
         self.inner.responder.host.node.id()
     }
 
-    /// The node as it introduces itself to servers.
+    /// The node as it is registered with the servers.
     pub fn node(&self) -> Arc<model::Node> {
         self.inner.responder.host.node.now()
     }
 
-    /// Answers a request for one of the agent's own `/v1/client` paths; `target` is path and query. Rights have been
-    /// checked by the caller.
+    /// Handles a `/v1/client` request; `target` is the path and query. The caller must have authorized it.
     pub fn http<'a>(&'a self, method: &'a str, target: &'a str, body: &'a [u8]) -> BoxFuture<'a, HttpAnswer> {
         answer(&self.inner.responder, method, target, body).boxed()
     }
 
-    /// Begins a conversation at one of the agent's own `/v1/client` paths. Rights have been checked by the caller.
+    /// Opens a bidirectional stream on a `/v1/client` path. The caller must have authorized it.
     pub fn converse<'a>(
         &'a self,
         target: &'a str,
@@ -273,10 +263,9 @@ impl ClientAgent {
         converse(&self.inner.responder, target, input).boxed()
     }
 
-    /// Figures of this agent.
     pub fn stats(&self) -> Stats {
         let allocs = &self.inner.allocs;
-        let listings = allocs.directory.all();
+        let listings = allocs.registry.all();
         let runs = |alloc: &Listing| alloc.update.borrow().client_status == ClientStatus::Running;
         Stats {
             running: listings.iter().filter(|(_, alloc)| runs(alloc)).count(),
@@ -286,8 +275,8 @@ impl ClientAgent {
         }
     }
 
-    /// Ends the agent. Its tasks go on and are found again by the next agent, unless in development mode: then they
-    /// are killed first. May be called again; every call returns once it is done.
+    /// Stops the agent. Tasks keep running for the next agent to recover, except in development mode, which kills them
+    /// first. Idempotent; every call waits for the shutdown to finish.
     pub async fn shutdown(&self) {
         self.inner.shutdown().await;
     }
@@ -301,17 +290,17 @@ impl Inner {
     async fn end(&self) {
         let (done, ended) = oneshot::channel();
         let kill = self.kill_tasks;
-        if self.roster.send(roster::Message::Shutdown { kill, done }).await.is_ok() {
-            // The roster answers or is gone; both mean that it has done what it could.
+        if self.allocations.send(allocations::Message::Shutdown { kill, done }).await.is_ok() {
+            // A closed channel also means that the allocation loop has finished.
             let _ = ended.await;
         }
         self.responder.cancel.cancel();
         self.tracker.close();
-        if tokio::time::timeout(END_PATIENCE, self.tracker.wait()).await.is_err() {
-            tracing::error!("the client agent does not end in time");
+        if tokio::time::timeout(END_TIMEOUT, self.tracker.wait()).await.is_err() {
+            tracing::error!("timed out waiting for the client agent to shut down");
         }
         if kill && let Err(error) = crate::alloc::dir::unmount_all(&self.allocs.alloc_dir) {
-            tracing::warn!(%error, "directories for secrets stay mounted");
+            tracing::warn!(%error, "cannot unmount the secrets directories");
         }
         if let Err(error) = self.responder.store.flush().await {
             tracing::error!(%error, "cannot flush the client state");

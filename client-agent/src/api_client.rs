@@ -1,4 +1,4 @@
-//! Asks the cluster's API as tasks do: through the agent's own HTTP server, which knows the way to servers and nodes.
+//! Calls the cluster's API through the agent's own HTTP server, which forwards to servers and other nodes.
 
 use http::{HeaderMap, Request, StatusCode};
 use http_body_util::{BodyExt, Empty, Limited};
@@ -8,10 +8,10 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 use tokio_util::task::AbortOnDropHandle;
 
-/// Longest answer that is read as a whole, bytes.
+/// Size limit for a buffered response.
 const ANSWER_BYTES: usize = 32 << 20;
 
-/// An answer that has begun.
+/// A response whose body has not been read yet.
 pub(crate) struct Answer {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
@@ -20,14 +20,14 @@ pub(crate) struct Answer {
     connection: AbortOnDropHandle<()>,
 }
 
-/// Asks for a path with its query. `address` is where the agent's HTTP server listens.
+/// Sends a GET for a path and query. `address` is the agent's HTTP address.
 pub(crate) async fn get(address: &str, target: &str) -> Result<Answer, String> {
     let failed = |error: &dyn std::fmt::Display| format!("http://{address}{target}: {error}");
     let stream = TcpStream::connect(address).await.map_err(|error| failed(&error))?;
     let (mut sender, connection) =
         http1::handshake(TokioIo::new(stream)).await.map_err(|error| failed(&error))?;
     let connection = AbortOnDropHandle::new(tokio::spawn(async move {
-        // What goes wrong with it is told by the request.
+        // Connection errors surface in the request.
         let _ = connection.await;
     }));
     let request = Request::get(target).header(http::header::HOST, address).body(Empty::<bytes::Bytes>::new());
@@ -37,7 +37,7 @@ pub(crate) async fn get(address: &str, target: &str) -> Result<Answer, String> {
 }
 
 impl Answer {
-    /// The rest of the answer.
+    /// Reads the rest of the body.
     pub(crate) async fn whole(self) -> Result<Vec<u8>, String> {
         let Answer { body, connection: _connection, .. } = self;
         let read = Limited::new(body, ANSWER_BYTES).collect().await;

@@ -1,4 +1,4 @@
-//! Checks of an allocation's services: one task each, which asks at its interval and keeps the newest answer.
+//! Runs an allocation's service checks. Each has a tokio task that probes at its interval and stores the latest result.
 
 mod probe;
 mod status;
@@ -15,39 +15,37 @@ use crate::alloc::command::AllocCommand;
 use crate::clock::now_ns;
 use crate::services::CheckSpec;
 use probe::Answer;
-pub(crate) use probe::script::Tasks;
+pub(crate) use probe::script::ScriptTargets;
 use status::{Status, Tally};
 
-/// Shortest pause between two looks.
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
-/// A check that says nothing of its timeout.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone)]
 struct Held {
     spec: CheckSpec,
     status: Status,
-    /// Since when the status is what it is, ns since 1970.
+    /// When the status last changed, ns since 1970.
     since_ns: i64,
     status_code: u16,
     output: String,
     looked_at_ns: i64,
 }
 
-/// The newest answers, by id; shared with whoever asks for them.
+/// The latest result of each check, by id.
 #[derive(Default)]
 pub(crate) struct Results {
     held: Mutex<BTreeMap<String, Held>>,
     changed: Notify,
 }
 
-/// How the checks that decide on health stand together.
+/// The combined state of the checks that count for deployment health.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Standing {
-    /// All well since then, ns since 1970; 0 when there are none.
-    WellSince(i64),
-    /// One of them is not (yet).
-    NotWell,
+pub(crate) enum CheckHealth {
+    /// All have passed since this time, ns since 1970; 0 if there are none.
+    PassingSince(i64),
+    /// At least one is pending or failing.
+    NotPassing,
 }
 
 impl Results {
@@ -55,28 +53,27 @@ impl Results {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits for news.
+    /// Waits for a result to change.
     pub(crate) async fn changed(&self) {
         self.changed.notified().await;
     }
 
-    /// How they stand. Those that are there for readers alone (`on_update = "ignore"`) do not count, and some are well
-    /// with a warning, too.
-    pub(crate) fn standing(&self) -> Standing {
+    /// Checks with `on_update = "ignore"` do not count, and those that ignore warnings pass with one.
+    pub(crate) fn health(&self) -> CheckHealth {
         let held = self.lock();
         let mut since = 0;
         for check in held.values() {
             match (check.spec.check.on_update.as_str(), check.status) {
                 ("ignore", _) => continue,
                 (_, Status::Success) | ("ignore_warnings", Status::Warning) => {}
-                _ => return Standing::NotWell,
+                _ => return CheckHealth::NotPassing,
             }
             since = since.max(check.since_ns);
         }
-        Standing::WellSince(since)
+        CheckHealth::PassingSince(since)
     }
 
-    /// As `GET /v1/client/allocation/:id/checks` shows them; `null` without any.
+    /// The body of `GET /v1/client/allocation/:id/checks`; `null` without checks.
     pub(crate) fn json(&self) -> Value {
         let held = self.lock();
         if held.is_empty() {
@@ -112,22 +109,21 @@ fn shown(id: &str, held: &Held) -> Value {
     value
 }
 
-/// The checks of one allocation at work.
+/// The running checks of one allocation.
 pub(crate) struct Checks {
     results: Arc<Results>,
     tasks: BTreeMap<String, (CheckSpec, AbortOnDropHandle<()>)>,
     commands: mpsc::WeakSender<AllocCommand>,
-    beside: Arc<Tasks>,
+    script_targets: Arc<ScriptTargets>,
 }
 
 impl Checks {
-    /// `beside`: where checks that are commands are run.
-    pub(crate) fn new(commands: &mpsc::Sender<AllocCommand>, beside: Tasks) -> Self {
+    pub(crate) fn new(commands: &mpsc::Sender<AllocCommand>, script_targets: ScriptTargets) -> Self {
         Checks {
             results: Arc::default(),
             tasks: BTreeMap::new(),
             commands: commands.downgrade(),
-            beside: Arc::new(beside),
+            script_targets: Arc::new(script_targets),
         }
     }
 
@@ -135,7 +131,7 @@ impl Checks {
         Arc::clone(&self.results)
     }
 
-    /// Makes the checks at work those that are wanted.
+    /// Starts and stops checks so that exactly the `wanted` ones run.
     pub(crate) fn keep(&mut self, wanted: BTreeMap<String, CheckSpec>) {
         self.tasks.retain(|id, (spec, _)| {
             let stays = wanted.get(id) == Some(spec);
@@ -161,19 +157,19 @@ impl Checks {
                 spec: spec.clone(),
                 results: self.results(),
                 commands: self.commands.clone(),
-                beside: Arc::clone(&self.beside),
+                script_targets: Arc::clone(&self.script_targets),
             };
             self.tasks.insert(id, (spec, AbortOnDropHandle::new(tokio::spawn(watch.run()))));
         }
     }
 }
 
-/// One check at work.
+/// One running check.
 struct Watch {
     spec: CheckSpec,
     results: Arc<Results>,
     commands: mpsc::WeakSender<AllocCommand>,
-    beside: Arc<Tasks>,
+    script_targets: Arc<ScriptTargets>,
 }
 
 fn duration(ns: i64, least: Duration) -> Duration {
@@ -189,14 +185,15 @@ impl Watch {
         let mut tally = Tally::of(check);
         let (mut since_ns, mut failures) = (now_ns(), 0);
         loop {
-            let answer = match tokio::time::timeout(timeout, probe::ask(&self.spec, &self.beside)).await {
-                Ok(answer) => answer,
-                Err(_) => Answer::failure(format!("nomad: no answer within {}s", timeout.as_secs_f64())),
-            };
-            // What fails within its grace is still starting.
+            let answer =
+                match tokio::time::timeout(timeout, probe::ask(&self.spec, &self.script_targets)).await {
+                    Ok(answer) => answer,
+                    Err(_) => Answer::failure(format!("nomad: no answer within {}s", timeout.as_secs_f64())),
+                };
+            // Failures during the grace period do not count toward a restart.
             let counts = self.grace_is_over(since_ns);
             let status = self.note(&answer, &mut tally);
-            failures = if counts && self.is_ill(status) { failures + 1 } else { 0 };
+            failures = if counts && self.is_failing(status) { failures + 1 } else { 0 };
             if self.restart_is_due(failures) {
                 self.restart().await;
                 (since_ns, failures) = (now_ns(), 0);
@@ -205,7 +202,7 @@ impl Watch {
         }
     }
 
-    /// Keeps what a look came to, and says how the check stands now.
+    /// Stores a probe result and returns the check's status.
     fn note(&self, answer: &Answer, tally: &mut Tally) -> Status {
         let mut held = self.results.lock();
         let Some(held) = held.get_mut(&self.spec.id) else { return Status::Pending };
@@ -227,13 +224,13 @@ impl Watch {
         now_ns() >= since_ns.saturating_add(grace.map_or(1_000_000_000, |grace| grace.0))
     }
 
-    /// True for a status that restarts the task when it lasts.
-    fn is_ill(&self, status: Status) -> bool {
+    /// True for a status that counts toward `check_restart`.
+    fn is_failing(&self, status: Status) -> bool {
         let ignores = self.spec.check.check_restart.as_ref().is_some_and(|restart| restart.ignore_warnings);
         status == Status::Failure || (status == Status::Warning && !ignores)
     }
 
-    /// After as many failures in a row as `check_restart` allows.
+    /// True when consecutive failures have reached the `check_restart` limit.
     fn restart_is_due(&self, failures: i64) -> bool {
         let limit = self.spec.check.check_restart.as_ref().map_or(0, |restart| restart.limit);
         limit > 0 && failures >= limit
@@ -246,7 +243,7 @@ impl Watch {
         let why = format!("healthcheck: check {:?} unhealthy", self.spec.check.name);
         let command = AllocCommand::Restart { task, why, failure: true, reply };
         if commands.send(command).await.is_ok() {
-            // A task that does not run is restarted already, or has ended.
+            // An error means that the task is already restarting or has ended.
             let _ = answer.await;
         }
     }

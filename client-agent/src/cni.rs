@@ -1,8 +1,7 @@
-//! Networks that CNI plugins make: `network { mode = "cni/NAME" }` with a configuration of the operator's, and
-//! `mode = "bridge"` on machines without a Docker engine.
+//! CNI networks: `mode = "cni/NAME"` with an operator's configuration, and `mode = "bridge"` on hosts without Docker.
 //!
-//! Plugins must not attach a network twice and have to be told to give it up, so what they have made is noted below the
-//! allocation's directory, for this agent and the next.
+//! Plugins must be called once to attach and once to release, so the attachment is saved in the allocation directory,
+//! where it survives agent restarts.
 
 pub(crate) mod configuration;
 pub(crate) mod namespace;
@@ -20,21 +19,21 @@ use crate::alloc::dir::CONTROL;
 use configuration::Network;
 use plugin::{Call, Command};
 
-/// Below the allocation's control directory.
+/// The saved attachment, in the allocation's control directory.
 const FILE: &str = "network.json";
 /// The interface that tasks see.
 const INTERFACE: &str = "eth0";
 
-/// Where plugins and configurations lie, and what the bridge is like.
+/// CNI paths and bridge settings.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Directories with plugins, the first one first.
+    /// Plugin directories, in search order.
     pub plugins: Vec<PathBuf>,
     /// Directory with configurations.
     pub configurations: PathBuf,
     /// Name of the bridge for `mode = "bridge"`.
     pub bridge: String,
-    /// Its subnet.
+    /// Subnet of the bridge.
     pub subnet: String,
     /// An allocation reaches itself through its own published ports.
     pub hairpin: bool,
@@ -52,15 +51,15 @@ impl Default for Settings {
     }
 }
 
-/// What plugins have made for one allocation.
+/// One allocation's attachment to a network.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-struct Made {
+struct Attachment {
     network: Network,
     /// Path of the namespace.
     namespace: PathBuf,
     args: String,
     ports: Value,
-    /// What the last plugin answered.
+    /// The last plugin's result.
     result: Value,
 }
 
@@ -68,12 +67,11 @@ fn note(root: &Path) -> PathBuf {
     root.join(CONTROL).join(FILE)
 }
 
-fn noted(root: &Path) -> Option<Made> {
+fn noted(root: &Path) -> Option<Attachment> {
     serde_json::from_slice(&fs::read(note(root)).ok()?).ok()
 }
 
 impl Settings {
-    /// The network of that name.
     pub(crate) fn find(&self, name: &str) -> Result<Network, String> {
         let known = configuration::read(&self.configurations);
         let names: Vec<&str> = known.iter().map(|network| network.name.as_str()).collect();
@@ -83,8 +81,8 @@ impl Settings {
         })
     }
 
-    /// Attaches a namespace to a network, unless that is done already. The answer is the address inside; empty where
-    /// the plugins have given none.
+    /// Attaches a namespace to a network. Idempotent. Returns the allocation's address; empty if the plugins assigned
+    /// none.
     pub(crate) async fn attach(
         &self,
         network: Network,
@@ -92,50 +90,52 @@ impl Settings {
         root: &Path,
         namespace: &Path,
     ) -> Result<String, String> {
-        if let Some(made) = noted(root).filter(|made| made.namespace == namespace && namespace.exists()) {
-            return Ok(address(&made.result));
+        if let Some(attachment) =
+            noted(root).filter(|attachment| attachment.namespace == namespace && namespace.exists())
+        {
+            return Ok(address(&attachment.result));
         }
-        let mut made = Made {
+        let mut attachment = Attachment {
             network,
             namespace: namespace.to_owned(),
             args: args(alloc),
             ports: alloc.resources.ports.iter().map(port).collect(),
             result: Value::Null,
         };
-        // An agent that was killed meanwhile may have left half of it.
-        self.give_up(&made, alloc.id).await;
+        // A killed agent may have left a partial attachment.
+        self.release(&attachment, alloc.id).await;
         let loopback = serde_json::Map::from_iter([("type".to_owned(), "loopback".into())]);
-        let loopback = Call { interface: "lo", ..self.call(Command::Add, &made, alloc.id, &loopback) };
+        let loopback = Call { interface: "lo", ..self.call(Command::Add, &attachment, alloc.id, &loopback) };
         let mut attached = plugin::run(loopback).await.map(drop);
-        for own in &made.network.plugins {
+        for own in &attachment.network.plugins {
             if attached.is_ok() {
-                let answered = plugin::run(self.call(Command::Add, &made, alloc.id, own)).await;
-                attached = answered.map(|result| made.result = result);
+                let answered = plugin::run(self.call(Command::Add, &attachment, alloc.id, own)).await;
+                attached = answered.map(|result| attachment.result = result);
             }
         }
         if let Err(why) = attached {
-            self.give_up(&made, alloc.id).await;
-            return Err(format!("CNI network {:?}: {why}", made.network.name));
+            self.release(&attachment, alloc.id).await;
+            return Err(format!("CNI network {:?}: {why}", attachment.network.name));
         }
-        let written = serde_json::to_vec(&made).map_err(std::io::Error::other);
+        let written = serde_json::to_vec(&attachment).map_err(std::io::Error::other);
         written
             .and_then(|bytes| fs::write(note(root), bytes))
-            .map_err(|error| format!("cannot note the network: {error}"))?;
-        Ok(address(&made.result))
+            .map_err(|error| format!("cannot save the network state: {error}"))?;
+        Ok(address(&attachment.result))
     }
 
-    /// Has the plugins give up what they have made for an allocation, if there is anything.
+    /// Releases the allocation's attachment, if it has one.
     pub(crate) async fn detach(&self, alloc: AllocId, root: &Path) {
-        if let Some(made) = noted(root) {
-            self.give_up(&made, alloc).await;
+        if let Some(attachment) = noted(root) {
+            self.release(&attachment, alloc).await;
             let _ = fs::remove_file(note(root));
         }
     }
 
-    async fn give_up(&self, made: &Made, alloc: AllocId) {
-        for own in made.network.plugins.iter().rev() {
-            if let Err(why) = plugin::run(self.call(Command::Delete, made, alloc, own)).await {
-                tracing::debug!(%alloc, network = made.network.name, why, "a CNI plugin gives nothing up");
+    async fn release(&self, attachment: &Attachment, alloc: AllocId) {
+        for own in attachment.network.plugins.iter().rev() {
+            if let Err(why) = plugin::run(self.call(Command::Delete, attachment, alloc, own)).await {
+                tracing::debug!(%alloc, network = attachment.network.name, why, "CNI plugin failed to release the network");
             }
         }
     }
@@ -143,18 +143,18 @@ impl Settings {
     fn call(
         &self,
         command: Command,
-        made: &Made,
+        attachment: &Attachment,
         alloc: AllocId,
         own: &serde_json::Map<String, Value>,
     ) -> Call {
         let mut config = own.clone();
-        config.insert("name".to_owned(), made.network.name.clone().into());
-        config.insert("cniVersion".to_owned(), made.network.version.clone().into());
-        if !made.result.is_null() {
-            config.insert("prevResult".to_owned(), made.result.clone());
+        config.insert("name".to_owned(), attachment.network.name.clone().into());
+        config.insert("cniVersion".to_owned(), attachment.network.version.clone().into());
+        if !attachment.result.is_null() {
+            config.insert("prevResult".to_owned(), attachment.result.clone());
         }
         if own.get("capabilities").is_some_and(|known| known["portMappings"] == true) {
-            config.insert("runtimeConfig".to_owned(), json!({"portMappings": made.ports}));
+            config.insert("runtimeConfig".to_owned(), json!({"portMappings": attachment.ports}));
         }
         Call {
             command,
@@ -162,14 +162,14 @@ impl Settings {
             directories: self.plugins.clone(),
             container: alloc.to_string(),
             interface: INTERFACE,
-            namespace: made.namespace.clone(),
-            args: made.args.clone(),
+            namespace: attachment.namespace.clone(),
+            args: attachment.args.clone(),
             config: config.into(),
         }
     }
 }
 
-/// What plugins are told of the allocation, and what the job adds.
+/// `CNI_ARGS`: the allocation's identity plus the job's own arguments.
 fn args(alloc: &Allocation) -> String {
     let mut args = vec![
         ("IgnoreUnknown".to_owned(), "true".to_owned()),
@@ -191,7 +191,7 @@ fn port(port: &AllocatedPort) -> Value {
         .collect()
 }
 
-/// The first address of a result, without the length of its network.
+/// The first address of a result, without its prefix length.
 fn address(result: &Value) -> String {
     let address = result["ips"][0]["address"].as_str().unwrap_or_default();
     address.split('/').next().unwrap_or_default().to_owned()

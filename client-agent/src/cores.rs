@@ -1,7 +1,7 @@
-//! Which cores of this node tasks have to themselves, and which are left for all others.
+//! Tracks which CPU cores are reserved by tasks and which are shared.
 //!
-//! A task with cores of its own runs on those alone, and everything else keeps off them for as long as it runs. The
-//! scheduler has chosen them; here they are held while the task is at work.
+//! The scheduler assigns reserved cores. While the task runs, it is pinned to them and all other tasks are kept off
+//! them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,17 +11,17 @@ use tokio::sync::watch;
 
 type Held = BTreeMap<(AllocId, String), Vec<u16>>;
 
-/// The cores in use by tasks that have them to themselves.
+/// The reserved cores of all tasks.
 #[derive(Clone)]
 pub(crate) struct Cores(Arc<watch::Sender<Held>>);
 
-/// A task's cores; dropped, they are everybody's again.
-pub(crate) struct Hold {
+/// Releases a task's cores when dropped.
+pub(crate) struct CoreReservation {
     cores: Cores,
     key: (AllocId, String),
 }
 
-impl Drop for Hold {
+impl Drop for CoreReservation {
     fn drop(&mut self) {
         self.cores.0.send_modify(|held| {
             held.remove(&self.key);
@@ -36,22 +36,21 @@ impl Default for Cores {
 }
 
 impl Cores {
-    /// Takes cores for one task.
-    pub(crate) fn hold(&self, alloc: AllocId, task: &str, cores: &[u16]) -> Hold {
+    /// Reserves cores for one task.
+    pub(crate) fn hold(&self, alloc: AllocId, task: &str, cores: &[u16]) -> CoreReservation {
         let key = (alloc, task.to_owned());
         self.0.send_modify(|held| {
             held.insert(key.clone(), cores.to_vec());
         });
-        Hold { cores: self.clone(), key }
+        CoreReservation { cores: self.clone(), key }
     }
 
-    /// Told of every change.
     pub(crate) fn changes(&self) -> watch::Receiver<Held> {
         self.0.subscribe()
     }
 
-    /// What tasks without cores of their own may run on; empty when that is all of the node's. When none is left they
-    /// share with the others, since they have to run somewhere.
+    /// The cores for tasks without a reservation; empty means all. If every core is reserved, these tasks share all of
+    /// them.
     pub(crate) fn shared(&self, node: &Node) -> Vec<u16> {
         let held = self.0.borrow();
         let taken = |core: &u16| held.values().any(|cores| cores.contains(core));
@@ -63,7 +62,7 @@ impl Cores {
     }
 }
 
-/// Numbers as the kernel's lists show them: `0-2,5`.
+/// Formats cores as a kernel CPU list: `0-2,5`.
 pub(crate) fn list(cores: &[u16]) -> String {
     let mut runs: Vec<(u16, u16)> = Vec::new();
     for core in cores {
@@ -84,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_one_task_has_the_others_lack() {
+    fn reserved_cores_are_not_shared() {
         let (cores, mut node) = (Cores::default(), Node::default());
         node.resources.cpu_cores = 4;
         assert!(cores.shared(&node).is_empty());
@@ -101,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn lists() {
+    fn cores_format_as_ranges() {
         assert_eq!(list(&[0, 1, 2, 5, 7, 8]), "0-2,5,7-8");
         assert_eq!(list(&[]), "");
     }

@@ -1,4 +1,4 @@
-//! Ends what a stopped agent has left running. Tasks outlive their agent, which is not wanted where the node itself goes.
+//! Stops the tasks that a stopped agent has left running, for when the node itself is being removed.
 
 use std::path::Path;
 
@@ -9,19 +9,18 @@ use crate::driver::supervised;
 use crate::identity::{self, Identity};
 use crate::options::DockerSettings;
 
-/// Why tasks may still run.
 #[derive(Debug, thiserror::Error)]
 pub enum EndTasksError {
     /// The node's directories cannot be used, or an agent uses them.
     #[error(transparent)]
     State(#[from] StartError),
-    /// The engine does not end its containers.
+    /// Docker failed to stop the containers.
     #[error("cannot end the node's containers: {0}")]
     Containers(String),
 }
 
-/// Ends the tasks of the node whose state is in `state_dir` and takes away what is mounted for them. Directories and
-/// state stay: the next agent starts the tasks again if the servers still want them.
+/// Stops the tasks of the node in `state_dir` and unmounts their file systems. Directories and state stay, so the next
+/// agent restarts the tasks if the servers still want them.
 pub async fn end_tasks(
     state_dir: &Path,
     alloc_dir: &Path,

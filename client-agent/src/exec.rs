@@ -1,5 +1,5 @@
-//! `/v1/client/allocation/:id/exec`: a command beside a running task, in its directory and environment, talked to in
-//! JSON messages, with or without a terminal.
+//! `/v1/client/allocation/:id/exec`: runs a command in a task and exchanges its input and output as JSON messages, with
+//! or without a terminal.
 
 mod finish;
 mod process;
@@ -19,7 +19,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::directory::Listing;
+use crate::alloc_registry::Listing;
 use crate::driver::{ExecCommand, TaskConfig};
 use crate::fs::find;
 use crate::http::HttpAnswer;
@@ -34,15 +34,14 @@ pub(crate) use process::{ExecChild, ExecProcess, ExecSpec, Inlet, InputLine, spa
 const CHUNK_BYTES: usize = 16 << 10;
 /// Messages that wait for the reader.
 const MESSAGES_MAX: usize = 16;
-/// Words and bytes of a command.
+/// Limits on a command's arguments and bytes.
 const WORDS_MAX: usize = 4096;
 /// How long output may still come after its command has ended.
 const DRAIN: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// One message of the client.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Said {
+struct ClientMessage {
     stdin: Option<Stdin>,
     tty_size: Option<TtySize>,
 }
@@ -61,7 +60,7 @@ struct TtySize {
     width: u16,
 }
 
-/// What the client says, message by message; taking one makes room for the next.
+/// The client's messages. Receiving one lets the client send another.
 pub(crate) type Input = mpsc::Receiver<Bytes>;
 
 fn refuse<T>(status: u16, text: impl Into<String>) -> Result<T, FsError> {
@@ -100,7 +99,7 @@ fn action_of(
     Ok(variables.words(&action.command, &action.args))
 }
 
-/// Begins a conversation. The answer's body is the output, one message at a time.
+/// Starts an exec stream. Each chunk of the response body is one message.
 pub(crate) async fn answer(
     responder: &Arc<Responder>,
     alloc: &str,
@@ -153,13 +152,13 @@ async fn begin(
     if !action.is_empty() {
         asked.command = action_of(responder, &site, &config, action)?;
     }
-    // The original's drivers are processes of their own; people know the words in front from there.
+    // Nomad adds this prefix, because its drivers are gRPC plugins.
     let failed = |error| FsError::new(500, format!("rpc error: code = Unknown desc = {error}"));
     let process = driver.exec(config, asked).await.map_err(failed)?;
     let (sender, messages) = mpsc::channel(MESSAGES_MAX);
     let cancel = responder.cancel.clone();
     tokio::spawn(async move {
-        // Dropping the process ends it, whatever it was doing.
+        // Cancellation drops the process, which kills it.
         let _ = cancel.run_until_cancelled(converse(process, listing, task, input, sender)).await;
     });
     let body = ReceiverStream::new(messages).boxed();
@@ -170,10 +169,10 @@ async fn say(messages: &mpsc::Sender<Bytes>, message: Value) -> bool {
     messages.send(Bytes::from(message.to_string())).await.is_ok()
 }
 
-/// Carries one stream of output; at its end says so.
+/// Forwards one output stream, followed by a close message.
 async fn pump(mut from: Box<dyn AsyncRead + Send + Unpin>, name: &'static str, to: mpsc::Sender<Bytes>) {
     let mut bytes = vec![0; CHUNK_BYTES];
-    // A terminal whose last process is gone answers with an error: that is its end.
+    // A pty returns an error instead of EOF after its last process exits.
     while let Ok(length @ 1..) = from.read(&mut bytes).await {
         let data = STANDARD.encode(bytes.get(..length).unwrap_or_default());
         if !say(&to, json!({name: {"data": data}})).await {
@@ -185,13 +184,13 @@ async fn pump(mut from: Box<dyn AsyncRead + Send + Unpin>, name: &'static str, t
 
 async fn feed(mut input: Input, mut process: Box<dyn Inlet>) {
     while let Some(message) = input.recv().await {
-        let Ok(said) = serde_json::from_slice::<Said>(&message) else { continue };
+        let Ok(said) = serde_json::from_slice::<ClientMessage>(&message) else { continue };
         if let Some(size) = said.tty_size {
             process.resize(size.height, size.width).await;
         }
         let Some(stdin) = said.stdin else { continue };
         let data = stdin.data.and_then(|data| STANDARD.decode(data).ok()).unwrap_or_default();
-        // A process that does not read any more will end or be ended; nobody is helped by an error here.
+        // The process has closed its input. That is not an error for the client.
         if !data.is_empty() && process.write_all(&data).await.is_err() {
             process.close().await;
         }
@@ -232,7 +231,7 @@ async fn converse(
             return;
         }
     };
-    // What it wrote last is still on its way; a descendant that keeps the output open does not hold the answer up.
+    // Wait briefly for remaining output. A descendant may keep the pipe open, so there is a timeout.
     let all = futures::future::join_all(pumps.iter_mut());
     let _ = tokio::time::timeout(DRAIN, all).await;
     pumps.iter().for_each(tokio::task::JoinHandle::abort);

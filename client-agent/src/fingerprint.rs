@@ -1,6 +1,6 @@
-//! What this host has, as attributes and resources of its node. Read once, when the agent starts.
+//! Detects the host's attributes and resources, once at startup.
 //!
-//! Keys are what `${attr.KEY}` in job files expects.
+//! Attribute keys are those of `${attr.KEY}` in job files.
 
 mod cgroup;
 mod cni;
@@ -60,7 +60,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     node
 }
 
-/// Adds what its drivers say of themselves.
+/// Adds the drivers' fingerprints.
 pub(crate) async fn drivers(mut node: Node, drivers: &Drivers) -> Node {
     for driver in drivers.iter() {
         let info = driver.fingerprint(now_ns()).await;
@@ -70,7 +70,7 @@ pub(crate) async fn drivers(mut node: Node, drivers: &Drivers) -> Node {
     node
 }
 
-/// Sets an attribute; nothing is better than an empty one.
+/// Sets an attribute unless the value is empty.
 fn put(attributes: &mut Attributes, key: &str, value: impl ToString) {
     let value = value.to_string();
     if !value.is_empty() {
@@ -84,7 +84,7 @@ mod tests {
     use crate::driver::NodeFacts;
 
     #[tokio::test]
-    async fn a_host_has_what_every_job_may_ask_for() {
+    async fn host_has_the_standard_attributes() {
         let dir = tempfile::tempdir().unwrap();
         let options = Options {
             raw_exec_enabled: true,

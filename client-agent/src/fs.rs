@@ -1,4 +1,4 @@
-//! `/v1/client/fs/…`: the files of an allocation, listed, described, read and followed. Access is decided before.
+//! `/v1/client/fs/…`: lists, describes, reads and streams an allocation's files. The caller authorizes requests.
 
 pub(crate) mod content_type;
 mod mode;
@@ -11,15 +11,14 @@ use model::AllocId;
 use proto::fs_request::{FsError, FsRequest};
 use serde_json::Value;
 
-use crate::directory::Listing;
+use crate::alloc_registry::Listing;
 use crate::http::HttpAnswer;
 use crate::http::query::Query;
 use crate::http::responder::Responder;
 use crate::logs;
 use tree::Tree;
 
-/// Answers a request for files. Errors carry their own status; what clients are told of those of `cat` and `readat` is
-/// the affair of whoever speaks HTTP with them.
+/// Handles a file request. Errors carry a status, which the HTTP layer may change for `cat` and `readat`.
 pub(crate) async fn answer(responder: &Arc<Responder>, what: &str, alloc: &str, query: &Query) -> HttpAnswer {
     let answered = match FsRequest::read(what, alloc, |name| query.get(name)) {
         Ok(request) => carry_out(responder, alloc, request).await,
@@ -32,7 +31,7 @@ pub(crate) async fn answer(responder: &Arc<Responder>, what: &str, alloc: &str, 
 pub(crate) fn find(responder: &Responder, alloc: &str) -> Result<Arc<Listing>, FsError> {
     let unknown = || FsError::new(404, format!("Unknown allocation {alloc:?}"));
     let id = alloc.parse::<AllocId>().map_err(|_| unknown())?;
-    responder.directory.get(id).ok_or_else(unknown)
+    responder.registry.get(id).ok_or_else(unknown)
 }
 
 async fn carry_out(
@@ -58,14 +57,14 @@ async fn carry_out(
             read::frames(responder, &listing, path, offset, from_end, follow).await
         }
         FsRequest::Logs { task, kind, follow, plain, offset, from_end } => {
-            let wanted = logs::Wanted { task, kind, follow, plain, offset, from_end };
+            let wanted = logs::LogRequest { task, kind, follow, plain, offset, from_end };
             let log = logs::Log::open(listing, wanted)?;
             Ok(HttpAnswer::stream(!plain, log.follow(responder)))
         }
     }
 }
 
-/// Touches the disk where that holds nobody up.
+/// Runs file I/O on a blocking thread.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, FsError> + Send + 'static,
 ) -> Result<T, FsError> {

@@ -6,18 +6,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::AllocId;
 use nix::sys::statvfs::statvfs;
 use tokio::sync::oneshot;
 
 use crate::alloc::command::AllocCommand;
-use crate::alloc::means::AllocMeans;
+use crate::alloc::context::AllocContext;
+use crate::alloc_registry::Listing;
 use crate::clock::now_ns;
-use crate::directory::Listing;
 
-/// Pause between two looks when `gc_interval` is 0.
-const USUAL_INTERVAL: Duration = Duration::from_secs(60);
-/// Longest time that an allocation is left alone after its end, to give up its network.
+/// Used when `gc_interval` is 0.
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(60);
+/// Maximum delay after an allocation ends, to let it release its network.
 const SETTLING: Duration = Duration::from_secs(10);
 /// How long a `sticky` or `migrate` disk waits for its successor: the longest usual delay of a rescheduling.
 const HANDOVER: Duration = Duration::from_secs(60 * 60);
@@ -25,33 +24,31 @@ const HANDOVER: Duration = Duration::from_secs(60 * 60);
 /// The keys `client.gc_*`.
 #[derive(Debug, Clone, Copy)]
 pub struct GcLimits {
-    /// Pause between two looks.
     pub interval: Duration,
     /// Allocations of the node, running ones included; 0 for no limit.
     pub max_allocs: usize,
-    /// Use of the disk that allocations are on; 0 for no limit.
+    /// Disk usage threshold; 0 for no limit.
     pub disk_percent: f64,
-    /// Use of its inodes; 0 for no limit.
+    /// Inode usage threshold; 0 for no limit.
     pub inode_percent: f64,
     /// Allocations that are removed at the same time.
     pub at_once: usize,
 }
 
-/// Looks at every interval, for ever.
-pub(crate) async fn watch(means: Arc<AllocMeans>, limits: GcLimits) {
-    let interval = if limits.interval.is_zero() { USUAL_INTERVAL } else { limits.interval };
+/// Collects at every interval. Never returns.
+pub(crate) async fn watch(context: Arc<AllocContext>, limits: GcLimits) {
+    let interval = if limits.interval.is_zero() { DEFAULT_INTERVAL } else { limits.interval };
     loop {
         tokio::time::sleep(interval).await;
-        let mut ended = means.directory.all();
+        let mut ended = context.registry.all();
         let mut count = ended.len();
         ended.retain(|(_, listing)| may_go(listing, interval.min(SETTLING)));
         ended.sort_by_cached_key(|(_, listing)| ended_at_ns(listing));
         while !ended.is_empty()
-            && let Some((key, excess)) = limits.exceeded(count, &means.alloc_dir)
+            && let Some((key, excess)) = limits.exceeded(count, &context.alloc_dir)
         {
             let batch = excess.min(limits.at_once).clamp(1, ended.len());
-            let removals: Vec<_> =
-                ended.drain(..batch).map(|(id, listing)| remove(id, listing, key)).collect();
+            let removals: Vec<_> = ended.drain(..batch).map(|(_, listing)| remove(listing, key)).collect();
             futures::future::join_all(removals).await;
             count -= batch;
         }
@@ -90,13 +87,15 @@ fn ended_at_ns(listing: &Listing) -> i64 {
     listing.update.borrow().task_states.values().map(|task| task.finished_at_ns).max().unwrap_or(0)
 }
 
-async fn remove(id: AllocId, listing: Arc<Listing>, limit: &str) {
+async fn remove(listing: Arc<Listing>, limit: &str) {
     let (reply, answer) = oneshot::channel();
-    // An allocation that the servers have forgotten meanwhile removes itself, and drops the question.
+    // If the allocation is already being removed, the reply channel is dropped.
     let _ = listing.commands.send(AllocCommand::Collect(reply)).await;
     match answer.await {
-        Ok(Ok(())) => tracing::info!(alloc = %id, limit, "the files of an ended allocation are removed"),
-        Ok(Err(error)) => tracing::warn!(alloc = %id, error, "cannot remove an ended allocation"),
+        Ok(Ok(())) => log_alloc!(info, listing.alloc.borrow().clone(), limit, "garbage-collected allocation"),
+        Ok(Err(error)) => {
+            log_alloc!(warn, listing.alloc.borrow().clone(), error, "cannot garbage-collect the allocation")
+        }
         Err(_dropped) => {}
     }
 }

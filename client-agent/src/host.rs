@@ -1,4 +1,4 @@
-//! What tasks are told of this machine: the node, its region, the agent's environment, free cores.
+//! Host information shared by tasks and HTTP handlers.
 
 use std::collections::BTreeMap;
 
@@ -6,17 +6,13 @@ use crate::cores::Cores;
 use crate::metrics::tally::Tallies;
 use crate::node::LiveNode;
 
-/// This machine as tasks and requests see it.
 pub(crate) struct Host {
-    /// The node as servers know it.
     pub(crate) node: LiveNode,
-    /// Region of the node.
     pub(crate) region: String,
     /// Environment that tasks without a root of their own inherit.
     pub(crate) env: BTreeMap<String, String>,
-    /// Cores that tasks have to themselves.
     pub(crate) cores: Cores,
-    /// Starts of tasks and kills for lack of memory.
+    /// Counts of task starts and OOM kills.
     pub(crate) tallies: Tallies,
 }
 

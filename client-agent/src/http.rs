@@ -1,6 +1,7 @@
-//! The agent's own `/v1/client` paths and its log, asked over its session or by its own HTTP server. Access is decided before.
+//! Routes `/v1/client` and log monitor requests, which arrive over the session or the agent's HTTP server. The caller
+//! authorizes them.
 //!
-//! What is not built says so with status 501.
+//! Unsupported routes return 501.
 
 mod alloc;
 mod monitor;
@@ -22,42 +23,36 @@ use responder::Responder;
 const TEXT: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
 
-/// An answer whose body may go on for as long as it is read.
+/// A response with a streaming body.
 pub struct HttpAnswer {
-    /// HTTP status.
     pub status: u16,
-    /// Content type of the body.
     pub content_type: String,
-    /// The body, chunk by chunk. Dropping it ends whatever produces it.
+    /// Dropping the stream cancels its producer.
     pub body: BoxStream<'static, Bytes>,
 }
 
 impl HttpAnswer {
-    /// A whole text.
     pub(crate) fn text(status: u16, text: impl Into<String>) -> Self {
         let text: String = text.into();
         let body = stream::iter([Bytes::from(text)]).boxed();
         HttpAnswer { status, content_type: TEXT.to_owned(), body }
     }
 
-    /// A whole JSON value.
     pub(crate) fn json(value: &serde_json::Value) -> Self {
         let body = stream::iter([Bytes::from(value.to_string())]).boxed();
         HttpAnswer { status: 200, content_type: JSON.to_owned(), body }
     }
 
-    /// Nothing, and all is well.
+    /// A successful response without a body.
     pub(crate) fn empty() -> Self {
         HttpAnswer { status: 200, content_type: String::new(), body: stream::empty().boxed() }
     }
 
-    /// A stream of chunks.
     pub(crate) fn stream(json: bool, body: BoxStream<'static, Bytes>) -> Self {
         HttpAnswer { status: 200, content_type: if json { JSON } else { TEXT }.to_owned(), body }
     }
 }
 
-/// Answers one request.
 pub(crate) async fn answer(
     responder: &Arc<Responder>,
     method: &str,
@@ -101,7 +96,7 @@ pub(crate) async fn answer(
     }
 }
 
-/// Begins a conversation: the input comes message by message, and every chunk of the answer's body is one message.
+/// Opens a bidirectional stream. Each input item and each chunk of the response body is one message.
 pub(crate) async fn converse(responder: &Arc<Responder>, target: &str, input: exec::Input) -> HttpAnswer {
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
     let parts: Vec<&str> = path.strip_prefix("/v1/client/").unwrap_or_default().split('/').collect();

@@ -1,44 +1,31 @@
-//! Who this node is: an id for everybody and a secret for the servers alone, both kept in the state directory.
+//! The node's id and secret, stored in the state directory.
 //!
-//! They are plain files beside the store, because a damaged store must not turn the node into another one.
+//! They are plain files outside the store, so that a damaged store does not change the node's identity.
 
 use std::fs;
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use model::NodeId;
 use uuid::Uuid;
 
-/// File that holds the node's id.
+use crate::durable_file;
+
 pub(crate) const ID_FILE: &str = "client-id";
-/// File that holds the node's secret.
 pub(crate) const SECRET_FILE: &str = "secret-id";
 
-/// Why the node does not know who it is.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// The file system says no.
-    #[error("cannot keep the node's identity in {path}: {source}")]
-    Io {
-        /// The file.
-        path: PathBuf,
-        /// What the file system says.
-        source: std::io::Error,
-    },
-    /// A file holds something else than an id.
+    #[error("cannot read or write the node's identity in {path}: {source}")]
+    Io { path: PathBuf, source: std::io::Error },
+    /// The file does not contain a valid UUID.
     #[error("{path} does not hold a UUID; restore it, or remove it to become a new node")]
-    Invalid {
-        /// The file.
-        path: PathBuf,
-    },
+    Invalid { path: PathBuf },
 }
 
 /// A node's id and secret. The secret is never logged.
 pub(crate) struct Identity {
-    /// The id.
     pub(crate) id: NodeId,
-    /// What proves to the servers that it is this node.
+    /// Authenticates the node to the servers.
     pub(crate) secret: String,
 }
 
@@ -60,16 +47,7 @@ fn read_or_mint(path: &Path) -> Result<Uuid, IdentityError> {
         }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             let minted = runtime::Mint::random().uuid();
-            let temporary = path.with_extension("new");
-            let mut options = fs::OpenOptions::new();
-            let mut file =
-                options.write(true).create(true).truncate(true).mode(0o600).open(&temporary).map_err(io)?;
-            file.write_all(minted.to_string().as_bytes()).map_err(io)?;
-            file.sync_all().map_err(io)?;
-            fs::rename(&temporary, path).map_err(io)?;
-            if let Some(parent) = path.parent() {
-                fs::File::open(parent).and_then(|dir| dir.sync_all()).map_err(io)?;
-            }
+            durable_file::write(path, minted.to_string().as_bytes(), 0o600).map_err(io)?;
             Ok(minted)
         }
         Err(error) => Err(io(error)),

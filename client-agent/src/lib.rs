@@ -1,18 +1,22 @@
 //! The client agent: registers its node, keeps a session with a server and runs allocations.
 //!
-//! It knows protobuf's side of servers and nothing of their state, and it never decides where something runs. What it
-//! starts outlives it: see `supervisor.rs`. It is meant to be killed at any instant.
+//! It knows the servers only through `proto` and makes no placement decisions. It can be killed at any moment, and its
+//! tasks keep running. See `docs/design/client-agent.md`.
+
+#[macro_use]
+mod log_macros;
 
 mod agent;
 mod alloc;
-mod answers;
+mod alloc_registry;
+mod allocations;
 mod api_client;
 mod checks;
 mod clock;
 mod cni;
 mod cores;
-mod directory;
 mod driver;
+mod durable_file;
 mod end_tasks;
 mod exec;
 mod fingerprint;
@@ -31,7 +35,6 @@ mod options;
 mod outbox;
 pub mod reconcile;
 mod resolve;
-mod roster;
 mod services;
 mod session;
 mod signing;
@@ -39,6 +42,7 @@ mod stats;
 mod store;
 mod supervisor;
 mod task;
+mod template_data;
 mod templates;
 mod volumes;
 

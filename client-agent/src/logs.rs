@@ -17,24 +17,22 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::directory::Listing;
+use crate::alloc_registry::Listing;
 use crate::http::responder::Responder;
-use crate::supervisor::beneath::Beneath;
-use crate::supervisor::pump::numbers;
+use crate::supervisor::log_writer::numbers;
+use crate::supervisor::open_beneath::Beneath;
 
 /// Largest piece of a log in one frame, bytes.
 const CHUNK_BYTES: usize = 64 << 10;
-/// How often a file that has been read to its end is looked at again.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// A quiet stream says `{}` this often, so that the reader knows that it lives.
+/// How often to check for new data at the end of the log.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// An idle stream sends `{}` at this interval.
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
 /// Frames that wait for the reader.
 const FRAMES_MAX: usize = 8;
 
-/// What is asked of a log.
 #[derive(Debug, Clone)]
-pub(crate) struct Wanted {
-    /// The task.
+pub(crate) struct LogRequest {
     pub(crate) task: String,
     /// `stdout` or `stderr`.
     pub(crate) kind: &'static str,
@@ -59,8 +57,7 @@ pub(crate) struct Log {
     offset: u64,
 }
 
-/// A place in the log files.
-struct Place {
+struct LogPosition {
     number: u64,
     offset: u64,
     file: Option<File>,
@@ -68,8 +65,8 @@ struct Place {
 
 impl Log {
     /// Finds the log of a task.
-    pub(crate) fn open(listing: Arc<Listing>, wanted: Wanted) -> Result<Self, FsError> {
-        let Wanted { task, kind, follow, plain, offset, from_end } = wanted;
+    pub(crate) fn open(listing: Arc<Listing>, wanted: LogRequest) -> Result<Self, FsError> {
+        let LogRequest { task, kind, follow, plain, offset, from_end } = wanted;
         if !listing.tasks.contains(&task) {
             return Err(FsError::new(400, format!("unknown task name {task:?}")));
         }
@@ -103,7 +100,7 @@ impl Log {
     }
 
     /// Where reading begins. An offset of 0 from the end is the whole log, as recorded.
-    fn begin(&self) -> Place {
+    fn begin(&self) -> LogPosition {
         let sizes: Vec<(u64, u64)> = self
             .files()
             .into_iter()
@@ -119,15 +116,15 @@ impl Log {
         };
         for (position, (number, size)) in sizes.iter().enumerate() {
             if skip < *size || position + 1 == sizes.len() {
-                return Place { number: *number, offset: skip, file: None };
+                return LogPosition { number: *number, offset: skip, file: None };
             }
             skip -= size;
         }
-        Place { number: 0, offset: 0, file: None }
+        LogPosition { number: 0, offset: 0, file: None }
     }
 
-    /// Reads on; `None` at the end of what there is.
-    fn read(&self, place: &mut Place) -> Option<(Vec<u8>, u64)> {
+    /// Reads the next chunk; `None` at the current end of the log.
+    fn read(&self, place: &mut LogPosition) -> Option<(Vec<u8>, u64)> {
         loop {
             if place.file.is_none() {
                 let mut file = self.open_file(place.number).ok();
@@ -148,7 +145,7 @@ impl Log {
             }
             // Only a file that has a successor is finished.
             let next = self.files().into_iter().find(|number| *number > place.number)?;
-            *place = Place { number: next, offset: 0, file: None };
+            *place = LogPosition { number: next, offset: 0, file: None };
         }
     }
 
@@ -157,7 +154,7 @@ impl Log {
         let (sender, frames) = mpsc::channel(FRAMES_MAX);
         let cancel = responder.cancel.clone();
         tokio::spawn(async move {
-            // Either way nobody reads on.
+            // The stream ends when the client disconnects or the agent stops.
             let _ = cancel.run_until_cancelled(self.pump(sender)).await;
         });
         ReceiverStream::new(frames).boxed()
@@ -167,7 +164,7 @@ impl Log {
         let mut place = self.begin();
         let mut beat = Instant::now() + HEARTBEAT_EVERY;
         loop {
-            // Asked before reading: what a dead task wrote is then all there.
+            // Check before reading, so that the read includes all output of a dead task.
             let dead = self.task_dead();
             while let Some((bytes, number)) = self.read(&mut place) {
                 if frames.send(self.frame(bytes, number, place.offset)).await.is_err() {
@@ -184,7 +181,7 @@ impl Log {
                 }
                 beat = Instant::now() + HEARTBEAT_EVERY;
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

@@ -21,9 +21,9 @@ use crate::stats::recent::Recent;
 use crate::{api_client, stats};
 
 /// How long a scrape waits for the host's disks, and again for the drivers. Prometheus gives up after 10 s.
-const MEASURE_PATIENCE: Duration = Duration::from_secs(4);
+const MEASURE_TIMEOUT: Duration = Duration::from_secs(4);
 /// How long a scrape waits for the servers.
-const SERVER_PATIENCE: Duration = Duration::from_millis(500);
+const SERVER_TIMEOUT: Duration = Duration::from_millis(500);
 /// Allocations that are measured at a time.
 const ALLOCS_AT_ONCE: usize = 8;
 
@@ -33,34 +33,34 @@ pub(crate) struct ClientMetrics {
     runtime: Handle,
     usage: Arc<Recent<BTreeMap<AllocId, Value>>>,
     /// The servers' last answer, which stays while they cannot be reached.
-    standing: Mutex<Standing>,
+    node_status: Mutex<NodeStatus>,
 }
 
 /// The labels of a node that only the servers know.
 #[derive(Clone, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Standing {
+struct NodeStatus {
     status: String,
     scheduling_eligibility: String,
 }
 
 impl Collector for ClientMetrics {
     fn collect(&self, scrape: &mut Scrape) {
-        let (node, standing) = (self.responder.host.node.now(), self.standing());
+        let (node, node_status) = (self.responder.host.node.now(), self.node_status());
         let id = node.id.text();
         let labels = [
             ("node_id", id.as_str()),
             ("datacenter", &node.datacenter),
             ("node_class", if node.node_class.is_empty() { "none" } else { &node.node_class }),
             ("node_pool", &node.node_pool),
-            ("node_status", &standing.status),
-            ("node_scheduling_eligibility", &standing.scheduling_eligibility),
+            ("node_status", &node_status.status),
+            ("node_scheduling_eligibility", &node_status.scheduling_eligibility),
         ];
-        node::collect(&node, &self.responder.directory, &scrape.labels(labels), scrape);
+        node::collect(&node, &self.responder.registry, &scrape.labels(labels), scrape);
         let responder = Arc::clone(&self.responder);
         if scrape.telemetry().publish_node_metrics
             && let Some(stats) =
-                self.wait(MEASURE_PATIENCE, async move { stats::host::host(&responder).await })
+                self.wait(MEASURE_TIMEOUT, async move { stats::host::host(&responder).await })
         {
             host::collect(&self.responder, &stats, &labels, scrape);
         }
@@ -72,34 +72,35 @@ impl Collector for ClientMetrics {
 impl ClientMetrics {
     /// Adds the agent to the metrics of this process until the result is dropped.
     pub(crate) fn register(responder: &Arc<Responder>, interval: Duration) -> Arc<Self> {
-        let standing = Standing { status: "initializing".into(), scheduling_eligibility: "eligible".into() };
+        let node_status =
+            NodeStatus { status: "initializing".into(), scheduling_eligibility: "eligible".into() };
         let collector = Arc::new(ClientMetrics {
             responder: Arc::clone(responder),
             runtime: Handle::current(),
             usage: Arc::new(Recent::new(interval)),
-            standing: Mutex::new(standing),
+            node_status: Mutex::new(node_status),
         });
         Metrics::global().register(&collector);
         collector
     }
 
-    fn standing(&self) -> Standing {
+    fn node_status(&self) -> NodeStatus {
         let node = self.responder.host.node.now();
-        let answer = self.wait(SERVER_PATIENCE, async move {
+        let answer = self.wait(SERVER_TIMEOUT, async move {
             let answer =
                 api_client::get(&node.http_addr, &format!("/v1/node/{}?stale", node.id)).await.ok()?;
             serde_json::from_slice(&answer.whole().await.ok()?).ok()
         });
-        let mut last = self.standing.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(standing) = answer.flatten() {
-            *last = standing;
+        let mut last = self.node_status.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(node_status) = answer.flatten() {
+            *last = node_status;
         }
         last.clone()
     }
 
     fn usage(&self) -> Option<Arc<BTreeMap<AllocId, Value>>> {
         let mut measurements = Vec::new();
-        for (id, listing) in self.responder.directory.all() {
+        for (id, listing) in self.responder.registry.all() {
             if !listing.update.borrow().client_status.terminal() {
                 let responder = Arc::clone(&self.responder);
                 measurements
@@ -108,17 +109,17 @@ impl ClientMetrics {
         }
         let all = futures::stream::iter(measurements).buffer_unordered(ALLOCS_AT_ONCE).collect();
         let recent = Arc::clone(&self.usage);
-        self.wait(MEASURE_PATIENCE, async move { recent.or_measure(all).await })
+        self.wait(MEASURE_TIMEOUT, async move { recent.or_measure(all).await })
     }
 
-    /// Blocks until the agent's runtime has done the work; `None` when that takes too long.
+    /// Runs `work` on the agent's runtime and blocks for the result; `None` on timeout.
     fn wait<T: Send + 'static>(
         &self,
-        patience: Duration,
+        timeout: Duration,
         work: impl Future<Output = T> + Send + 'static,
     ) -> Option<T> {
         let (done, result) = mpsc::channel();
         let task = self.runtime.spawn(async move { done.send(work.await).is_ok() });
-        result.recv_timeout(patience).inspect_err(|_| task.abort()).ok()
+        result.recv_timeout(timeout).inspect_err(|_| task.abort()).ok()
     }
 }

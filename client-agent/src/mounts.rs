@@ -1,5 +1,5 @@
-//! File systems that tasks were given below a directory. A directory is removed only without them, and an agent that is
-//! started again expects its tasks' ones, so it leaves them mounted when it ends.
+//! Finds and unmounts the mounts below a directory, which is required before removing it. The agent leaves task mounts
+//! in place when it exits, because the next agent expects them.
 
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStringExt;
@@ -7,25 +7,25 @@ use std::path::{Path, PathBuf};
 
 use nix::mount::{MntFlags, umount2};
 
-/// Where this process has file systems, in the order in which they were mounted.
+/// This process's mount points, in mount order.
 pub(crate) fn points() -> Vec<PathBuf> {
     let mounts = std::fs::read("/proc/self/mounts").unwrap_or_default();
     let lines = mounts.split(|byte| *byte == b'\n');
     lines.filter_map(|line| Some(unescaped(line.split(|byte| *byte == b' ').nth(1)?))).collect()
 }
 
-/// Unmounts everything below `dir`. What this process may not unmount stays, and removing the directory will say so.
+/// Unmounts everything below `dir`. Failures surface when the directory is removed.
 pub fn detach_below(dir: &Path) {
     let Ok(dir) = dir.canonicalize() else { return };
     let below: Vec<PathBuf> =
         points().into_iter().filter(|place| place.starts_with(&dir) && *place != dir).collect();
-    // The last one may lie within an earlier one.
+    // Reverse order, because later mounts may be nested in earlier ones.
     for place in below.iter().rev() {
         let _ = umount2(place, MntFlags::MNT_DETACH | MntFlags::UMOUNT_NOFOLLOW);
     }
 }
 
-/// A path as the kernel lists it: blanks and backslashes are three octal digits behind a backslash.
+/// Decodes the kernel's octal escapes in a mount path.
 fn unescaped(text: &[u8]) -> PathBuf {
     let (mut path, mut rest) = (Vec::with_capacity(text.len()), text);
     while let Some((&byte, tail)) = rest.split_first() {

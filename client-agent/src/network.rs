@@ -1,8 +1,8 @@
-//! Networks of allocations: what `network { mode = "bridge" }` and `"none"` give the tasks of a group.
+//! Allocation networks for `mode = "bridge"`, `"none"` and `"cni/…"`.
 //!
-//! A network is held by a container that does nothing, so it outlives the agent and needs no program on the machine
-//! beside the engine. Tasks join it, whatever their driver. Where there is no engine, or the job names a network of the
-//! operator's, a namespace that is bound to a file holds it, and CNI plugins furnish it.
+//! With Docker, an idle container holds the namespace, so it outlives the agent and needs no other host programs. Tasks
+//! of any driver join it. Without Docker, or for a CNI network, the namespace is bound to a file and CNI plugins
+//! configure it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,21 +17,19 @@ use crate::options::BridgeNetwork;
 use crate::task::interpolate::Variables;
 use crate::task::resolver::Dns;
 
-/// The network that an allocation's tasks live in.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AllocNetwork {
-    /// As drivers are told.
     pub(crate) task: TaskNetwork,
-    /// Address inside; empty in the machine's own network.
+    /// The allocation's own address; empty on the host network.
     pub(crate) ip: String,
 }
 
-/// What a network is made of.
+/// The parameters of a network to create.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NetworkPlan {
-    /// Nothing reaches it, and it reaches nothing.
+    /// No connectivity (`mode = "none"`).
     pub(crate) isolated: bool,
-    /// The engine's network that it belongs to unless it is isolated.
+    /// The Docker network to join unless isolated.
     pub(crate) bridge: BridgeNetwork,
     pub(crate) hostname: String,
     pub(crate) dns: Dns,
@@ -45,13 +43,13 @@ pub(crate) struct Networks {
     bridge: BridgeNetwork,
 }
 
-/// The network that a group asks for beyond the machine's own.
+/// The group's network block, unless it uses the host network.
 fn own(alloc: &Allocation) -> Option<&NetworkAsk> {
     let network = alloc.group()?.networks.first()?;
     (!matches!(network.mode.as_str(), "" | "host")).then_some(network)
 }
 
-/// True for an allocation whose tasks do not live in the machine's own network.
+/// True if the allocation needs its own network namespace.
 pub(crate) fn needed(alloc: &Allocation) -> bool {
     own(alloc).is_some()
 }
@@ -61,7 +59,7 @@ impl Networks {
         Networks { docker, bridge, cni: cni.clone() }
     }
 
-    /// Makes the network of an allocation, or finds the one that an earlier agent made.
+    /// Creates an allocation's network, or finds the existing one.
     pub(crate) async fn provide(
         &self,
         alloc: &Allocation,
@@ -89,7 +87,7 @@ impl Networks {
         Ok(network)
     }
 
-    /// A network that a container holds.
+    /// Creates a network held by an infra container.
     async fn hold(
         &self,
         alloc: &Allocation,
@@ -110,7 +108,7 @@ impl Networks {
         docker.provide_network(alloc, &plan).await
     }
 
-    /// Removes what plugins and the kernel hold of an allocation that is gone.
+    /// Releases the CNI attachment and namespace of a removed allocation.
     pub(crate) async fn clear(&self, alloc: AllocId, root: &Path) {
         self.cni.detach(alloc, root).await;
         namespace::remove(alloc);
@@ -120,12 +118,12 @@ impl Networks {
     pub(crate) async fn remove(&self, alloc: &Allocation, root: &Path) {
         self.clear(alloc.id, root).await;
         if let Some(docker) = self.docker.as_ref().filter(|_| needed(alloc)) {
-            docker.remove_network(alloc.id).await;
+            docker.remove_network(alloc).await;
         }
     }
 }
 
-/// A network that nothing but a file holds, empty but for a loopback interface that is down.
+/// Creates a file-bound namespace that has only a loopback interface, which is down.
 async fn bound(alloc: &Allocation) -> Result<AllocNetwork, String> {
     let id = alloc.id;
     let made = tokio::task::spawn_blocking(move || namespace::make(id)).await;

@@ -1,4 +1,4 @@
-//! This node as servers are told of it: what was found at the start, and the metadata that was set since.
+//! The node as reported to the servers: its fingerprint plus dynamic metadata.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use crate::store::{Store, StoreError};
 
-/// Metadata set at run time; `None` takes a key of the configuration away.
+/// Metadata set at run time; `None` removes a configured key.
 pub(crate) type DynamicMeta = BTreeMap<String, Option<String>>;
 
 /// Keys that may be set at run time.
@@ -31,9 +31,8 @@ pub(crate) enum MetaError {
     Store(#[from] StoreError),
 }
 
-/// What the node is made of.
 struct Parts {
-    /// As configured and found, drivers as they are now.
+    /// The configured and fingerprinted node, with current driver information.
     found: Node,
     dynamic: DynamicMeta,
 }
@@ -51,35 +50,32 @@ impl LiveNode {
         LiveNode { id: fixed.id, parts: Mutex::new(Parts { found: fixed, dynamic }), now }
     }
 
-    /// Its id, which never changes.
     pub(crate) fn id(&self) -> NodeId {
         self.id
     }
 
-    /// As it is now.
     pub(crate) fn now(&self) -> Arc<Node> {
         self.now.borrow().clone()
     }
 
-    /// As it is now and will be.
     pub(crate) fn subscribe(&self) -> watch::Receiver<Arc<Node>> {
         self.now.subscribe()
     }
 
-    /// The metadata as the client page shows it.
+    /// The body of `GET /v1/client/metadata`.
     pub(crate) fn metadata(&self) -> serde_json::Value {
         let parts = self.parts();
         serde_json::json!({"Dynamic": parts.dynamic, "Meta": self.now().meta, "Static": parts.found.meta})
     }
 
-    /// Sets and takes away metadata, on disk before anybody sees it.
+    /// Sets and removes metadata. The change is durable before it becomes visible.
     pub(crate) async fn apply(&self, changes: &DynamicMeta, store: &Store) -> Result<(), MetaError> {
         check(changes)?;
         {
             let mut parts = self.parts();
             let mut next = parts.dynamic.clone();
             next.extend(changes.clone());
-            // What was never configured needs no note that it is gone.
+            // Only configured keys need a tombstone.
             next.retain(|key, value| value.is_some() || parts.found.meta.contains_key(key));
             if next.len() > KEYS_MAX {
                 return Err(MetaError::TooMuch);
@@ -92,7 +88,7 @@ impl LiveNode {
         Ok(())
     }
 
-    /// Changes what was found on this machine, and tells everybody.
+    /// Changes the fingerprinted node and notifies subscribers.
     pub(crate) fn change(&self, change: impl FnOnce(&mut Node)) {
         let mut parts = self.parts();
         change(&mut parts.found);
@@ -100,7 +96,7 @@ impl LiveNode {
     }
 
     fn parts(&self) -> MutexGuard<'_, Parts> {
-        // Every change is whole before the lock is let go.
+        // Poisoning is harmless: no change is left half done.
         self.parts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -151,7 +147,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn metadata_is_set_and_taken_away() {
+    async fn metadata_is_set_and_removed() {
         let dir = tempfile::tempdir().unwrap();
         let (store, _) = Store::open(dir.path()).unwrap();
         let mut fixed = Node::default();

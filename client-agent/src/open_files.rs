@@ -1,5 +1,5 @@
-//! The limit of open files. An agent takes as much as it may have, because connections, tables and watched files add up to
-//! more than the 1,024 that shells and systemd start programs with. Its tasks begin with what the agent was given.
+//! Raises the open file limit, because an agent needs more than the default of 1,024. Tasks get the limit that the
+//! agent was started with.
 
 use std::sync::OnceLock;
 
@@ -7,7 +7,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 /// The limit that this process was started with, if it was raised.
 static GIVEN: OnceLock<u64> = OnceLock::new();
-/// Tells a supervisor the limit of its task.
+/// Passes the task's limit to a supervisor.
 const VARIABLE: &str = "DROVER_OPEN_FILES";
 
 /// Raises this process's limit to the highest that it may have. To be called once, at the start.
@@ -27,7 +27,7 @@ pub(crate) fn variable() -> Option<(&'static str, String)> {
 pub(crate) fn give_back() {
     let given = std::env::var(VARIABLE).ok().and_then(|text| text.parse::<u64>().ok());
     if let (Some(given), Ok((_, most))) = (given, getrlimit(Resource::RLIMIT_NOFILE)) {
-        // A task with a higher limit than usual runs, too.
+        // On failure the task runs with the higher limit.
         let _ = setrlimit(Resource::RLIMIT_NOFILE, given.min(most), most);
     }
 }

@@ -1,4 +1,4 @@
-//! What an operator decides about a client agent. Reads no file and no environment: the caller has done that.
+//! The client agent's settings. The caller reads them from configuration files and the environment.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -15,10 +15,9 @@ pub use crate::driver::users::UserRules;
 /// Port on which servers take agents' sessions unless an address names another.
 pub const DEFAULT_SERVER_PORT: u16 = 4647;
 
-/// Settings of one client agent.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Where the agent remembers what it runs and who it is.
+    /// Directory for the node identity and client state.
     pub state_dir: PathBuf,
     /// Where allocations have their directories.
     pub alloc_dir: PathBuf,
@@ -27,13 +26,9 @@ pub struct Options {
     pub servers: Vec<String>,
     /// Name of the node; the host's name when empty.
     pub name: String,
-    /// Datacenter of the node.
     pub datacenter: String,
-    /// Region of the node.
     pub region: String,
-    /// Class of the node; free text.
     pub node_class: String,
-    /// Pool of the node.
     pub node_pool: String,
     /// Free metadata, `${meta.KEY}` in job files.
     pub meta: BTreeMap<String, String>,
@@ -45,7 +40,7 @@ pub struct Options {
     pub memory_total_mb: Option<i64>,
     /// Disk of the node, MiB, instead of what is measured.
     pub disk_total_mb: Option<i64>,
-    /// Free disk of the node, MiB, which it offers in place of all of it.
+    /// Free disk, MiB, offered to the scheduler instead of the total.
     pub disk_free_mb: Option<i64>,
     /// Speed of its network, Mbit/s.
     pub network_mbits: Option<i64>,
@@ -55,13 +50,13 @@ pub struct Options {
     pub service_discovery: bool,
     /// When ended allocations are removed; without limits they stay until the servers forget them.
     pub gc: Option<crate::gc::GcLimits>,
-    /// What of the node is not for tasks.
+    /// Resources withheld from tasks.
     pub reserved: ReservedResources,
     /// Directories that jobs may mount, by name.
     pub host_volumes: BTreeMap<String, HostVolume>,
-    /// Where those are that operators make at run time.
+    /// Settings for dynamic host volumes.
     pub volumes: crate::VolumeSettings,
-    /// Allocations that the node takes at a time; 0 for any number.
+    /// Maximum concurrent allocations; 0 for no limit.
     pub max_allocs: u32,
     /// Named networks that ports can be opened on.
     pub host_networks: BTreeMap<String, HostNetwork>,
@@ -71,39 +66,31 @@ pub struct Options {
     pub max_dynamic_port: u16,
     /// Network interface that tasks are reached on; the first with an address unless given.
     pub network_interface: Option<String>,
-    /// Where groups with a bridge network live.
+    /// The Docker network for `mode = "bridge"`.
     pub bridge_network: BridgeNetwork,
     /// Offer the `raw_exec` driver, which runs commands without any isolation.
     pub raw_exec_enabled: bool,
-    /// What it is allowed.
     pub raw_exec: RawExecSettings,
     /// Users that tasks may not run as.
     pub users: UserRules,
-    /// The `exec` driver.
     pub exec: ExecSettings,
-    /// The `java` driver.
     pub java: JavaOptions,
-    /// The `qemu` driver.
     pub qemu: QemuOptions,
-    /// Networks that CNI plugins make.
     pub cni: crate::cni::Settings,
-    /// Control group that those of tasks lie in.
+    /// The parent of all task cgroups.
     pub cgroup_parent: String,
-    /// Run commands beside tasks for those who may ask for it.
+    /// Allow `alloc exec`.
     pub remote_exec: bool,
-    /// The `docker` driver.
     pub docker: DockerSettings,
     /// Offer the `mock_driver`, which runs nothing.
     pub mock_driver_enabled: bool,
-    /// How files of tasks are made from templates.
     pub templates: runtime::config::Template,
     /// Longest time that a task gets between its kill signal and SIGKILL, ns.
     pub max_kill_timeout_ns: i64,
     /// The program that is run as `<exe> supervisor <spec.json>` for every task.
     pub supervisor_exe: PathBuf,
-    /// How much an artifact may be and how long it may take.
     pub artifact_limits: artifact::Limits,
-    /// Variables of the agent that processes which fetch artifacts get.
+    /// Environment variables passed on to artifact fetches.
     pub artifact_variables: Vec<String>,
     /// Development mode: loopback addresses, and tasks end with the agent.
     pub dev: bool,
@@ -111,9 +98,9 @@ pub struct Options {
     pub compat_version: String,
     /// Status updates are gathered for this long before they are sent, ms.
     pub status_gather_ms: u64,
-    /// Pause between two looks at what allocations take of the disk, ms.
+    /// Interval between disk usage scans.
     pub disk_look_ms: u64,
-    /// How long measurements of the host and for metrics are used again.
+    /// How long host and task statistics are cached.
     pub collection_interval: Duration,
     /// First pause before the servers are tried again, ms; it doubles up to `reconnect_max_ms`.
     pub reconnect_min_ms: u64,
@@ -124,27 +111,23 @@ pub struct Options {
 /// A network of the Docker engine.
 #[derive(Debug, Clone, Default)]
 pub struct BridgeNetwork {
-    /// Its name; the engine's usual network when empty. It is made where it is missing.
+    /// Empty for the engine's default network. A missing network is created.
     pub name: String,
-    /// Addresses of a network that is made, such as `172.26.64.0/20`; the engine chooses when empty.
+    /// Subnet of a newly created network, such as `172.26.64.0/20`; the engine chooses if empty.
     pub subnet: String,
 }
 
-/// The `java` driver. Off by default, since looking for Java starts it.
+/// The `java` driver. Off by default, because detection starts a JVM.
 #[derive(Debug, Clone, Default)]
 pub struct JavaOptions {
-    /// Offer it where Java is installed.
     pub enabled: bool,
-    /// How its tasks are isolated.
     pub isolation: ExecSettings,
 }
 
-/// The `qemu` driver. Off by default, since looking for the emulator starts it.
+/// The `qemu` driver. Off by default, because detection runs the emulator.
 #[derive(Debug, Clone, Default)]
 pub struct QemuOptions {
-    /// Offer it where the emulator is installed.
     pub enabled: bool,
-    /// What its tasks are allowed.
     pub settings: QemuSettings,
 }
 

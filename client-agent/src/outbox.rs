@@ -11,7 +11,6 @@ use tokio::sync::Notify;
 /// Updates sent in one message.
 pub(crate) const BATCH_MAX: usize = 64;
 
-/// What waits for the servers.
 #[derive(Default)]
 pub(crate) struct Outbox {
     inner: Mutex<Inner>,
@@ -20,9 +19,9 @@ pub(crate) struct Outbox {
 
 #[derive(Default)]
 struct Inner {
-    /// By allocation, with the traceparent of what led to it.
+    /// Unacknowledged updates with their traceparents.
     waiting: BTreeMap<AllocId, (AllocUpdate, String)>,
-    /// The last that the servers took of each allocation.
+    /// The last acknowledged update of each allocation.
     acknowledged: BTreeMap<AllocId, AllocUpdate>,
 }
 
@@ -32,20 +31,20 @@ impl Outbox {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds an update, or replaces the one that waits. To be flushed to the store before.
+    /// Queues an update, replacing any older one. Its state must already be flushed to the store.
     pub(crate) fn put(&self, update: AllocUpdate, traceparent: String) {
         self.lock().waiting.insert(update.id, (update, traceparent));
         self.filled.notify_one();
     }
 
-    /// Forgets what waits for an allocation.
+    /// Drops an allocation's updates.
     pub(crate) fn remove(&self, id: AllocId) {
         let mut inner = self.lock();
         inner.waiting.remove(&id);
         inner.acknowledged.remove(&id);
     }
 
-    /// Notes what the servers took before this agent started.
+    /// Restores an acknowledgement from before the agent restarted.
     pub(crate) fn acknowledged_before(&self, update: Option<AllocUpdate>) {
         self.lock().acknowledged.extend(update.map(|update| (update.id, update)));
     }
@@ -64,12 +63,11 @@ impl Outbox {
         self.lock().waiting.values().take(BATCH_MAX).cloned().collect()
     }
 
-    /// How many wait.
     pub(crate) fn len(&self) -> usize {
         self.lock().waiting.len()
     }
 
-    /// Waits until something waits.
+    /// Waits until the outbox is not empty.
     pub(crate) async fn filled(&self) {
         loop {
             let notified = self.filled.notified();
@@ -80,7 +78,7 @@ impl Outbox {
         }
     }
 
-    /// Takes out those of a batch that have not been replaced since it was sent.
+    /// Removes the sent updates, except those that have been replaced since.
     pub(crate) fn acknowledge(&self, sent: &[AllocUpdate]) {
         let mut inner = self.lock();
         for update in sent {

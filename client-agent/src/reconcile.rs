@@ -1,41 +1,38 @@
-//! Desired × running → actions. Pure: what a complete desired set means for the allocations that this node has.
+//! Compares the servers' desired set with this node's allocations and returns actions. Pure.
 //!
-//! Refuses to guess: an allocation is stopped only because a complete set says so or leaves it out, never
-//! because a body has not come yet.
+//! An allocation is stopped only when a complete set says so or omits it, never because its body has not arrived.
 
 use std::collections::BTreeMap;
 
 use model::AllocId;
 use model::injected_faults::{self, Bug};
 
-/// What a desired set says of one allocation.
+/// One entry of a desired set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DesiredAlloc {
     /// Changes whenever the servers change the allocation.
     pub alloc_modify_index: u64,
     /// False for `stop` and `evict`.
     pub run: bool,
-    /// Stop it without its `shutdown_delay`.
+    /// Skip `shutdown_delay` when stopping.
     pub no_shutdown_delay: bool,
 }
 
-/// What the node has of one allocation.
+/// The node's local state of one allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KnownAlloc {
-    /// Index of the body that it has.
+    /// The index of the local copy.
     pub alloc_modify_index: u64,
-    /// It has been told to stop.
     pub stopping: bool,
 }
 
-/// What to do about one allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
-    /// Ask the servers for its body.
+    /// Fetch the allocation from the servers.
     Want,
-    /// Stop its tasks, keep what is known of it.
+    /// Stop the tasks and keep the record.
     Stop,
-    /// Stop its tasks, then forget it and remove its directory.
+    /// Stop the tasks, then delete the record and directory.
     Forget,
 }
 
@@ -44,7 +41,7 @@ pub fn acceptable(index: u64, last_index: u64) -> bool {
     index >= last_index || injected_faults::is_active(Bug::OlderSetAccepted)
 }
 
-/// Compares a complete desired set with what the node has. Stops come before wants, so that room is made first.
+/// Stops are ordered before fetches, so that resources are freed first.
 pub fn reconcile(
     desired: &BTreeMap<AllocId, DesiredAlloc>,
     known: &BTreeMap<AllocId, KnownAlloc>,
@@ -76,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn table() {
+    fn actions_follow_desired_and_known_state() {
         let wanted = |alloc_modify_index, run| {
             Some(DesiredAlloc { alloc_modify_index, run, no_shutdown_delay: false })
         };

@@ -1,5 +1,5 @@
-//! The services that an allocation stands for, as they are registered: names, addresses and checks, interpolated.
-//! Pure. Drover's own catalogue takes those of the provider `consul`, too: there is no Consul beside it.
+//! Builds an allocation's service registrations and checks, with interpolation. Pure. Services with the provider
+//! `consul` are also registered in Drover's catalogue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -16,7 +16,7 @@ use crate::task::config::task_of;
 use crate::task::env::{Place, task_env};
 use crate::task::interpolate::Variables;
 
-/// What of an allocation is up.
+/// The parts of an allocation whose services should be registered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Up {
     /// The group as a whole.
@@ -25,7 +25,7 @@ pub(crate) struct Up {
     pub(crate) tasks: BTreeSet<String>,
 }
 
-/// A check that is to be made.
+/// A check to run.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct CheckSpec {
     /// 32 hexadecimal digits.
@@ -39,28 +39,28 @@ pub(crate) struct CheckSpec {
     pub(crate) port: i64,
     /// The service was written for Consul, whose checks judge some answers differently.
     pub(crate) of_consul: bool,
-    /// The check itself, interpolated; but for a command, which only its task's environment completes.
+    /// The check, interpolated except for its command, which needs the task's environment.
     pub(crate) check: ServiceCheck,
 }
 
 /// Services that are registered, with their checks.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(crate) struct Standing {
+pub(crate) struct ActiveServices {
     pub(crate) registrations: Vec<ServiceRegistration>,
     pub(crate) checks: BTreeMap<String, CheckSpec>,
 }
 
-/// What an allocation stands for while this much of it is up.
-pub(crate) fn standing(
+/// The services and checks of the parts in `up`.
+pub(crate) fn active_services(
     alloc: &Allocation,
     node: &Node,
     region: &str,
     root: &Path,
     network: &AllocNetwork,
     up: &Up,
-) -> Standing {
-    let mut standing = Standing::default();
-    let Some(group) = alloc.group() else { return standing };
+) -> ActiveServices {
+    let mut active = ActiveServices::default();
+    let Some(group) = alloc.group() else { return active };
     let nothing = BTreeMap::new();
     let mut add = |of: &str, task: &Task, services: &[Service]| {
         let dirs = TaskDirs::beneath(root, &task.name);
@@ -69,7 +69,7 @@ pub(crate) fn standing(
         let variables = Variables::new(&env, node, region);
         for service in services {
             let site = Site { alloc, node, network, variables: &variables, of, task: &task.name };
-            site.register(service, &mut standing);
+            site.register(service, &mut active);
         }
     };
     if up.group {
@@ -81,10 +81,10 @@ pub(crate) fn standing(
             add(&task.name, &task, &task.services);
         }
     }
-    standing
+    active
 }
 
-/// Refuses services on ports that the group does not have; the error is for people.
+/// Rejects services on ports that the group does not have. The error is user-facing.
 pub(crate) fn check(alloc: &Allocation) -> Result<(), String> {
     let Some(group) = alloc.group() else { return Ok(()) };
     let known = |label: &str| {
@@ -117,13 +117,13 @@ struct Site<'a> {
 }
 
 impl Site<'_> {
-    /// Address and port that a label stands for.
+    /// Resolves a port label to an address and port.
     fn address(&self, label: &str, mode: &str) -> (String, i64) {
         let own =
             || self.node.resources.networks.first().map(|network| network.ip.clone()).unwrap_or_default();
         if let Some(port) = self.alloc.resources.ports.iter().find(|port| port.label == label) {
             let outside = i64::from(port.value);
-            // In the machine's network there is no other address than the machine's.
+            // On the host network, every address mode gives the host's address.
             if matches!(mode, "alloc" | "driver") && !self.network.ip.is_empty() {
                 return (self.network.ip.clone(), if port.to > 0 { port.to } else { outside });
             }
@@ -132,7 +132,7 @@ impl Site<'_> {
         (own(), label.parse().unwrap_or(0))
     }
 
-    fn register(&self, service: &Service, standing: &mut Standing) {
+    fn register(&self, service: &Service, active: &mut ActiveServices) {
         let name = self.variables.text(&service.name);
         let label = self.variables.text(&service.port_label);
         let (address, port) = self.address(&label, &service.address_mode);
@@ -140,7 +140,7 @@ impl Site<'_> {
         let canary = self.alloc.deployment_status.is_some_and(|status| status.canary);
         let tags =
             if canary && !service.canary_tags.is_empty() { &service.canary_tags } else { &service.tags };
-        standing.registrations.push(ServiceRegistration {
+        active.registrations.push(ServiceRegistration {
             id: registration_id(self.alloc.id, self.of, &name, &label),
             service_name: name.clone(),
             tags: tags.iter().map(|tag| self.variables.text(tag)).collect(),
@@ -150,7 +150,7 @@ impl Site<'_> {
         });
         for check in service.checks.iter() {
             let spec = self.check(service, &name, &label, check);
-            standing.checks.insert(spec.id.clone(), spec);
+            active.checks.insert(spec.id.clone(), spec);
         }
     }
 
@@ -182,7 +182,7 @@ impl Site<'_> {
         let task = [&check.task_name, &service.task_name].into_iter().find(|task| !task.is_empty());
         let task = task.map_or(self.task, String::as_str).to_owned();
         check.check_restart = check.check_restart.or_else(|| service.check_restart.clone());
-        // Checks without names of their own differ in what they ask.
+        // Include the probe's parameters, to distinguish unnamed checks.
         let asks = [&check.name, &check.kind, label, &check.path, &check.grpc_service, &check.command];
         let named = format!("{}\0{}\0{name}\0{asks:?}\0{:?}", self.alloc.id, self.of, check.args);
         let digest = Sha256::digest(named.as_bytes());
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_up_is_registered() {
+    fn services_of_running_parts_are_registered() {
         let mut group = model::TaskGroup { name: "g".into(), ..Default::default() };
         group.services =
             model::wire::List(vec![service("web", "http", "nomad"), service("old", "http", "consul")]);
@@ -239,9 +239,9 @@ mod tests {
         let node = Node { datacenter: "dc1".into(), ..Node::default() };
         let look = |group, tasks: &[&str]| {
             let up = Up { group, tasks: tasks.iter().map(|task| (*task).to_owned()).collect() };
-            standing(&alloc, &node, "global", Path::new("/a"), &AllocNetwork::default(), &up)
+            active_services(&alloc, &node, "global", Path::new("/a"), &AllocNetwork::default(), &up)
         };
-        assert_eq!(look(false, &[]), Standing::default());
+        assert_eq!(look(false, &[]), ActiveServices::default());
         let all = look(true, &["t"]);
         let shown: Vec<_> =
             all.registrations.iter().map(|r| (r.service_name.as_str(), r.address.as_str(), r.port)).collect();

@@ -1,6 +1,6 @@
-//! The session with a server: one stream to any of them, made anew for as long as the agent lives. tonic ends here.
+//! Keeps one gRPC stream open to any server, reconnecting as needed. Only this module uses tonic.
 //!
-//! It decides nothing about allocations: sets and bodies go to the roster, updates come from the outbox.
+//! It makes no decisions: desired sets go to `allocations.rs`, and status updates come from the outbox.
 
 mod allocs;
 mod connect;
@@ -22,31 +22,29 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::answers::Answers;
+use crate::allocations;
 use crate::clock::now_ns;
 use crate::host::Host;
 use crate::http::responder::Responder;
 use crate::outbox::Outbox;
-use crate::roster;
 use crate::signing::Signing;
 use crate::store::Store;
+use crate::template_data::TemplateData;
 use connect::Servers;
 use hello::{Established, HelloError};
 use status::StatusSender;
 
-/// A server that does not read for this long is left.
-const SEND_PATIENCE: Duration = Duration::from_secs(5);
-/// Pause after a refusal that another server cannot lift.
+/// The session ends if a send blocks for this long.
+const SEND_TIMEOUT: Duration = Duration::from_secs(5);
+/// Pause after a rejection that every server would repeat.
 const FATAL_PAUSE: Duration = Duration::from_secs(30);
 
 /// Messages on their way to the server.
 type Outgoing = mpsc::Sender<v1::AgentMessage>;
 
-/// The node, and word of its changes.
 type NodeWatch = watch::Receiver<Arc<model::Node>>;
 
-/// When servers are tried and how updates are gathered.
-pub(crate) struct Pace {
+pub(crate) struct SessionTiming {
     /// First pause before the servers are tried again, ms.
     pub(crate) reconnect_min_ms: u64,
     /// Longest pause before the servers are tried again, ms.
@@ -55,28 +53,26 @@ pub(crate) struct Pace {
     pub(crate) status_gather_ms: u64,
 }
 
-/// What a session works with.
 pub(crate) struct Session {
     /// Configured addresses of servers.
     pub(crate) servers: Vec<String>,
-    pub(crate) pace: Pace,
+    pub(crate) pace: SessionTiming,
     pub(crate) host: Arc<Host>,
     pub(crate) store: Store,
     pub(crate) outbox: Arc<Outbox>,
-    /// What servers tell templates.
-    pub(crate) answers: Arc<Answers>,
+    pub(crate) answers: Arc<TemplateData>,
     /// Requests for signed identities.
     pub(crate) signing: Arc<Signing>,
-    /// Answers the requests that servers hand on.
+    /// Handles HTTP requests that servers forward.
     pub(crate) responder: Arc<Responder>,
     pub(crate) mint: Mint,
-    /// Since when no server has been in contact, ns since 1970; `None` while one is.
+    /// When contact with the servers was lost, ns since 1970; `None` while connected.
     pub(crate) contact: watch::Sender<Option<i64>>,
     pub(crate) cancel: CancellationToken,
     pub(crate) secret: String,
     /// The cluster that this node belongs to; empty before the first session.
     pub(crate) cluster_id: String,
-    pub(crate) roster: mpsc::Sender<roster::Message>,
+    pub(crate) allocations: mpsc::Sender<allocations::Message>,
 }
 
 impl Session {
@@ -98,10 +94,10 @@ impl Session {
         }
     }
 
-    /// Tries every server once and stays with the first that takes the node. Says how long to pause after that.
+    /// Tries each server once and runs a session with the first that accepts. Returns the pause before the next round.
     async fn round(&mut self, servers: &mut Servers, backoff: &mut Backoff) -> Duration {
         for address in servers.addresses().await {
-            // Before hello: what changes after it is told to the same server.
+            // Subscribe before the handshake, so that no later change is missed.
             let node = self.host.node.subscribe();
             match self.enter(address).await {
                 Ok(established) => {
@@ -109,19 +105,22 @@ impl Session {
                     servers.learn(&established.welcome.servers);
                     tracing::info!(server = %address, "session established");
                     self.contact.send_replace(None);
-                    // The roster is gone only when the agent ends.
-                    let _ = self.roster.send(roster::Message::Epoch(established.welcome.epoch.clone())).await;
+                    // The receiver closes only when the agent shuts down.
+                    let _ = self
+                        .allocations
+                        .send(allocations::Message::Epoch(established.welcome.epoch.clone()))
+                        .await;
                     let why = self.converse(established, node).await;
                     self.contact.send_replace(Some(now_ns()));
                     tracing::warn!(server = %address, why, "session ended");
-                    // Another server is tried at once: the servers' patience with a silent node is short.
+                    // Reconnect at once, before the node's heartbeat expires.
                     return Duration::from_millis(1);
                 }
                 Err(error) if error.fatal() => {
-                    tracing::error!(server = %address, %error, "this node is refused; an operator has to act");
+                    tracing::error!(server = %address, %error, "node registration rejected; operator action is required");
                     return FATAL_PAUSE;
                 }
-                Err(error) => tracing::warn!(server = %address, %error, "no session with this server"),
+                Err(error) => tracing::warn!(server = %address, %error, "cannot establish a session"),
             }
         }
         backoff.next_delay()
@@ -140,7 +139,7 @@ impl Session {
         Ok(established)
     }
 
-    /// Talks until the stream ends; says why it did.
+    /// Runs the session until the stream ends and returns the reason.
     async fn converse(&self, established: Established, mut node: NodeWatch) -> &'static str {
         let Established { welcome, outgoing, mut incoming } = established;
         let _heartbeat =
@@ -172,12 +171,12 @@ impl Session {
                         }
                         Some(ServerBody::Welcome(_)) | None => {}
                         Some(ServerBody::Desired(set)) => {
-                            if !allocs::desired(&self.roster, set, &outgoing).await {
+                            if !allocs::desired(&self.allocations, set, &outgoing).await {
                                 return "the agent ends";
                             }
                         }
                         Some(ServerBody::Bodies(bodies)) => {
-                            if !allocs::bodies(&self.roster, bodies, &outgoing).await {
+                            if !allocs::bodies(&self.allocations, bodies, &outgoing).await {
                                 return "the agent ends";
                             }
                         }
@@ -186,18 +185,18 @@ impl Session {
                 Ok(()) = node.changed() => {
                     let update = v1::NodeUpdate { node: encode(&**node.borrow_and_update()).into() };
                     if !send(&outgoing, message(AgentBody::Node(update))).await {
-                        return "the server does not read";
+                        return "cannot send to the server";
                     }
                 }
                 Ok(()) = questions.changed() => {
                     if !self.ask(&mut known, welcome.answers, &outgoing).await {
-                        return "the server does not read";
+                        return "cannot send to the server";
                     }
                 }
                 Ok(()) = unsigned.changed(), if welcome.signs => {
                     for request in self.signing.due(&mut sent) {
                         if !send(&outgoing, message(AgentBody::Sign(request))).await {
-                            return "the server does not read";
+                            return "cannot send to the server";
                         }
                     }
                 }
@@ -205,18 +204,20 @@ impl Session {
                     if let Some(message) = status.next(&self.outbox)
                         && !send(&outgoing, message).await
                     {
-                        return "the server does not read";
+                        return "cannot send to the server";
                     }
                 }
             }
         }
     }
 
-    /// Asks what templates depend on and what the server has not been asked yet; false when it does not read.
+    /// Sends the template queries that this server does not have yet. Returns false if sending fails.
     async fn ask(&self, known: &mut BTreeSet<u64>, answers: bool, outgoing: &Outgoing) -> bool {
         while let Some(ask) = self.answers.ask(known) {
             if !answers {
-                tracing::warn!("the server is too old to answer templates: their tasks wait for a newer one");
+                tracing::warn!(
+                    "the server does not support template queries; affected tasks wait until it is upgraded"
+                );
                 return true;
             }
             if !send(outgoing, message(AgentBody::Ask(ask))).await {
@@ -229,14 +230,14 @@ impl Session {
 
 /// Sends one message; false when the stream is gone or stuck.
 async fn send(outgoing: &Outgoing, message: v1::AgentMessage) -> bool {
-    matches!(timeout(SEND_PATIENCE, outgoing.send(message)).await, Ok(Ok(())))
+    matches!(timeout(SEND_TIMEOUT, outgoing.send(message)).await, Ok(Ok(())))
 }
 
 fn message(body: AgentBody) -> v1::AgentMessage {
     v1::AgentMessage { traceparent: String::new(), body: Some(body) }
 }
 
-/// Heartbeats come from a task of their own, so that nothing that the session is busy with can delay them.
+/// Runs as a separate task, so that a busy session cannot delay heartbeats.
 async fn heartbeat(outgoing: Outgoing, ttl_ms: u64) {
     let mut ticks = interval(Duration::from_millis((ttl_ms / 3).clamp(20, 20_000)));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

@@ -1,4 +1,4 @@
-//! Requests for signed identities on their way to a server, whichever the agent's session is with.
+//! Queues requests for signed workload identities until a server answers them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -10,7 +10,7 @@ use tokio::sync::{oneshot, watch};
 /// Requests that no server has answered yet.
 pub(crate) struct Signing {
     inner: Mutex<Inner>,
-    /// Changes with the requests.
+    /// Incremented when a request is added.
     requests: watch::Sender<u64>,
 }
 
@@ -26,7 +26,7 @@ impl Default for Signing {
     }
 }
 
-/// Takes a request back when its asker has gone away.
+/// Withdraws a request when its future is dropped.
 struct Waiting<'a> {
     signing: &'a Signing,
     number: u64,
@@ -43,7 +43,7 @@ impl Signing {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The signed identities of a task, however long it takes until a server answers. The error is for people.
+    /// Waits without a timeout for a task's signed identities. The error is user-facing.
     pub(crate) async fn sign(
         self: &Arc<Self>,
         alloc: AllocId,
@@ -64,14 +64,14 @@ impl Signing {
         if signed.error.is_empty() { Ok(signed.identities) } else { Err(signed.error) }
     }
 
-    /// Word of new requests, for the session.
+    /// Notifies the session of new requests.
     pub(crate) fn requests(&self) -> watch::Receiver<u64> {
         let mut requests = self.requests.subscribe();
         requests.mark_changed();
         requests
     }
 
-    /// Requests that a server has not been sent yet; `sent` are those that it has.
+    /// Returns the requests that are not in `sent`.
     pub(crate) fn due(&self, sent: &mut BTreeSet<u64>) -> Vec<Sign> {
         let inner = self.lock();
         sent.retain(|number| inner.waiting.contains_key(number));
@@ -81,10 +81,10 @@ impl Signing {
         due
     }
 
-    /// A server has answered.
+    /// Delivers a server's response.
     pub(crate) fn take(&self, signed: Signed) {
         if let Some((_, asker)) = self.lock().waiting.remove(&signed.number) {
-            // One that has gone away needs no answer.
+            // The requester may have been cancelled.
             let _ = asker.send(signed);
         }
     }

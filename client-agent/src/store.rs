@@ -1,7 +1,7 @@
-//! What the agent has to know after it was killed: sled, one tree, one prefix byte per kind of row.
+//! The agent's persistent state: one sled tree, with a prefix byte per kind of row.
 //!
-//! Nothing is reported to a server before [`Store::flush`] has returned. A store that cannot be read is set aside,
-//! never repaired: what runs is found again by the supervisors' locks beneath the allocations' directories.
+//! Nothing is reported to a server before [`Store::flush`] returns. An unreadable store is moved aside, never repaired;
+//! running tasks are then recovered from their supervisors.
 
 mod flusher;
 #[cfg(test)]
@@ -23,8 +23,8 @@ use rows::{AllocRow, JobId, Kind, Restored, RestoredAlloc};
 
 /// Memory that sled may use, bytes.
 const CACHE_BYTES: u64 = 16 << 20;
-/// How long the system may be in the way of opening.
-const OPEN_PATIENCE: Duration = Duration::from_secs(5);
+/// How long opening is retried after errors that do not indicate damage.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Why the store cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -33,7 +33,7 @@ pub(crate) enum StoreError {
     Sled(#[from] sled::Error),
     #[error("client state: {0}")]
     Codec(#[from] CodecError),
-    #[error("client state: a row has a key that makes no sense")]
+    #[error("client state: a row has an invalid key")]
     Key,
     #[error("client state: reading it panicked")]
     Panicked,
@@ -44,7 +44,7 @@ pub(crate) enum StoreError {
 }
 
 impl StoreError {
-    /// True when the store itself is damaged, false when the system is in the way.
+    /// True for corruption, false for an environmental error.
     fn damage(&self) -> bool {
         use std::io::ErrorKind;
         match self {
@@ -70,10 +70,10 @@ impl Store {
     /// caller has to hold the state directory's lock.
     pub(crate) fn open(state_dir: &Path) -> Result<(Self, Restored), StoreError> {
         let path = state_dir.join("state");
-        let deadline = Instant::now() + OPEN_PATIENCE;
+        let deadline = Instant::now() + OPEN_TIMEOUT;
         loop {
             match open_and_read(&path) {
-                // A predecessor that is still letting go, a full disk, missing rights: nothing is damaged.
+                // The previous agent's lock, a full disk or missing permissions do not mean damage.
                 Err(error) if !error.damage() && Instant::now() < deadline => {
                     std::thread::sleep(Duration::from_millis(50));
                 }
@@ -81,7 +81,7 @@ impl Store {
                     let aside = set_aside(&path)?;
                     tracing::error!(
                         %error, path = %path.display(), aside = %aside.display(),
-                        "client state cannot be read and is set aside; running tasks are found again by their locks",
+                        "client state cannot be read and is set aside; recovering running tasks from their supervisors",
                     );
                     return open_and_read(&path);
                 }
@@ -100,7 +100,7 @@ impl Store {
         Ok(())
     }
 
-    /// Waits until it outlives a power cut too, for what only this store knows.
+    /// Waits until all writes would survive a power loss. Use it for data that cannot be recovered from elsewhere.
     pub(crate) async fn sync(&self) -> Result<(), StoreError> {
         self.flush().await?;
         let path = Arc::clone(&self.path);
@@ -113,48 +113,42 @@ impl Store {
         Ok(())
     }
 
-    /// Keeps the id of the cluster that this node belongs to.
     pub(crate) fn put_cluster_id(&self, id: &str) -> Result<(), StoreError> {
         self.put(Kind::Meta.key(b"cluster_id"), id.as_bytes().to_vec())
     }
 
-    /// Keeps the index of the last desired set that was acted on.
+    /// Stores the index of the last applied desired set.
     pub(crate) fn put_last_index(&self, index: u64) -> Result<(), StoreError> {
         self.put(Kind::Meta.key(b"last_index"), index.to_be_bytes().to_vec())
     }
 
-    /// Keeps the metadata of the node that was set at run time.
     pub(crate) fn put_dynamic_meta(&self, meta: &DynamicMeta) -> Result<(), StoreError> {
         self.put(Kind::Meta.key(b"dynamic_meta"), encode(meta))
     }
 
-    /// Keeps a job's version.
     pub(crate) fn put_job(&self, id: &JobId, job: &Job) -> Result<(), StoreError> {
         self.put(Kind::Job.key(&encode(id)), encode(job))
     }
 
-    /// Forgets a job's version.
     pub(crate) fn remove_job(&self, id: &JobId) -> Result<(), StoreError> {
         self.db.remove(Kind::Job.key(&encode(id)))?;
         Ok(())
     }
 
-    /// Keeps an allocation.
     pub(crate) fn put_alloc(&self, row: &AllocRow) -> Result<(), StoreError> {
         self.put(Kind::Alloc.key(row.alloc.id.0.as_bytes()), encode(row))
     }
 
-    /// Keeps a task of an allocation.
     pub(crate) fn put_task(&self, alloc: AllocId, task: &str, row: &TaskRow) -> Result<(), StoreError> {
         self.put(task_key(alloc, task), encode(row))
     }
 
-    /// Keeps what the servers have acknowledged of an allocation.
+    /// Stores the last update that the servers acknowledged.
     pub(crate) fn put_acknowledged(&self, update: &AllocUpdate) -> Result<(), StoreError> {
         self.put(Kind::Acknowledged.key(update.id.0.as_bytes()), encode(update))
     }
 
-    /// Forgets an allocation, its tasks and what was acknowledged of it.
+    /// Deletes an allocation with its tasks and acknowledgement.
     pub(crate) fn remove_alloc(&self, alloc: AllocId) -> Result<(), StoreError> {
         let mut batch = sled::Batch::default();
         batch.remove(Kind::Alloc.key(alloc.0.as_bytes()));
@@ -163,7 +157,7 @@ impl Store {
             batch.remove(key?);
         }
         self.db.apply_batch(batch)?;
-        tracing::trace!(%alloc, "client state has lost an allocation");
+        tracing::trace!(%alloc, "allocation deleted from the client state");
         Ok(())
     }
 }
@@ -186,7 +180,7 @@ fn task_key(alloc: AllocId, task: &str) -> Vec<u8> {
 }
 
 fn open_and_read(path: &Path) -> Result<(Store, Restored), StoreError> {
-    // sled answers some damage with a panic; it is damage all the same.
+    // sled panics on some kinds of corruption. Treat that as damage.
     remove_half_snapshots(path)?;
     let opened = catch_unwind(AssertUnwindSafe(|| {
         let db = sled::Config::new().path(path).cache_capacity(CACHE_BYTES).flush_every_ms(None).open()?;
@@ -198,8 +192,8 @@ fn open_and_read(path: &Path) -> Result<(Store, Restored), StoreError> {
     Ok((Store { db, path: path.into(), flusher }, restored))
 }
 
-/// sled takes a snapshot that it was killed in the middle of writing for the newest one, and gives up on it. The one
-/// before is still there until the new one has its name.
+/// Deletes partly written sled snapshots, which sled would take for the newest and fail on. The previous snapshot still
+/// exists.
 fn remove_half_snapshots(path: &Path) -> Result<(), StoreError> {
     let entries = match std::fs::read_dir(path) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
@@ -259,7 +253,7 @@ fn set_aside(path: &Path) -> Result<PathBuf, StoreError> {
             return Ok(aside);
         }
     }
-    Err(StoreError::Io(std::io::Error::other("a thousand damaged states lie here already")))
+    Err(StoreError::Io(std::io::Error::other("too many damaged state directories; remove old ones")))
 }
 
 #[cfg(test)]
@@ -281,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_come_back_and_go() {
+    fn rows_are_restored_and_removed() {
         let dir = tempfile::tempdir().unwrap();
         let id = filled(dir.path());
         {
@@ -297,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_that_was_being_written_is_passed_over() {
+    fn partial_snapshot_is_ignored() {
         let dir = tempfile::tempdir().unwrap();
         let id = filled(dir.path());
         std::fs::write(dir.path().join("state/snap.FFFFFFFFFFFFFFFF.generating"), "").unwrap();
@@ -311,7 +305,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         filled(dir.path());
         {
-            // A row of another kind of program: as unreadable as a torn page, and always the same way.
+            // A foreign row is a deterministic substitute for a torn page.
             let db = sled::Config::new().path(dir.path().join("state")).open().unwrap();
             db.insert(b"\xffnonsense", b"x").unwrap();
             db.flush().unwrap();

@@ -1,18 +1,17 @@
-//! The supervisor: a small process of its own for every started task, so that a task outlives the agent.
+//! The supervisor: a small process per task that lets the task outlive the agent.
 //!
-//! It is the task's parent. It starts the task at most once, owns its output and the rotation of its log files,
-//! signals it without ever hitting a foreign process (a parent's child keeps its number until it is reaped), takes
-//! every descendant down with it, and keeps the exit on disk until the agent has it.
-//! It knows no job, no restart policy and no server, and runs no async runtime.
+//! As the task's parent, it starts the task at most once, writes and rotates its logs, and kills its descendants. It
+//! can signal safely, because a child's pid is not reused before it is reaped. It keeps the exit status on disk for the
+//! agent. It knows nothing of jobs, restart policies or servers, and has no async runtime.
 
-pub(crate) mod beneath;
+pub(crate) mod cgroups;
 mod cores;
 pub(crate) mod files;
-pub(crate) mod groups;
 pub(crate) mod launch;
+pub(crate) mod log_writer;
+pub(crate) mod open_beneath;
 mod output;
 pub(crate) mod process;
-pub(crate) mod pump;
 mod reap;
 mod serve;
 pub(crate) mod start;
@@ -34,9 +33,9 @@ use wire::Spec;
 
 /// Exit status: the task was started and its end was acknowledged, or no agent asked in time.
 pub(crate) const EXIT_DONE: i32 = 0;
-/// Exit status: the arguments or the specification make no sense.
+/// Exit status: invalid arguments or specification.
 pub(crate) const EXIT_USAGE: i32 = 64;
-/// Exit status: the file system or the kernel says no.
+/// Exit status: a system call failed.
 pub(crate) const EXIT_SYSTEM: i32 = 71;
 /// Exit status: another supervisor holds this task.
 pub(crate) const EXIT_HELD: i32 = 75;
@@ -44,20 +43,19 @@ pub(crate) const EXIT_HELD: i32 = 75;
 pub(crate) const EXIT_ALREADY: i32 = 76;
 
 /// How long a supervisor waits for the lock: an agent that probes it holds it for an instant.
-const LOCK_PATIENCE: Duration = Duration::from_millis(300);
+const LOCK_TIMEOUT: Duration = Duration::from_millis(300);
 /// How long an exit that is on disk waits for its acknowledgement. A later agent reads the record.
-const WRITTEN_PATIENCE: Duration = Duration::from_secs(60);
-/// How long an exit waits that the disk refuses.
-const ACKNOWLEDGE_PATIENCE: Duration = Duration::from_secs(24 * 60 * 60);
-/// How often whoever waits for an acknowledgement looks around.
-const ACKNOWLEDGE_LOOK: Duration = Duration::from_secs(5);
+const WRITTEN_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long to wait for an acknowledgement when the exit record cannot be written.
+const ACKNOWLEDGE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+/// Interval of the checks made while waiting for an acknowledgement.
+const ACKNOWLEDGE_POLL: Duration = Duration::from_secs(5);
 /// How long output may trickle in after every process of the task is gone.
-const OUTPUT_PATIENCE: Duration = Duration::from_secs(2);
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Runs a supervisor: `args` are `<spec.json>`, with or without a leading `supervisor`. Returns the exit status.
-/// With another word in front it becomes the program that the file tells; see `launch.rs`. With
-/// `fetch` alone it fetches an artifact.
-/// To be called before any thread and any async runtime exists.
+/// Runs a supervisor and returns its exit status. `args` is `<spec.json>`, optionally after `supervisor`. The
+/// subcommands `launch` and `beside` run the launcher (`launch.rs`), and `fetch` fetches an artifact. Call this before
+/// starting any thread.
 pub fn supervisor_main(args: Vec<OsString>) -> i32 {
     let mut rest: Vec<OsString> = args;
     if rest.first().is_some_and(|first| first == "supervisor") {
@@ -80,12 +78,12 @@ pub fn supervisor_main(args: Vec<OsString>) -> i32 {
     }
 }
 
-/// Closes what the agent was started with and never knew of: it would reach every task.
+/// Closes descriptors inherited through the agent, which would otherwise leak into every task.
 fn close_inherited() {
     let open = std::fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
     let open: Vec<i32> = open.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
     for descriptor in open.into_iter().filter(|descriptor| *descriptor > 2) {
-        // The one that this list was read through is closed already.
+        // The descriptor used for this listing is already closed.
         let _ = nix::unistd::close(descriptor);
     }
 }
@@ -122,7 +120,7 @@ fn supervise(spec_path: &Path) -> Result<(), i32> {
     run(&dir, &spec, &spec_path, &mut record)
 }
 
-/// Signals meant for the agent or its terminal are not meant for tasks.
+/// Detaches from the agent, so that signals for it or its terminal do not reach tasks.
 fn leave_agent() -> Result<(), i32> {
     let mut signals = SigSet::empty();
     for signal in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP, Signal::SIGQUIT, Signal::SIGTSTP] {
@@ -137,7 +135,7 @@ fn leave_agent() -> Result<(), i32> {
 
 fn take_lock(dir: &Path) -> Result<File, i32> {
     let file = files::open_lock(dir).map_err(|_| EXIT_SYSTEM)?;
-    let deadline = Instant::now() + LOCK_PATIENCE;
+    let deadline = Instant::now() + LOCK_TIMEOUT;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
@@ -152,10 +150,10 @@ fn take_lock(dir: &Path) -> Result<File, i32> {
 
 fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> Result<(), i32> {
     let shared = Arc::new(Shared::new(record.clone(), spec.monitor.clone()));
-    // Before the task: one that runs but cannot be talked to could never be stopped.
+    // Bind before starting the task, which could otherwise never be stopped.
     let listener = serve::bind().map_err(|_| EXIT_SYSTEM)?;
     let started = start::start(spec, spec_path);
-    // The launcher has read it. It holds the task's environment, secrets included.
+    // The launcher has read the file, and it contains secrets.
     let _ = std::fs::remove_file(spec_path);
     let groups = &spec.groups;
     let exit = match started {
@@ -166,10 +164,10 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
         }
         Ok(child) => {
             record.task = ProcessName::of_pid(child.pid).ok();
-            // Not flushed: it has to outlive processes, not the host, and after a reboot it says nothing.
+            // No fsync: this update is meaningless after a reboot.
             let _ = files::write(dir, files::START, record, false);
             shared.started(record.clone(), child.pid);
-            // Without a thread for the socket the task still runs to its end, and how it ended is written down.
+            // If the thread cannot start, the task still runs and its exit is recorded.
             let _ = serve::serve(listener, &shared);
             announce();
             let mut exit = reap::wait_for(child.pid, &shared);
@@ -179,7 +177,7 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
             }
             reap::end_descendants();
             groups.end();
-            child.pumps.into_iter().for_each(|pump| pump.finish(OUTPUT_PATIENCE));
+            child.pumps.into_iter().for_each(|pump| pump.finish(OUTPUT_TIMEOUT));
             ExitRecord { generation: spec.generation, ..exit }
         }
     };
@@ -191,30 +189,30 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
         // Nothing is lost any more if this process ends, so an operator or a shutdown may end it.
         let _ = (Signal::SIGTERM | Signal::SIGINT).thread_unblock();
     }
-    let deadline = Instant::now() + if written { WRITTEN_PATIENCE } else { ACKNOWLEDGE_PATIENCE };
-    while Instant::now() < deadline && !shared.wait_acknowledged(ACKNOWLEDGE_LOOK) {
+    let deadline = Instant::now() + if written { WRITTEN_TIMEOUT } else { ACKNOWLEDGE_TIMEOUT };
+    while Instant::now() < deadline && !shared.wait_acknowledged(ACKNOWLEDGE_POLL) {
         if !dir.is_dir() {
-            // Somebody has removed the allocation: nobody will ever ask.
+            // The allocation directory is gone, so no acknowledgement will come.
             break;
         }
         if !written {
-            // The disk refused the exit record: it is told over the socket meanwhile, and tried again.
+            // Retry writing the exit record. Meanwhile the socket reports the exit.
             written = write_durably(dir, files::EXIT, &exit).is_ok();
         }
     }
     Ok(())
 }
 
-/// Tells the agent, if it still listens, that the socket is there: it holds the other end of standard output.
+/// Notifies the agent through standard output that the socket is ready.
 fn announce() {
     use std::io::Write;
     let _ = std::io::stdout().write_all(b".").and_then(|()| std::io::stdout().flush());
 }
 
-/// A started task as its supervisor holds it.
+/// The running task.
 struct Child {
     pid: i32,
-    pumps: Vec<pump::Pump>,
+    pumps: Vec<log_writer::LogWriter>,
 }
 
 /// Opens a directory for looking up names beneath it.

@@ -1,7 +1,7 @@
-//! The files of a task that are made from templates: rendered before it starts, and again when their data changes.
+//! Renders a task's templates before it starts, and again when their data changes.
 //!
-//! Nothing here knows the task's life. [`Templates::prepare`] returns when every file is there; [`Templates::follow`] then
-//! says what the running task needs because a file changed.
+//! This module does not control the task. [`Templates::prepare`] waits until every file exists, and
+//! [`Templates::follow`] then reports the actions that changes require.
 
 mod data;
 mod env_file;
@@ -21,24 +21,24 @@ use model::TaskEvent;
 use model::job::Template;
 use tokio::time::{Instant, sleep_until};
 
-use crate::answers::{Answers, Follower};
 use crate::clock::now_ns;
+use crate::template_data::{Subscription, TemplateData};
 
-pub(crate) use follow::{Change, Following};
+pub(crate) use follow::{Change, TemplateWatch};
 pub(crate) use render::{Fault, environment};
 pub(crate) use script::Scripts;
 pub(crate) use site::Site;
 
 /// How long data may be missing before the task's events say so.
-const MISSING_PATIENCE: Duration = Duration::from_secs(3);
-/// How long templates wait for word of the allocation's own services.
-const SERVICES_PATIENCE: Duration = Duration::from_secs(2);
+const MISSING_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long templates wait for the allocation's own services to be registered.
+const SERVICES_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What the files of one task were when this agent wrote them last, from one start of the task to the next.
+/// Digests of the content that this agent last wrote for each template. They are kept across task restarts.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Written(Arc<Mutex<BTreeMap<usize, render::Digest>>>);
+pub(crate) struct WrittenDigests(Arc<Mutex<BTreeMap<usize, render::Digest>>>);
 
-impl Written {
+impl WrittenDigests {
     fn get(&self, at: usize) -> Option<render::Digest> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&at).copied()
     }
@@ -54,42 +54,41 @@ impl Written {
 pub(crate) struct Templates {
     site: Arc<Site>,
     templates: Arc<[Template]>,
-    follower: Follower,
+    subscription: Subscription,
     /// What each template depends on.
     queries: Vec<BTreeSet<Query>>,
-    written: Written,
-    /// Whether this agent has rendered them.
+    written: WrittenDigests,
+    /// True once this agent process has rendered the templates.
     fresh: bool,
 }
 
 impl Templates {
-    /// The templates of a task, none of them rendered.
     pub(crate) fn new(
         site: Site,
         templates: Vec<Template>,
-        answers: &Arc<Answers>,
-        written: &Written,
+        answers: &Arc<TemplateData>,
+        written: &WrittenDigests,
     ) -> Self {
         Templates {
             site: Arc::new(site),
             queries: vec![BTreeSet::new(); templates.len()],
             templates: templates.into(),
-            follower: Follower::new(answers),
+            subscription: Subscription::new(answers),
             written: written.clone(),
             fresh: false,
         }
     }
 
-    /// Renders all of them, and waits for data that is missing. `tell` takes events for the task.
+    /// Renders all templates, waiting for missing data. `emit` receives task events.
     ///
     /// # Errors
     ///
-    /// When a template is none, cannot be rendered or its file cannot be written: the task must not start.
-    pub(crate) async fn prepare(&mut self, tell: impl Fn(TaskEvent)) -> Result<(), Fault> {
+    /// Fails if a template is invalid or cannot be rendered or written. The task must not start then.
+    pub(crate) async fn prepare(&mut self, emit: impl Fn(TaskEvent)) -> Result<(), Fault> {
         let mut open: Vec<usize> = (0..self.templates.len()).collect();
         let mut told = BTreeSet::new();
-        let mut patience = Instant::now() + MISSING_PATIENCE;
-        let registered = Instant::now() + SERVICES_PATIENCE;
+        let mut timeout = Instant::now() + MISSING_TIMEOUT;
+        let registered = Instant::now() + SERVICES_TIMEOUT;
         loop {
             let mut missing = BTreeSet::new();
             let expects = Instant::now() < registered;
@@ -108,12 +107,12 @@ impl Templates {
             open = waiting;
             loop {
                 tokio::select! {
-                    () = self.follower.changed() => break,
+                    () = self.subscription.changed() => break,
                     () = sleep_until(registered), if expects => break,
-                    () = sleep_until(patience), if told != missing => {
-                        tell(event::missing(now_ns(), &missing));
+                    () = sleep_until(timeout), if told != missing => {
+                        emit(event::missing(now_ns(), &missing));
                         told.clone_from(&missing);
-                        patience = Instant::now() + MISSING_PATIENCE;
+                        timeout = Instant::now() + MISSING_TIMEOUT;
                     }
                 }
             }

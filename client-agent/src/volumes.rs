@@ -12,7 +12,7 @@ use model::node::volume::MKDIR;
 use model::node::{DynamicVolume, HostVolume};
 use tokio::sync::Mutex;
 
-use crate::directory::Directory;
+use crate::alloc_registry::AllocRegistry;
 use crate::host::Host;
 pub use plugin::VolumeSettings;
 use records::Records;
@@ -28,7 +28,7 @@ pub(crate) struct Volumes {
 }
 
 impl Volumes {
-    /// Puts the plugins and the volumes that were made before into the node.
+    /// Fingerprints the plugins and adds the stored volumes to the node.
     pub(crate) async fn open(settings: VolumeSettings, state_dir: &Path, host: Arc<Host>) -> Volumes {
         let attributes = settings.fingerprint().await;
         let records = Records::new(state_dir);
@@ -43,7 +43,8 @@ impl Volumes {
                 continue;
             }
             let usable = match volume.plugin_id.as_str() {
-                // Not made anew: its disk may only be missing, and tasks would start without their data.
+                // Do not recreate the directory: its disk may just be unmounted, and tasks would start without their
+                // data.
                 "" | MKDIR => exists(&volume),
                 // A plugin may have to mount it again after a reboot.
                 _ => settings.create(&mut volume).await,
@@ -76,13 +77,13 @@ impl Volumes {
     }
 
     /// Deletes a volume with its data, or forgets a registered one.
-    pub(crate) async fn delete(&self, id: &str, allocs: &Directory) -> Result<(), String> {
+    pub(crate) async fn delete(&self, id: &str, allocs: &AllocRegistry) -> Result<(), String> {
         let records = self.records.lock().await;
         let before = self.host.node.now();
         let Some(volume) = before.dynamic_volumes.values().find(|volume| volume.id == id) else {
             return Ok(());
         };
-        // First, so that no task gets it after the look at those that have it.
+        // Withdraw the volume first, so that no task mounts it after the check for users.
         self.host.node.change(|node| drop(node.host_volumes.remove(&volume.name)));
         if let Err(error) = self.remove_data(volume, allocs).await {
             self.host
@@ -96,7 +97,7 @@ impl Volumes {
         Ok(())
     }
 
-    async fn remove_data(&self, volume: &DynamicVolume, allocs: &Directory) -> Result<(), String> {
+    async fn remove_data(&self, volume: &DynamicVolume, allocs: &AllocRegistry) -> Result<(), String> {
         for (id, listing) in allocs.all() {
             if !listing.update.borrow().client_status.terminal()
                 && listing.alloc.borrow().mounts(&volume.name)
@@ -124,7 +125,7 @@ fn admit(node: &Node, volume: &DynamicVolume) -> Result<(), String> {
             Err(format!("node {} has a volume {name:?} already", node.name))
         }
         None if node.dynamic_volumes.len() >= VOLUMES_MAX => {
-            Err(format!("a node takes {VOLUMES_MAX} volumes"))
+            Err(format!("a node can have at most {VOLUMES_MAX} volumes"))
         }
         None => Ok(()),
     }

@@ -1,5 +1,5 @@
-//! What an ended allocation leaves to a successor on another node: `alloc/data` and each task's `local`, as a tar
-//! archive. Its last entry says that nothing is missing.
+//! The tar archive for disk migration: `alloc/data` and each task's `local`. A final marker entry shows that the
+//! archive is complete.
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, Read, Write};
@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use nix::fcntl::OFlag;
 use tar::{Builder, EntryType, Header};
 
-/// Name of the last entry. Nothing else lies at the top.
+/// Name of the marker entry, the only file at the top level.
 const END: &str = "complete";
 
 /// Writes the archive of an allocation whose tasks have ended.
@@ -46,7 +46,7 @@ fn pack_directory<W: Write>(archive: &mut Builder<W>, root: &Path, top: PathBuf)
         } else if kind.is_file() {
             pack_file(archive, &path, &name, &metadata, header)?;
         }
-        // Sockets and the like mean nothing without their processes.
+        // Skip sockets and other special files.
     }
     Ok(())
 }
@@ -58,14 +58,14 @@ fn pack_file<W: Write>(
     metadata: &Metadata,
     mut header: Header,
 ) -> io::Result<()> {
-    // What was a file a moment ago must not lead elsewhere now.
+    // The file may have been replaced by a symlink since it was listed.
     let flags = (OFlag::O_NOFOLLOW | OFlag::O_NONBLOCK).bits();
     let file = File::options().read(true).custom_flags(flags).open(path)?;
     let length = metadata.len();
     archive.append_data(&mut header, name, file.take(length))
 }
 
-/// Unpacks an archive below a directory. One that was cut off is an error.
+/// Unpacks an archive into a directory. A truncated archive is an error.
 pub(crate) fn unpack(from: impl Read, into: &Path) -> io::Result<()> {
     let mut archive = tar::Archive::new(from);
     archive.set_preserve_permissions(true);
@@ -80,7 +80,7 @@ pub(crate) fn unpack(from: impl Read, into: &Path) -> io::Result<()> {
             return Err(io::Error::other(format!("{:?} leads out of the directory", entry.path()?)));
         }
     }
-    Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the archive is cut off"))
+    Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the archive is truncated"))
 }
 
 #[cfg(test)]
@@ -89,7 +89,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     #[test]
-    fn what_was_packed_comes_out_again() {
+    fn archive_round_trips_and_truncation_is_detected() {
         let dir = tempfile::tempdir().unwrap();
         let (from, to) = (dir.path().join("from"), dir.path().join("to"));
         fs::create_dir_all(from.join("alloc/data/deep/er")).unwrap();
@@ -108,8 +108,8 @@ mod tests {
         assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(fs::read_link(to.join("t/local/link")).unwrap(), Path::new("/etc/passwd"));
         assert!(!to.join("t/secrets").exists());
-        // Behind the last entry stand two empty blocks; without these and the entry it is cut off.
+        // Cut off the marker entry and the two empty blocks after it.
         let cut = &packed[..packed.len() - 3 * 512];
-        assert_eq!(unpack(cut, &to).unwrap_err().to_string(), "the archive is cut off");
+        assert_eq!(unpack(cut, &to).unwrap_err().to_string(), "the archive is truncated");
     }
 }

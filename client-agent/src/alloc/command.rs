@@ -1,4 +1,4 @@
-//! What an allocation is told: by the servers through the roster, or by people through requests.
+//! Commands for an allocation runner, from the servers or from API requests.
 
 use std::sync::Arc;
 
@@ -6,16 +6,15 @@ use model::{Allocation, TaskEvent};
 use nix::sys::signal::Signal;
 use tokio::sync::oneshot;
 
-/// Answers a request; the error is for people.
+/// The reply to a request. The error is user-facing.
 pub(crate) type Reply = oneshot::Sender<Result<(), String>>;
 
-/// What an allocation is told.
 pub(crate) enum AllocCommand {
-    /// The servers have changed it.
+    /// The servers sent a new version of the allocation.
     Update(Arc<Allocation>),
-    /// Stop its tasks.
+    /// Stop all tasks.
     Stop { no_shutdown_delay: bool },
-    /// Stop its tasks, then remove every trace of it.
+    /// Stop all tasks, then delete the allocation's files and record.
     Forget,
     /// Send a signal to one task, or to all.
     Signal { task: Option<String>, signal: Signal, reply: Reply },
@@ -23,16 +22,16 @@ pub(crate) enum AllocCommand {
     Restart {
         task: Option<String>,
         why: String,
-        /// It counts as a failure of the task.
+        /// The restart counts as a task failure.
         failure: bool,
         reply: Reply,
     },
-    /// Restart all tasks in their order, those that have ended too.
+    /// Restart all tasks in lifecycle order, including finished ones.
     RestartAll { why: String, reply: Reply },
-    /// Have its tasks write down what the agent has found out about it.
+    /// Add an event to every task.
     Note(TaskEvent),
-    /// Remove its directory, if it has ended.
+    /// Remove the directory if the allocation is terminal.
     Collect(Reply),
-    /// The agent ends and takes the tasks along. Answered once none runs.
+    /// Kill all tasks because the agent is shutting down. The reply is sent when none runs.
     Shutdown(oneshot::Sender<()>),
 }

@@ -10,7 +10,7 @@ use model::AllocId;
 
 use super::secrets;
 
-/// Beneath an allocation's directory: what supervisors keep of each task. Of no other user's concern, never served.
+/// The subdirectory for supervisor records. Other users cannot read it, and the API never serves it.
 pub(crate) const CONTROL: &str = ".drover";
 
 /// Directory of an allocation beneath the agent's.
@@ -25,9 +25,8 @@ pub(crate) struct TaskDirs {
     pub(crate) shared: PathBuf,
     /// Log files of all tasks.
     pub(crate) logs: PathBuf,
-    /// The task's.
     pub(crate) task: PathBuf,
-    /// For its supervisor's records.
+    /// For the supervisor's records.
     pub(crate) control: PathBuf,
     /// For the task's own files.
     pub(crate) local: PathBuf,
@@ -35,7 +34,7 @@ pub(crate) struct TaskDirs {
     pub(crate) secrets: PathBuf,
 }
 
-/// True for a task's name that can be a directory: one component that leads nowhere else.
+/// True if the name is a single, safe path component.
 pub(crate) fn valid_task_name(task: &str) -> bool {
     !task.is_empty()
         && task != "."
@@ -46,7 +45,7 @@ pub(crate) fn valid_task_name(task: &str) -> bool {
 }
 
 impl TaskDirs {
-    /// Names them; makes none.
+    /// Computes the paths without creating anything.
     pub(crate) fn beneath(root: &Path, task: &str) -> Self {
         let own = root.join(task);
         TaskDirs {
@@ -59,7 +58,7 @@ impl TaskDirs {
         }
     }
 
-    /// Makes the task's directories. May be called again.
+    /// Creates the task's directories. Idempotent.
     pub(crate) fn make(&self) -> io::Result<()> {
         make_dir(&self.task, 0o777)?;
         make_dir(&self.control, 0o700)?;
@@ -71,7 +70,7 @@ impl TaskDirs {
 }
 
 impl TaskDirs {
-    /// Writes a file for the task to read, beneath its `local` directory whatever its name says.
+    /// Writes a file beneath the task's `local` directory; the name cannot escape it.
     pub(crate) fn write_local(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         Self::write_beneath(&self.local, name, bytes)
     }
@@ -94,7 +93,7 @@ impl TaskDirs {
     }
 }
 
-/// Makes the directories that all tasks of an allocation share. May be called again.
+/// Creates the directories that all tasks share. Idempotent.
 pub(crate) fn make_shared(root: &Path) -> io::Result<()> {
     make_dir(root, 0o755)?;
     make_dir(&root.join("alloc"), 0o777)?;
@@ -107,14 +106,14 @@ pub(crate) fn make_shared(root: &Path) -> io::Result<()> {
 
 fn make_dir(path: &Path, mode: u32) -> io::Result<()> {
     match fs::create_dir(path) {
-        // What a task has made of its directories since is its own business.
+        // Leave an existing directory as the task has changed it.
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Ok(()),
         other => other?,
     }
     fs::set_permissions(path, fs::Permissions::from_mode(mode))
 }
 
-/// Takes away what is mounted in the directories of all allocations; no task runs any more.
+/// Unmounts the file systems in all allocation directories. No task may be running.
 pub(crate) fn unmount_all(alloc_dir: &Path) -> io::Result<()> {
     let mut allocs = fs::read_dir(alloc_dir).into_iter().flatten().flatten();
     allocs.try_for_each(|alloc| unmount(&alloc.path()))
@@ -125,7 +124,7 @@ fn unmount(root: &Path) -> io::Result<()> {
     tasks.try_for_each(|task| secrets::unmount(&task.path().join("secrets")))
 }
 
-/// Removes an allocation's directory with what is mounted in it; one that is not there is fine.
+/// Unmounts and removes an allocation directory. A missing directory is not an error.
 pub(crate) fn remove(root: &Path) -> io::Result<()> {
     unmount(root)?;
     tracing::trace!(root = %root.display(), "unmounted");
@@ -140,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tree() {
+    fn directory_tree_is_created_and_removed() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("a");
         make_shared(&root).unwrap();

@@ -1,7 +1,6 @@
-//! `ephemeral_disk` with `sticky` or `migrate`: an allocation goes on with what its predecessor left.
+//! `ephemeral_disk` with `sticky` or `migrate`: an allocation inherits its predecessor's data.
 //!
-//! On the same node the directories `alloc/data` and each task's `local` are moved over; `migration.rs` fetches them from
-//! another one.
+//! On the same node, `alloc/data` and each task's `local` are renamed. `migration.rs` fetches them from another node.
 
 use std::fs;
 use std::io;
@@ -9,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use model::Allocation;
 
+use super::context::AllocContext;
 use super::dir::{TaskDirs, alloc_root, make_shared, valid_task_name};
-use super::means::AllocMeans;
 use super::migration;
 
 /// True for an allocation that takes over the disk of the one before it.
@@ -19,25 +18,24 @@ pub(super) fn inherits(alloc: &Allocation) -> bool {
     !alloc.previous_allocation.is_nil() && disk.is_some_and(|disk| disk.sticky || disk.migrate)
 }
 
-/// Takes over what the predecessor left, wherever that was. The answer is for people: what became of a disk on another
-/// node.
+/// Inherits the predecessor's data. Returns a task event message if a migration from another node was attempted.
 pub(super) async fn inherit(
-    means: &AllocMeans,
+    context: &AllocContext,
     alloc: &Allocation,
     root: &Path,
 ) -> Result<Option<String>, String> {
-    let before = alloc_root(&means.alloc_dir, alloc.previous_allocation);
+    let before = alloc_root(&context.alloc_dir, alloc.previous_allocation);
     let here = before.is_dir();
     if here || !alloc.group().is_some_and(|group| group.ephemeral_disk.migrate) {
         return take_over_from(before, alloc, root).await.map(|()| None);
     }
-    Ok(Some(migration::fetch(means, alloc, root).await.unwrap_or_else(|why| {
-        tracing::warn!(alloc = %alloc.id, why, "the allocation starts with empty directories");
+    Ok(Some(migration::fetch(context, alloc, root).await.unwrap_or_else(|why| {
+        log_alloc!(warn, alloc, why, "disk migration failed; starting with empty directories");
         format!("Started with empty directories: {why}")
     })))
 }
 
-/// Takes over the directories of an allocation that has ended; one that has none is fine.
+/// Moves the data of a terminal allocation, if it has any.
 pub(super) async fn take_over_from(before: PathBuf, alloc: &Allocation, root: &Path) -> Result<(), String> {
     let tasks = alloc.group().map(|group| group.tasks.iter().map(|task| task.name.clone()).collect());
     let (tasks, root): (Vec<String>, _) = (tasks.unwrap_or_default(), root.to_owned());
@@ -64,7 +62,7 @@ fn take_over(before: &Path, root: &Path, tasks: &[String]) -> io::Result<()> {
 /// Moves a directory to the place of an empty one, and leaves an empty one behind for readers of the old allocation.
 fn replace(from: &Path, to: &Path) -> io::Result<()> {
     match fs::remove_dir(to) {
-        // Its own tasks have written already: that is newer.
+        // The new allocation has already written newer data.
         Err(error) if error.kind() == io::ErrorKind::DirectoryNotEmpty => return Ok(()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         other => other?,

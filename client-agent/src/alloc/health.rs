@@ -1,30 +1,30 @@
-//! Is an allocation healthy in its deployment? Pure: task states, the update block and times come in as arguments.
+//! Decides whether an allocation is healthy in its deployment. Pure.
 //!
-//! Nothing here remembers a timer. All times are kept with the tasks' states, so that an agent's restart neither
-//! starts `min_healthy_time` anew nor lets an allocation be judged twice.
+//! There are no timers here. All times come from stored state, so an agent restart neither resets `min_healthy_time`
+//! nor produces a second verdict.
 
 use std::collections::BTreeMap;
 
 use model::job::UpdateStrategy;
 use model::{TaskRunState, TaskState, go_duration};
 
-use super::order::{Hook, TaskPlace};
-use crate::checks::Standing;
+use super::order::{Hook, TaskRole};
+use crate::checks::CheckHealth;
 
-/// What is known now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// Well for long enough.
     Healthy,
-    /// Failed, or not well in time.
+    /// A task failed, or `healthy_deadline` passed.
     Unhealthy,
-    /// Look again at that time at the latest, ns since 1970.
-    Undecided { look_again_ns: i64 },
+    /// Evaluate again no later than this time, ns since 1970.
+    Undecided {
+        recheck_at_ns: i64,
+    },
 }
 
-/// Why a task keeps its allocation from being healthy at the deadline, in the original's words; `None` when it does not.
-pub(crate) fn blame(
-    place: &TaskPlace,
+/// Nomad's message for why this task makes the allocation unhealthy; `None` if it does not.
+pub(crate) fn unhealthy_reason(
+    role: &TaskRole,
     state: &TaskState,
     update: &UpdateStrategy,
     since_ns: i64,
@@ -37,10 +37,10 @@ pub(crate) fn blame(
     let too_late = state.started_at_ns.saturating_add(update.min_healthy_time_ns)
         > since_ns.saturating_add(update.healthy_deadline_ns);
     match state.state {
-        TaskRunState::Pending if place.hook != Hook::Poststop => {
+        TaskRunState::Pending if role.hook != Hook::Poststop => {
             Some(format!("Task not running by healthy_deadline of {deadline}"))
         }
-        TaskRunState::Dead if !place.ephemeral() => Some("Unhealthy because of dead task".to_owned()),
+        TaskRunState::Dead if !role.ephemeral() => Some("Unhealthy because of dead task".to_owned()),
         TaskRunState::Running if too_late => Some(format!(
             "Task not running for min_healthy_time of {least} by healthy_deadline of {deadline}"
         )),
@@ -48,44 +48,44 @@ pub(crate) fn blame(
     }
 }
 
-/// Judges. `since_ns` is when this version of the allocation began on this node.
+/// `since_ns` is when this version of the allocation started on this node.
 pub(crate) fn judge(
-    places: &[TaskPlace],
+    roles: &[TaskRole],
     states: &BTreeMap<String, TaskState>,
     update: &UpdateStrategy,
     since_ns: i64,
-    checks: Standing,
+    checks: CheckHealth,
     now_ns: i64,
 ) -> Verdict {
     let deadline_ns = since_ns.saturating_add(update.healthy_deadline_ns);
     let mut well_since_ns = Some(since_ns);
-    for place in places.iter().filter(|place| place.hook != Hook::Poststop) {
-        let Some(state) = states.get(&place.name) else {
+    for role in roles.iter().filter(|role| role.hook != Hook::Poststop) {
+        let Some(state) = states.get(&role.name) else {
             well_since_ns = None;
             continue;
         };
-        if state.failed || (state.state == TaskRunState::Dead && !place.ephemeral()) {
+        if state.failed || (state.state == TaskRunState::Dead && !role.ephemeral()) {
             return Verdict::Unhealthy;
         }
         let well = match state.state {
-            TaskRunState::Running if !place.ephemeral() => Some(state.started_at_ns),
+            TaskRunState::Running if !role.ephemeral() => Some(state.started_at_ns),
             TaskRunState::Dead => Some(state.finished_at_ns),
-            // A poststart task that is still at work is no obstacle; a prestart task that is leaves others waiting.
-            TaskRunState::Running if place.hook == Hook::Poststart => Some(state.started_at_ns),
+            // A running poststart task does not block health. A running prestart task does, because others wait for it.
+            TaskRunState::Running if role.hook == Hook::Poststart => Some(state.started_at_ns),
             _ => None,
         };
         well_since_ns = well_since_ns.zip(well).map(|(all, this)| all.max(this));
     }
     well_since_ns = match checks {
-        Standing::WellSince(since) => well_since_ns.map(|all| all.max(since)),
-        Standing::NotWell => None,
+        CheckHealth::PassingSince(since) => well_since_ns.map(|all| all.max(since)),
+        CheckHealth::NotPassing => None,
     };
     let healthy_at_ns = well_since_ns.map(|since| since.saturating_add(update.min_healthy_time_ns));
     match healthy_at_ns {
         Some(at) if now_ns >= at && at <= deadline_ns => Verdict::Healthy,
         _ if now_ns >= deadline_ns => Verdict::Unhealthy,
-        Some(at) => Verdict::Undecided { look_again_ns: at.min(deadline_ns) },
-        None => Verdict::Undecided { look_again_ns: deadline_ns },
+        Some(at) => Verdict::Undecided { recheck_at_ns: at.min(deadline_ns) },
+        None => Verdict::Undecided { recheck_at_ns: deadline_ns },
     }
 }
 
@@ -94,33 +94,33 @@ mod tests {
     use super::*;
 
     #[test]
-    fn checks_have_to_be_well_too() {
+    fn health_requires_passing_checks() {
         let update =
             UpdateStrategy { min_healthy_time_ns: 10, healthy_deadline_ns: 100, ..Default::default() };
-        let places = [TaskPlace { name: "main".into(), hook: Hook::Main, sidecar: false, leader: false }];
+        let roles = [TaskRole { name: "main".into(), hook: Hook::Main, sidecar: false, leader: false }];
         let main = TaskState { state: TaskRunState::Running, started_at_ns: 1005, ..TaskState::default() };
         let states = BTreeMap::from([("main".to_owned(), main)]);
-        let look = |checks, now| judge(&places, &states, &update, 1000, checks, now);
-        assert_eq!(look(Standing::NotWell, 1050), Verdict::Undecided { look_again_ns: 1100 });
-        assert_eq!(look(Standing::NotWell, 1100), Verdict::Unhealthy);
-        assert_eq!(look(Standing::WellSince(1040), 1049), Verdict::Undecided { look_again_ns: 1050 });
-        assert_eq!(look(Standing::WellSince(1040), 1050), Verdict::Healthy);
+        let look = |checks, now| judge(&roles, &states, &update, 1000, checks, now);
+        assert_eq!(look(CheckHealth::NotPassing, 1050), Verdict::Undecided { recheck_at_ns: 1100 });
+        assert_eq!(look(CheckHealth::NotPassing, 1100), Verdict::Unhealthy);
+        assert_eq!(look(CheckHealth::PassingSince(1040), 1049), Verdict::Undecided { recheck_at_ns: 1050 });
+        assert_eq!(look(CheckHealth::PassingSince(1040), 1050), Verdict::Healthy);
     }
 
     #[test]
-    fn table() {
+    fn verdict_follows_task_states_and_deadline() {
         let update =
             UpdateStrategy { min_healthy_time_ns: 10, healthy_deadline_ns: 100, ..Default::default() };
-        let places = [
-            TaskPlace { name: "pre".into(), hook: Hook::Prestart, sidecar: false, leader: false },
-            TaskPlace { name: "main".into(), hook: Hook::Main, sidecar: false, leader: false },
+        let roles = [
+            TaskRole { name: "pre".into(), hook: Hook::Prestart, sidecar: false, leader: false },
+            TaskRole { name: "main".into(), hook: Hook::Main, sidecar: false, leader: false },
         ];
         let pending = || TaskState::default();
         let running =
             |at| TaskState { state: TaskRunState::Running, started_at_ns: at, ..TaskState::default() };
         let done = |at| TaskState { state: TaskRunState::Dead, finished_at_ns: at, ..TaskState::default() };
         let failed = || TaskState { state: TaskRunState::Dead, failed: true, ..TaskState::default() };
-        let later = |look_again_ns| Verdict::Undecided { look_again_ns };
+        let later = |recheck_at_ns| Verdict::Undecided { recheck_at_ns };
         let cases = [
             (running(1001), pending(), 1002, later(1100)),
             (done(1003), running(1005), 1006, later(1015)),
@@ -135,7 +135,7 @@ mod tests {
         for (pre, main, now, expected) in cases {
             let states = BTreeMap::from([("pre".to_owned(), pre), ("main".to_owned(), main)]);
             assert_eq!(
-                judge(&places, &states, &update, 1000, Standing::WellSince(0), now),
+                judge(&roles, &states, &update, 1000, CheckHealth::PassingSince(0), now),
                 expected,
                 "at {now}"
             );

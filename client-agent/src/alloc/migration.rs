@@ -1,5 +1,5 @@
-//! `ephemeral_disk { migrate = true }` between nodes: an allocation fetches what its predecessor has left on another
-//! one, once that has ended. Where that cannot be had, it starts with empty directories and its tasks are told.
+//! `ephemeral_disk { migrate = true }` between nodes: downloads the predecessor's data once it has ended. If that
+//! fails, the allocation starts with empty directories and its tasks get an event.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -14,24 +14,24 @@ use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 
+use super::context::AllocContext;
 use super::dir::CONTROL;
-use super::means::AllocMeans;
 use super::{archive, disk};
 use crate::api_client;
 
-/// Below the allocation's directory: what has arrived so far.
+/// The subdirectory that holds a download in progress.
 const ARRIVING: &str = "arriving";
-/// Most that is fetched, bytes, and the longest time for it.
+/// Size and time limits of a migration.
 const BYTES_MAX: u64 = 100 << 30;
-const PATIENCE: Duration = Duration::from_secs(30 * 60);
-/// Longest pause in what arrives.
+const TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// Longest wait for the next chunk.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// Pieces that wait to be written.
+/// Capacity of the chunk queue.
 const PIECES_MAX: usize = 16;
-/// Questions in a row that may stay without an answer, a second each.
-const SILENCES_MAX: u32 = 300;
+/// Limit on consecutive failed queries, one second apart.
+const FAILURES_MAX: u32 = 300;
 
-/// What the servers say of the predecessor.
+/// The relevant fields of the predecessor's API response.
 #[derive(Deserialize)]
 struct Predecessor {
     #[serde(rename = "ClientStatus")]
@@ -40,32 +40,34 @@ struct Predecessor {
     node_name: String,
 }
 
-/// Fetches the disk. The answer is for people, and so is the error: why the directories are empty.
-pub(super) async fn fetch(means: &AllocMeans, alloc: &Allocation, root: &Path) -> Result<String, String> {
-    let address = &means.tasks.http_address;
+/// Downloads the disk. Both the success message and the error are user-facing.
+pub(super) async fn fetch(context: &AllocContext, alloc: &Allocation, root: &Path) -> Result<String, String> {
+    let address = &context.tasks.http_address;
     let node = until_ended(address, alloc).await?;
     let arriving = root.join(CONTROL).join(ARRIVING);
-    let fetched = tokio::time::timeout(PATIENCE, transfer(address, alloc, &arriving)).await;
-    let fetched = fetched.unwrap_or_else(|_| Err(format!("it takes longer than {} s", PATIENCE.as_secs())));
+    let fetched = tokio::time::timeout(TIMEOUT, transfer(address, alloc, &arriving)).await;
+    let fetched = fetched.unwrap_or_else(|_| Err(format!("timed out after {} s", TIMEOUT.as_secs())));
     let taken = match fetched {
         Ok(()) => disk::take_over_from(arriving.clone(), alloc, root).await,
         Err(why) => Err(why),
     };
-    // What is left of it, whole or not, is of no use.
+    // Remove the download directory, whether or not the migration succeeded.
     let _ = tokio::task::spawn_blocking(move || std::fs::remove_dir_all(arriving)).await;
     match taken {
         Ok(()) => Ok(format!("The disk of the previous allocation was fetched from node {node}")),
-        Err(why) => Err(format!("the disk of the previous allocation on node {node} cannot be had: {why}")),
+        Err(why) => {
+            Err(format!("the disk of the previous allocation on node {node} cannot be fetched: {why}"))
+        }
     }
 }
 
-/// Waits until the predecessor writes no more, and names its node.
+/// Waits until the predecessor has ended and returns its node.
 async fn until_ended(address: &str, alloc: &Allocation) -> Result<String, String> {
     let (id, namespace) = (alloc.previous_allocation, &alloc.namespace);
     let (mut index, mut silences) = (0, 0);
     loop {
         let target = format!("/v1/allocation/{id}?namespace={namespace}&index={index}&wait=30s");
-        let why = match look(address, &target).await {
+        let why = match query_predecessor(address, &target).await {
             Ok(None) => return Err("the servers do not know the previous allocation any more".to_owned()),
             Ok(Some((found, next))) => match found.client_status.as_str() {
                 "complete" | "failed" => return Ok(found.node_name),
@@ -83,15 +85,15 @@ async fn until_ended(address: &str, alloc: &Allocation) -> Result<String, String
             Err(why) => why,
         };
         silences += 1;
-        if silences > SILENCES_MAX {
-            return Err(format!("the servers say nothing of the previous allocation: {why}"));
+        if silences > FAILURES_MAX {
+            return Err(format!("cannot query the previous allocation: {why}"));
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
 }
 
-/// The predecessor and the index of that answer; `None` where it is not known.
-async fn look(address: &str, target: &str) -> Result<Option<(Predecessor, u64)>, String> {
+/// Returns the predecessor and the response's index; `None` if the servers do not know it.
+async fn query_predecessor(address: &str, target: &str) -> Result<Option<(Predecessor, u64)>, String> {
     let answer = api_client::get(address, target).await?;
     if answer.status == StatusCode::NOT_FOUND {
         return Ok(None);
@@ -114,14 +116,14 @@ async fn transfer(address: &str, alloc: &Allocation, into: &Path) -> Result<(), 
         return Err(String::from_utf8_lossy(&why).into_owned());
     }
     let (sender, pieces) = mpsc::channel(PIECES_MAX);
-    // It goes on for as long as this does; then the archive is cut off, and unpacking it ends.
+    // Dropping this future aborts the download, which ends the unpacking thread with a truncated archive.
     let _carrying = AbortOnDropHandle::new(tokio::spawn(carry(answer, sender)));
     let into = into.to_owned();
     let unpacked = tokio::task::spawn_blocking(move || {
-        // What an earlier agent has not finished.
+        // Remove a partial download from before an agent restart.
         let _ = std::fs::remove_dir_all(&into);
         std::fs::create_dir_all(&into)?;
-        archive::unpack(Arriving { pieces, rest: Bytes::new() }.take(BYTES_MAX), &into)
+        archive::unpack(ChunkReader { pieces, rest: Bytes::new() }.take(BYTES_MAX), &into)
     });
     unpacked.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
 }
@@ -141,17 +143,17 @@ async fn next(body: &mut Incoming) -> Option<io::Result<Bytes>> {
         Ok(Some(frame)) => {
             Some(frame.map(|frame| frame.into_data().unwrap_or_default()).map_err(io::Error::other))
         }
-        Err(_) => Some(Err(io::Error::other(format!("nothing arrives for {} s", PAUSE_MAX.as_secs())))),
+        Err(_) => Some(Err(io::Error::other(format!("no data received for {} s", PAUSE_MAX.as_secs())))),
     }
 }
 
-/// What arrives, for a reader that may wait for it.
-struct Arriving {
+/// A blocking reader over downloaded chunks.
+struct ChunkReader {
     pieces: mpsc::Receiver<io::Result<Bytes>>,
     rest: Bytes,
 }
 
-impl Read for Arriving {
+impl Read for ChunkReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.rest.is_empty() {
             match self.pieces.blocking_recv() {

@@ -1,4 +1,4 @@
-//! In which order an allocation's tasks start and end: lifecycle hooks, leader, siblings. Pure.
+//! Decides the order in which an allocation's tasks start and stop: lifecycle hooks, leader and siblings. Pure.
 
 use std::collections::BTreeMap;
 
@@ -16,19 +16,19 @@ pub(crate) enum Hook {
     Poststop,
 }
 
-/// A task as far as order goes.
+/// The properties of a task that determine when it starts and stops.
 #[derive(Debug, Clone)]
-pub(crate) struct TaskPlace {
+pub(crate) struct TaskRole {
     pub(crate) name: String,
     pub(crate) hook: Hook,
     pub(crate) sidecar: bool,
     pub(crate) leader: bool,
 }
 
-impl TaskPlace {
+impl TaskRole {
     pub(crate) fn of(task: &Task) -> Self {
         let hook = task.lifecycle.as_ref().map_or("", |lifecycle| lifecycle.hook.as_str());
-        TaskPlace {
+        TaskRole {
             name: task.name.clone(),
             hook: match hook {
                 "prestart" => Hook::Prestart,
@@ -41,41 +41,41 @@ impl TaskPlace {
         }
     }
 
-    /// Runs to its end beside, before or after the main tasks.
+    /// True for a lifecycle task that runs to completion instead of as a sidecar.
     pub(crate) fn ephemeral(&self) -> bool {
         self.hook != Hook::Main && !self.sidecar
     }
 }
 
-/// What to tell a task. Telling it again is harmless.
+/// An instruction to a task. Repeating it is harmless.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Order {
     Start,
     Kill(KillReason),
 }
 
-/// Looks at all tasks and says what each is to be told now. `ending`: why all have to end, whatever they do.
+/// Returns the orders that are due now. `ending` is an external reason to kill all tasks.
 pub(crate) fn decide(
-    places: &[TaskPlace],
+    roles: &[TaskRole],
     states: &BTreeMap<String, TaskState>,
     ending: Option<KillReason>,
 ) -> Vec<(String, Order)> {
-    let view = View { places, states };
+    let view = View { roles, states };
     if let Some(reason) = view.kill_reason(ending) {
         let orders = view.kills(&reason);
         if !orders.is_empty() {
             return orders;
         }
         return match reason {
-            // Its time is over: there is none for tidying up.
-            KillReason::Overtime => view.kill_alive(&reason, |place| place.hook == Hook::Poststop),
+            // `max_run_duration` leaves no time for poststop tasks.
+            KillReason::Overtime => view.kill_alive(&reason, |role| role.hook == Hook::Poststop),
             _ => view.starts(Hook::Poststop),
         };
     }
     let mut orders = view.starts(Hook::Prestart);
     if view.prestarted() {
         orders.extend(view.starts(Hook::Main));
-        if view.all(|place| place.hook == Hook::Main, |state| state.started_at_ns != 0) {
+        if view.all(|role| role.hook == Hook::Main, |state| state.started_at_ns != 0) {
             orders.extend(view.starts(Hook::Poststart));
         }
     }
@@ -83,26 +83,25 @@ pub(crate) fn decide(
 }
 
 struct View<'a> {
-    places: &'a [TaskPlace],
+    roles: &'a [TaskRole],
     states: &'a BTreeMap<String, TaskState>,
 }
 
 impl View<'_> {
-    fn all(&self, which: impl Fn(&TaskPlace) -> bool, holds: impl Fn(&TaskState) -> bool) -> bool {
-        self.places
+    fn all(&self, which: impl Fn(&TaskRole) -> bool, holds: impl Fn(&TaskState) -> bool) -> bool {
+        self.roles
             .iter()
-            .filter(|place| which(place))
-            .all(|place| self.states.get(&place.name).is_some_and(&holds))
+            .filter(|role| which(role))
+            .all(|role| self.states.get(&role.name).is_some_and(&holds))
     }
 
-    fn dead(&self, which: impl Fn(&TaskPlace) -> bool) -> bool {
+    fn dead(&self, which: impl Fn(&TaskRole) -> bool) -> bool {
         self.all(which, |state| state.state == TaskRunState::Dead)
     }
 
     fn prestarted(&self) -> bool {
-        self.all(|place| place.hook == Hook::Prestart && !place.sidecar, TaskState::successful)
-            && self
-                .all(|place| place.hook == Hook::Prestart && place.sidecar, |state| state.started_at_ns != 0)
+        self.all(|role| role.hook == Hook::Prestart && !role.sidecar, TaskState::successful)
+            && self.all(|role| role.hook == Hook::Prestart && role.sidecar, |state| state.started_at_ns != 0)
     }
 
     /// Why the tasks other than `poststop` have to end, if they have to.
@@ -110,48 +109,48 @@ impl View<'_> {
         if ending.is_some() {
             return ending;
         }
-        let ended = |place: &&TaskPlace| {
-            let dead = self.states.get(&place.name).is_some_and(|state| state.state == TaskRunState::Dead);
-            dead && place.hook != Hook::Poststop
+        let ended = |role: &&TaskRole| {
+            let dead = self.states.get(&role.name).is_some_and(|state| state.state == TaskRunState::Dead);
+            dead && role.hook != Hook::Poststop
         };
-        if self.places.iter().filter(ended).any(|place| place.leader) {
+        if self.roles.iter().filter(ended).any(|role| role.leader) {
             return Some(KillReason::LeaderDead);
         }
-        let failed = |place: &&TaskPlace| self.states.get(&place.name).is_some_and(|state| state.failed);
-        if let Some(place) = self.places.iter().filter(ended).find(failed) {
-            return Some(KillReason::SiblingFailed(place.name.clone()));
+        let failed = |role: &&TaskRole| self.states.get(&role.name).is_some_and(|state| state.failed);
+        if let Some(role) = self.roles.iter().filter(ended).find(failed) {
+            return Some(KillReason::SiblingFailed(role.name.clone()));
         }
-        let main = |place: &TaskPlace| place.hook == Hook::Main;
-        (self.places.iter().any(main) && self.dead(main)).then_some(KillReason::MainDead)
+        let main = |role: &TaskRole| role.hook == Hook::Main;
+        (self.roles.iter().any(main) && self.dead(main)).then_some(KillReason::MainDead)
     }
 
-    /// Kills tier by tier: the leader, then ordinary tasks, then sidecars, which the others may need to the last.
+    /// Kills in tiers: the leader, then ordinary tasks, then sidecars, which the others may need until they exit.
     fn kills(&self, reason: &KillReason) -> Vec<(String, Order)> {
-        let tier = |place: &TaskPlace| match place {
-            TaskPlace { leader: true, .. } => 0,
-            TaskPlace { sidecar: false, .. } => 1,
-            TaskPlace { sidecar: true, .. } => 2,
+        let tier = |role: &TaskRole| match role {
+            TaskRole { leader: true, .. } => 0,
+            TaskRole { sidecar: false, .. } => 1,
+            TaskRole { sidecar: true, .. } => 2,
         };
         let tiers = (0..3).map(|number| {
-            self.kill_alive(reason, |place| place.hook != Hook::Poststop && tier(place) == number)
+            self.kill_alive(reason, |role| role.hook != Hook::Poststop && tier(role) == number)
         });
         tiers.into_iter().find(|orders| !orders.is_empty()).unwrap_or_default()
     }
 
-    fn kill_alive(&self, reason: &KillReason, which: impl Fn(&TaskPlace) -> bool) -> Vec<(String, Order)> {
-        let alive = |place: &&TaskPlace| {
-            self.states.get(&place.name).is_none_or(|state| state.state != TaskRunState::Dead)
+    fn kill_alive(&self, reason: &KillReason, which: impl Fn(&TaskRole) -> bool) -> Vec<(String, Order)> {
+        let alive = |role: &&TaskRole| {
+            self.states.get(&role.name).is_none_or(|state| state.state != TaskRunState::Dead)
         };
-        let places = self.places.iter().filter(|place| which(place)).filter(alive);
-        places.map(|place| (place.name.clone(), Order::Kill(reason.clone()))).collect()
+        let roles = self.roles.iter().filter(|role| which(role)).filter(alive);
+        roles.map(|role| (role.name.clone(), Order::Kill(reason.clone()))).collect()
     }
 
     fn starts(&self, hook: Hook) -> Vec<(String, Order)> {
-        let waiting = |place: &&TaskPlace| {
-            let state = self.states.get(&place.name);
-            place.hook == hook && state.is_none_or(|state| state.state == TaskRunState::Pending)
+        let waiting = |role: &&TaskRole| {
+            let state = self.states.get(&role.name);
+            role.hook == hook && state.is_none_or(|state| state.state == TaskRunState::Pending)
         };
-        self.places.iter().filter(waiting).map(|place| (place.name.clone(), Order::Start)).collect()
+        self.roles.iter().filter(waiting).map(|role| (role.name.clone(), Order::Start)).collect()
     }
 }
 
@@ -159,12 +158,12 @@ impl View<'_> {
 mod tests {
     use super::*;
 
-    fn place(name: &str, hook: Hook, sidecar: bool, leader: bool) -> TaskPlace {
-        TaskPlace { name: name.into(), hook, sidecar, leader }
+    fn role(name: &str, hook: Hook, sidecar: bool, leader: bool) -> TaskRole {
+        TaskRole { name: name.into(), hook, sidecar, leader }
     }
 
     /// `name=state`, with state `p`ending, `r`unning, `d`one, `f`ailed.
-    fn show(places: &[TaskPlace], states: &str, ending: Option<KillReason>) -> String {
+    fn show(roles: &[TaskRole], states: &str, ending: Option<KillReason>) -> String {
         let states = states.split_whitespace().map(|pair| {
             let (name, letter) = pair.split_once('=').unwrap();
             let state = match letter {
@@ -178,7 +177,7 @@ mod tests {
                 TaskState { state, failed: letter == "f", started_at_ns, ..TaskState::default() },
             )
         });
-        let orders = decide(places, &states.collect(), ending);
+        let orders = decide(roles, &states.collect(), ending);
         let shown = orders.iter().map(|(name, order)| match order {
             Order::Start => format!("start {name}"),
             Order::Kill(KillReason::SiblingFailed(sibling)) => format!("kill {name} for {sibling}"),
@@ -188,13 +187,13 @@ mod tests {
     }
 
     #[test]
-    fn hooks() {
-        let places = [
-            place("pre", Hook::Prestart, false, false),
-            place("side", Hook::Prestart, true, false),
-            place("main", Hook::Main, false, false),
-            place("post", Hook::Poststart, false, false),
-            place("stop", Hook::Poststop, false, false),
+    fn lifecycle_hooks_start_in_order() {
+        let roles = [
+            role("pre", Hook::Prestart, false, false),
+            role("side", Hook::Prestart, true, false),
+            role("main", Hook::Main, false, false),
+            role("post", Hook::Poststart, false, false),
+            role("stop", Hook::Poststop, false, false),
         ];
         let cases = [
             ("pre=p side=p main=p post=p stop=p", false, "start pre, start side"),
@@ -213,31 +212,30 @@ mod tests {
         ];
         for (states, stopping, expected) in cases {
             let ending = stopping.then_some(KillReason::Stopped);
-            assert_eq!(show(&places, states, ending), expected, "{states} {stopping}");
+            assert_eq!(show(&roles, states, ending), expected, "{states} {stopping}");
         }
     }
 
     #[test]
     fn a_group_may_have_no_main_task() {
-        let places =
-            [place("pre", Hook::Prestart, false, false), place("post", Hook::Poststart, false, false)];
-        assert_eq!(show(&places, "pre=p post=p", None), "start pre");
-        assert_eq!(show(&places, "pre=d post=p", None), "start post");
-        assert_eq!(show(&places, "pre=d post=r", None), "");
+        let roles = [role("pre", Hook::Prestart, false, false), role("post", Hook::Poststart, false, false)];
+        assert_eq!(show(&roles, "pre=p post=p", None), "start pre");
+        assert_eq!(show(&roles, "pre=d post=p", None), "start post");
+        assert_eq!(show(&roles, "pre=d post=r", None), "");
     }
 
     #[test]
-    fn a_group_that_has_had_its_time_does_not_tidy_up() {
-        let places = [place("main", Hook::Main, false, false), place("stop", Hook::Poststop, false, false)];
-        let overtime = |states| show(&places, states, Some(KillReason::Overtime));
+    fn max_run_duration_skips_poststop() {
+        let roles = [role("main", Hook::Main, false, false), role("stop", Hook::Poststop, false, false)];
+        let overtime = |states| show(&roles, states, Some(KillReason::Overtime));
         assert_eq!(overtime("main=r stop=p"), "kill main Overtime");
         assert_eq!(overtime("main=d stop=p"), "kill stop Overtime");
         assert_eq!(overtime("main=d stop=d"), "");
     }
 
     #[test]
-    fn leader_and_siblings() {
-        let places = [place("lead", Hook::Main, false, true), place("log", Hook::Main, false, false)];
+    fn dead_leader_or_failed_sibling_kills_the_group() {
+        let roles = [role("lead", Hook::Main, false, true), role("log", Hook::Main, false, false)];
         let cases = [
             ("lead=p log=p", false, "start lead, start log"),
             ("lead=d log=r", false, "kill log LeaderDead"),
@@ -248,7 +246,7 @@ mod tests {
         ];
         for (states, stopping, expected) in cases {
             let ending = stopping.then_some(KillReason::Stopped);
-            assert_eq!(show(&places, states, ending), expected, "{states} {stopping}");
+            assert_eq!(show(&roles, states, ending), expected, "{states} {stopping}");
         }
     }
 }

@@ -1,13 +1,13 @@
-//! From the states of tasks to the status of their allocation. Pure.
+//! Derives an allocation's status from its task states. Pure.
 
 use std::collections::BTreeMap;
 
 use model::{ClientStatus, TaskRunState, TaskState};
 
-/// What an allocation's tasks amount to: client status and description, in the original's words.
+/// Returns the client status and Nomad's description for it.
 ///
-/// `failed` and `complete` free the allocation's room on the node, so they are said only once every task is dead;
-/// the original says `failed` while siblings still run.
+/// `failed` and `complete` free the allocation's resources, so they are reported only when every task is dead. Nomad
+/// reports `failed` while siblings still run.
 pub(crate) fn rollup(tasks: &BTreeMap<String, TaskState>) -> (ClientStatus, &'static str) {
     let any = |state: TaskRunState| tasks.values().any(|task| task.state == state);
     if any(TaskRunState::Running) {
@@ -27,7 +27,7 @@ mod tests {
     use TaskRunState::{Dead, Pending, Running};
 
     #[test]
-    fn table() {
+    fn status_follows_task_states() {
         let cases: &[(&[(TaskRunState, bool)], ClientStatus)] = &[
             (&[], ClientStatus::Pending),
             (&[(Pending, false)], ClientStatus::Pending),

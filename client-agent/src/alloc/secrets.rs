@@ -1,4 +1,4 @@
-//! Directories for secrets lie in memory: a file system of their own, which no disk ever holds.
+//! Mounts a tmpfs for each `secrets` directory, to keep secrets off the disk.
 
 use std::fs;
 use std::io;
@@ -8,10 +8,9 @@ use std::path::Path;
 use nix::errno::Errno;
 use nix::mount::{MntFlags, MsFlags, mount as mount_at, umount2};
 
-/// Size where the job says nothing, MiB.
 const SIZE_DEFAULT_MB: i64 = 1;
 
-/// Puts a file system in memory at `dir`, unless there is one. An agent that may not mount leaves a plain directory.
+/// Mounts a tmpfs at `dir` unless one is there. Without permission to mount, `dir` stays a plain directory.
 pub(crate) fn mount(dir: &Path, size_mb: i64) -> io::Result<()> {
     if mounted(dir)? {
         return Ok(());
@@ -25,7 +24,7 @@ pub(crate) fn mount(dir: &Path, size_mb: i64) -> io::Result<()> {
     }
 }
 
-/// Takes the file system away again; one that is not there is fine.
+/// Unmounts the tmpfs, if there is one.
 pub(crate) fn unmount(dir: &Path) -> io::Result<()> {
     match umount2(dir, MntFlags::MNT_DETACH | MntFlags::UMOUNT_NOFOLLOW) {
         Err(Errno::EINVAL | Errno::ENOENT | Errno::EPERM | Errno::ENOTDIR) | Ok(()) => Ok(()),
@@ -34,7 +33,7 @@ pub(crate) fn unmount(dir: &Path) -> io::Result<()> {
 }
 
 fn mounted(dir: &Path) -> io::Result<bool> {
-    let parent = dir.parent().ok_or_else(|| io::Error::other("a directory for secrets lies in a task's"))?;
+    let parent = dir.parent().ok_or_else(|| io::Error::other("the secrets directory has no parent"))?;
     Ok(fs::metadata(dir)?.dev() != fs::metadata(parent)?.dev())
 }
 
@@ -43,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn secrets_lie_in_memory_and_leave_nothing() {
+    fn secrets_are_on_tmpfs_and_vanish_on_unmount() {
         if !nix::unistd::geteuid().is_root() {
             println!("skipped: only root may mount");
             return;

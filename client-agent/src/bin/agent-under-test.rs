@@ -1,8 +1,8 @@
-//! A client agent for process tests: `agent-under-test <state dir> <alloc dir> <server> [<settings>]` or
-//! `… supervisor <spec>`. Not shipped; the real program is `drover`.
+//! A client agent for process tests: `agent-under-test <state dir> <alloc dir> <server> [<settings>]` or `… supervisor
+//! <spec>`. Not shipped.
 //!
-//! A number on its standard input lets it take that many further steps and then kills it. Each answer is a line with the
-//! steps that were left of the number before.
+//! A number on standard input makes the process kill itself after that many steps. It replies with the steps that
+//! remained of the previous number.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, Write};
@@ -19,16 +19,15 @@ use tracing_subscriber::layer::{Context, SubscriberExt};
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Layer, fmt};
 
-/// Steps until this process kills itself; none are counted below 1.
+/// Steps until this process kills itself; values below 1 disable the countdown.
 type Left = Arc<AtomicI64>;
 
-/// A step is whatever the client agent's own code tells, down to the finest level.
+/// Counts every log event of the client agent, including trace level, as one step.
 struct Steps(Left);
 
 impl<S: tracing::Subscriber> Layer<S> for Steps {
     fn on_event(&self, _: &tracing::Event<'_>, _: Context<'_, S>) {
         if self.0.load(Ordering::SeqCst) > 0 && self.0.fetch_sub(1, Ordering::SeqCst) == 1 {
-            // It does not return from this.
             let _ = kill(nix::unistd::getpid(), Signal::SIGKILL);
         }
     }
@@ -56,7 +55,8 @@ fn observe() {
     std::thread::spawn(move || listen(&left));
 }
 
-/// `java`: offer that driver; `images`: offer qemu with the images there; `docker`: what a plugin's `config` block says.
+/// Settings: `java` enables that driver, `images` enables qemu with that image directory, and `docker` is the plugin's
+/// `config` block.
 fn apply(settings: &Value, options: &mut Options) -> Option<()> {
     options.java =
         JavaOptions { enabled: settings["java"].as_bool().unwrap_or(false), ..JavaOptions::default() };
@@ -102,14 +102,14 @@ fn main() -> ExitCode {
     tokio.block_on(async {
         match start(options, CancellationToken::new()).await {
             Ok(agent) => {
-                // Signals are what the tests send; without one the agent runs until it is killed.
+                // Run until a test sends a signal.
                 if tokio::signal::ctrl_c().await.is_ok() {
                     agent.shutdown().await;
                 }
                 ExitCode::SUCCESS
             }
             Err(error) => {
-                tracing::error!(%error, "the agent does not start");
+                tracing::error!(%error, "cannot start the agent");
                 ExitCode::FAILURE
             }
         }

@@ -1,4 +1,4 @@
-//! Asking one service whether it is well: a connection, a request over HTTP or gRPC, or a command beside its task.
+//! Probes a service once: by TCP, HTTP, gRPC or a script in its task.
 
 mod grpc;
 mod http;
@@ -10,12 +10,12 @@ use tokio::net::TcpStream;
 
 use super::status::Status;
 use crate::services::CheckSpec;
-use script::Tasks;
+use script::ScriptTargets;
 
-/// Bytes of an answer that are kept for people.
+/// How much probe output is kept.
 const OUTPUT_BYTES: usize = 3 << 10;
 
-/// What a look came to.
+/// The result of one probe.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Answer {
     pub(super) status: Status,
@@ -34,14 +34,13 @@ impl Answer {
     }
 }
 
-/// Asks once.
-pub(super) async fn ask(spec: &CheckSpec, tasks: &Tasks) -> Answer {
+pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Answer {
     let answer = match spec.check.kind.to_lowercase().as_str() {
         "tcp" => connect(spec).await.map(|_| Answer::success("nomad: tcp ok")),
         "http" => http::ask(spec).await.map_err(|error| format!("nomad: {error}")),
         "grpc" => grpc::ask(spec).await,
         "script" => script::ask(spec, tasks).await,
-        kind => Err(format!("checks of type {kind:?} are not built")),
+        kind => Err(format!("checks of type {kind:?} are not supported")),
     };
     answer.unwrap_or_else(Answer::failure)
 }

@@ -1,21 +1,19 @@
-//! What a service's checks say of it: a status that changes only after as many equal looks in a row as the check asks
-//! for. Pure.
+//! Debounces a check's status: it changes only after the configured number of equal probe results in a row. Pure.
 
 use model::job::ServiceCheck;
 
-/// What a look, or a check as a whole, comes to.
+/// The status of one probe or of a whole check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
-    /// There was no look yet.
+    /// No probe has finished yet.
     Pending,
     Success,
-    /// It serves, with something to be seen to.
     Warning,
     Failure,
 }
 
 impl Status {
-    /// What a check is taken for before its first look.
+    /// The status before the first probe.
     pub(super) fn initial(check: &ServiceCheck) -> Self {
         match check.initial_status.as_str() {
             "passing" => Status::Success,
@@ -36,7 +34,7 @@ impl Status {
     }
 }
 
-/// Looks in a row with the same outcome.
+/// Counts consecutive probes with the same result.
 #[derive(Debug)]
 pub(super) struct Tally {
     passes: i64,
@@ -44,16 +42,16 @@ pub(super) struct Tally {
 }
 
 impl Tally {
-    /// The very first look counts at once, as in Consul: only changes after it have to last.
+    /// As in Consul, the first probe takes effect at once; thresholds apply to later changes.
     pub(super) fn of(check: &ServiceCheck) -> Self {
         Tally { passes: check.success_before_passing, failures: check.failures_before_critical }
     }
 
-    /// Takes one more look. The answer is the check's new status; `None` while it stays as it is.
-    pub(super) fn take(&mut self, look: Status, check: &ServiceCheck) -> Option<Status> {
-        if look != Status::Failure {
+    /// Records a probe result. Returns the new status, or `None` to keep the current one.
+    pub(super) fn take(&mut self, probe: Status, check: &ServiceCheck) -> Option<Status> {
+        if probe != Status::Failure {
             (self.passes, self.failures) = (self.passes.saturating_add(1), 0);
-            return (self.passes >= check.success_before_passing).then_some(look);
+            return (self.passes >= check.success_before_passing).then_some(probe);
         }
         (self.passes, self.failures) = (0, self.failures.saturating_add(1));
         let before_warning = match check.failures_before_warning {
@@ -73,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn changes_have_to_last() {
+    fn status_changes_only_at_the_threshold() {
         use Status::{Failure, Success, Warning};
         let check = ServiceCheck {
             success_before_passing: 2,
@@ -91,8 +89,8 @@ mod tests {
             (Warning, Some(Warning)),
             (Failure, None),
         ];
-        for (number, (look, expected)) in looks.into_iter().enumerate() {
-            assert_eq!(tally.take(look, &check), expected, "look {number}");
+        for (number, (probe, expected)) in looks.into_iter().enumerate() {
+            assert_eq!(tally.take(probe, &check), expected, "look {number}");
         }
         let plain = ServiceCheck::default();
         let mut tally = Tally::of(&plain);

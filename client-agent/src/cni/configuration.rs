@@ -1,4 +1,4 @@
-//! Networks as operators describe them for CNI: files with a list of plugins, or with a single one.
+//! Reads CNI configuration files, with a plugin list or a single plugin.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::Settings;
 
-/// Version of the results where a file names none.
+/// The default `cniVersion`.
 const VERSION: &str = "0.4.0";
 
 /// A network: plugins that are run one after the other.
@@ -23,7 +23,7 @@ fn version() -> String {
     VERSION.to_owned()
 }
 
-/// All networks of a directory. The first file with a name counts, in the order of the files' names.
+/// Reads all networks in a directory. For duplicate network names, the first file in sorted order wins.
 pub(crate) fn read(directory: &Path) -> Vec<Network> {
     let mut files: Vec<_> =
         std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect();
@@ -35,7 +35,9 @@ pub(crate) fn read(directory: &Path) -> Vec<Network> {
         match network(&file, kind == "conflist") {
             Ok(network) if networks.iter().all(|known| known.name != network.name) => networks.push(network),
             Ok(_) => {}
-            Err(error) => tracing::warn!(file = %file.display(), error, "a CNI network cannot be read"),
+            Err(error) => {
+                tracing::warn!(file = %file.display(), error, "cannot read a CNI network configuration")
+            }
         }
     }
     networks

@@ -1,4 +1,4 @@
-//! Network namespaces that no process holds: each is bound to a file, as the `ip netns` command does it.
+//! Persistent network namespaces, bind-mounted to files as `ip netns` does.
 
 use std::fs::{self, File};
 use std::io;
@@ -8,7 +8,7 @@ use model::AllocId;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sched::{CloneFlags, unshare};
 
-/// Where they lie. Nothing of it outlives the machine's restart.
+/// Cleared on reboot.
 const DIRECTORY: &str = "/run/netns";
 
 /// The file of an allocation's namespace.
@@ -25,7 +25,7 @@ pub(crate) fn make(alloc: AllocId) -> io::Result<PathBuf> {
     fs::create_dir_all(DIRECTORY)?;
     File::create(&path)?;
     let at = path.clone();
-    // The thread leaves the machine's network for good, and ends.
+    // Use a throwaway thread, because it leaves the host's namespace permanently.
     let made = std::thread::spawn(move || -> io::Result<()> {
         unshare(CloneFlags::CLONE_NEWNET)?;
         let no_text: Option<&str> = None;
@@ -35,11 +35,11 @@ pub(crate) fn make(alloc: AllocId) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Removes an allocation's namespace; one that is not there is fine.
+/// Removes an allocation's namespace, if it exists.
 pub(crate) fn remove(alloc: AllocId) {
     let path = path(alloc);
     if path.exists() {
-        // What still lives in it keeps it for as long as it lives.
+        // The namespace lasts until its remaining processes exit.
         let _ = umount2(&path, MntFlags::MNT_DETACH);
         let _ = fs::remove_file(&path);
     }

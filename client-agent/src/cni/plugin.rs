@@ -1,4 +1,4 @@
-//! One run of one CNI plugin: what it is told stands in its environment and input, what it has done in its output.
+//! Runs one CNI plugin. Parameters go in its environment and stdin; the result comes from stdout.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -7,8 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::io::AsyncWriteExt;
 
-/// Longest time for one plugin.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Where plugins find the programs that they run themselves.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -18,13 +17,12 @@ pub(super) enum Command {
     Delete,
 }
 
-/// Everything that a plugin is told.
 #[derive(Debug)]
 pub(super) struct Call {
     pub(super) command: Command,
     /// Name of the plugin.
     pub(super) program: String,
-    /// Where it and others are looked for.
+    /// The plugin search path.
     pub(super) directories: Vec<PathBuf>,
     pub(super) container: String,
     /// Name of the interface in the namespace.
@@ -34,7 +32,7 @@ pub(super) struct Call {
     pub(super) config: Value,
 }
 
-/// Runs it. The answer is its result, which the next plugin is told.
+/// Runs the plugin and returns its result, which is passed to the next plugin.
 pub(super) async fn run(call: Call) -> Result<Value, String> {
     let Call { command, program, directories, container, interface, namespace, args, config } = call;
     let paths = directories.iter().map(|directory| directory.join(&program));
@@ -60,11 +58,11 @@ pub(super) async fn run(call: Call) -> Result<Value, String> {
         .spawn()
         .map_err(|error| format!("{program}: {error}"))?;
     if let Some(mut input) = running.stdin.take() {
-        // One that does not read says in its answer what is wrong.
+        // A plugin that closes stdin early reports the error in its output.
         let _ = input.write_all(config.to_string().as_bytes()).await;
     }
-    let ended = tokio::time::timeout(PATIENCE, running.wait_with_output()).await;
-    let ended = ended.map_err(|_| format!("{program} does not end within {} s", PATIENCE.as_secs()))?;
+    let ended = tokio::time::timeout(TIMEOUT, running.wait_with_output()).await;
+    let ended = ended.map_err(|_| format!("{program} timed out after {} s", TIMEOUT.as_secs()))?;
     let ended = ended.map_err(|error| format!("{program}: {error}"))?;
     let told: Value = serde_json::from_slice(&ended.stdout).unwrap_or_default();
     if ended.status.success() {

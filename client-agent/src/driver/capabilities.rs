@@ -1,11 +1,11 @@
-//! Which capabilities a task has: the usual ones, less what the operator denies and the job drops, and what it adds.
+//! Computes a task's Linux capabilities from the defaults, `allow_caps`, `cap_add` and `cap_drop`.
 
 use std::collections::BTreeSet;
 
 use super::config::{ConfigError, ConfigReader};
 
-/// What the drivers that isolate commands give, and what tasks may ask for where the operator says nothing.
-pub(crate) const USUAL: &[&str] = &[
+/// The default capabilities of isolated tasks, and the default of `allow_caps`.
+pub(crate) const DEFAULT_CAPABILITIES: &[&str] = &[
     "audit_write",
     "chown",
     "dac_override",
@@ -21,7 +21,7 @@ pub(crate) const USUAL: &[&str] = &[
     "sys_chroot",
 ];
 
-/// What an operator allows: `allow_caps`, or the usual ones.
+/// Reads `allow_caps`, or returns the defaults.
 pub(crate) fn allowed(reader: &ConfigReader) -> Result<Vec<String>, ConfigError> {
     match reader.has("allow_caps") {
         true => Ok(reader.texts("allow_caps")?.iter().map(|name| plain(name)).collect()),
@@ -29,27 +29,27 @@ pub(crate) fn allowed(reader: &ConfigReader) -> Result<Vec<String>, ConfigError>
     }
 }
 
-/// The usual ones as an operator's settings have them.
+/// The default capabilities as owned strings.
 pub(crate) fn usual() -> Vec<String> {
-    USUAL.iter().map(|name| (*name).to_owned()).collect()
+    DEFAULT_CAPABILITIES.iter().map(|name| (*name).to_owned()).collect()
 }
 
-/// What a job asks for, as names that can be compared.
-pub(crate) struct Asked {
+/// A job's added and dropped capabilities, with normalized names.
+pub(crate) struct CapabilityRequest {
     added: BTreeSet<String>,
     dropped: BTreeSet<String>,
 }
 
-impl Asked {
+impl CapabilityRequest {
     /// Reads `cap_add` and `cap_drop`.
     pub(crate) fn read(reader: &ConfigReader) -> Result<Self, ConfigError> {
         let names = |option: &str| -> Result<BTreeSet<String>, ConfigError> {
             Ok(reader.texts(option)?.iter().map(|name| plain(name)).collect())
         };
-        Ok(Asked { added: names("cap_add")?, dropped: names("cap_drop")? })
+        Ok(CapabilityRequest { added: names("cap_add")?, dropped: names("cap_drop")? })
     }
 
-    /// What the task gets; the error names what is not allowed.
+    /// The task's effective capabilities. The error lists those that are not allowed.
     pub(crate) fn granted(&self, usual: &[&str], allowed: &[String]) -> Result<BTreeSet<String>, String> {
         let allows = |name: &str| allowed.iter().any(|allowed| allowed == "all" || allowed == name);
         let denied: Vec<&str> = self.added.iter().filter(|name| !allows(name)).map(String::as_str).collect();
@@ -62,7 +62,7 @@ impl Asked {
     }
 }
 
-/// A capability's name as it is compared: `CAP_NET_RAW` is `net_raw`.
+/// Normalizes a name: `CAP_NET_RAW` becomes `net_raw`.
 fn plain(name: &str) -> String {
     let lower = name.trim().to_ascii_lowercase();
     lower.strip_prefix("cap_").map(str::to_owned).unwrap_or(lower)

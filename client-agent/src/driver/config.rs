@@ -1,8 +1,7 @@
-//! Reading a driver's configuration out of a job, strictly: an option that the driver does not know is an error with
-//! its name, and so is one of another type.
+//! Parses a driver's configuration strictly: unknown options and wrong types are errors that name the option.
 //!
-//! Job files write the same thing in several ways, and all of them arrive here: a block is an object or a list of one,
-//! a number or a flag may be a text.
+//! Job files have several spellings, and all are accepted: a block may be an object or a list of one, and a number or
+//! boolean may be a string.
 
 use std::collections::BTreeMap;
 
@@ -10,58 +9,31 @@ use model::go_duration;
 use serde_json::{Map, Value};
 use strsim::levenshtein;
 
-/// Most letters in which a typing error may differ from the option that is suggested.
+/// Maximum edit distance for suggesting an option.
 const TYPOS_MAX: usize = 3;
 
-/// A configuration that a driver refuses.
+/// An invalid driver configuration. In each variant, `at` names the driver and the enclosing blocks.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     /// The driver has no such option.
     #[error("{at}: unknown option {option:?}{}", suggestion(.meant))]
     Unknown {
-        /// Where it stands.
         at: String,
-        /// Its name.
         option: String,
-        /// What was probably meant.
+        /// A similar option to suggest.
         meant: Option<String>,
     },
-    /// Nomad has the option, and it is not built here.
-    #[error("{at}: option {option:?} is not built yet")]
-    NotBuilt {
-        /// Where it stands.
-        at: String,
-        /// Its name.
-        option: String,
-    },
-    /// It has to be there.
+    /// Nomad has the option, but Drover does not support it.
+    #[error("{at}: option {option:?} is not supported")]
+    NotBuilt { at: String, option: String },
     #[error("{at}: option {option:?} is required")]
-    Missing {
-        /// Where it belongs.
-        at: String,
-        /// Its name.
-        option: String,
-    },
-    /// It has another type.
+    Missing { at: String, option: String },
+    /// The value has the wrong type.
     #[error("{at}: option {option:?} has to be {expected}")]
-    Type {
-        /// Where it stands.
-        at: String,
-        /// Its name.
-        option: String,
-        /// What it has to be.
-        expected: &'static str,
-    },
-    /// It has the right type and makes no sense.
+    Type { at: String, option: String, expected: &'static str },
+    /// The value has the right type but is not valid.
     #[error("{at}: option {option:?}: {why}")]
-    Invalid {
-        /// Where it stands.
-        at: String,
-        /// Its name.
-        option: String,
-        /// What is wrong with it.
-        why: String,
-    },
+    Invalid { at: String, option: String, why: String },
 }
 
 fn suggestion(meant: &Option<String>) -> String {
@@ -70,13 +42,13 @@ fn suggestion(meant: &Option<String>) -> String {
 
 /// One configuration, or one block of it, read option by option.
 pub(crate) struct ConfigReader {
-    /// The driver, and the blocks that lead here.
+    /// The driver and the enclosing blocks, for error messages.
     at: String,
     config: BTreeMap<String, Value>,
 }
 
 impl ConfigReader {
-    /// Opens a configuration and refuses options outside of `known`, those in `not_built` with a word of their own.
+    /// Rejects options that are not `known`. Those in `not_built` get a distinct error.
     pub(crate) fn open(
         at: &str,
         config: &BTreeMap<String, Value>,
@@ -96,7 +68,7 @@ impl ConfigReader {
         Ok(ConfigReader { at: at.to_owned(), config: config.clone() })
     }
 
-    /// Opens a configuration without the options outside of `known`, which come back as errors to tell people.
+    /// Drops options that are not `known` and returns them as errors to report.
     pub(crate) fn lenient(
         at: &str,
         config: &BTreeMap<String, Value>,
@@ -124,12 +96,11 @@ impl ConfigReader {
         ConfigError::Invalid { at: self.at.clone(), option: option.to_owned(), why: why.into() }
     }
 
-    /// True when the option is there.
     pub(crate) fn has(&self, option: &str) -> bool {
         self.get(option).is_some()
     }
 
-    /// A text; empty when absent.
+    /// A string; empty when absent.
     pub(crate) fn text(&self, option: &str) -> Result<String, ConfigError> {
         match self.get(option) {
             None => Ok(String::new()),
@@ -137,7 +108,6 @@ impl ConfigReader {
         }
     }
 
-    /// A text that has to be there.
     pub(crate) fn required_text(&self, option: &str) -> Result<String, ConfigError> {
         match self.text(option)? {
             text if text.is_empty() => {
@@ -147,7 +117,7 @@ impl ConfigReader {
         }
     }
 
-    /// A list of texts; numbers and booleans in it count as their text.
+    /// A list of strings. Numbers and booleans are converted.
     pub(crate) fn texts(&self, option: &str) -> Result<Vec<String>, ConfigError> {
         const EXPECTED: &str = "a list of strings";
         let items = match self.get(option) {
@@ -158,7 +128,7 @@ impl ConfigReader {
         items.iter().map(scalar).collect::<Option<_>>().map_or_else(|| self.wrong(option, EXPECTED), Ok)
     }
 
-    /// A whole number, also as text.
+    /// An integer, which may be written as a string.
     pub(crate) fn number(&self, option: &str) -> Result<i64, ConfigError> {
         let number = match self.get(option) {
             None => Some(0),
@@ -171,12 +141,11 @@ impl ConfigReader {
         number.map_or_else(|| self.wrong(option, "a number"), Ok)
     }
 
-    /// A flag, also as text.
+    /// A boolean, which may be written as a string.
     pub(crate) fn flag(&self, option: &str) -> Result<bool, ConfigError> {
         self.optional_flag(option).map(|flag| flag.unwrap_or(false))
     }
 
-    /// A flag, if it is there.
     pub(crate) fn optional_flag(&self, option: &str) -> Result<Option<bool>, ConfigError> {
         match self.get(option) {
             None => Ok(None),
@@ -198,7 +167,7 @@ impl ConfigReader {
         ns.map_or_else(|| self.wrong(option, "a duration"), Ok)
     }
 
-    /// Texts by name, written as an attribute or as one or several blocks.
+    /// A string map, written as an attribute or as one or more blocks.
     pub(crate) fn map(&self, option: &str) -> Result<BTreeMap<String, String>, ConfigError> {
         const EXPECTED: &str = "a map of strings";
         let Some(objects) = self.objects(option) else { return self.wrong(option, EXPECTED) };
@@ -218,11 +187,11 @@ impl ConfigReader {
         objects.into_iter().map(block).collect()
     }
 
-    /// A block that may stand once.
+    /// A block that may appear at most once.
     pub(crate) fn block(&self, option: &str, known: &[&str]) -> Result<Option<ConfigReader>, ConfigError> {
         let mut blocks = self.blocks(option, known)?;
         if blocks.len() > 1 {
-            return Err(self.invalid(option, "the block may stand only once"));
+            return Err(self.invalid(option, "the block may appear only once"));
         }
         Ok(blocks.pop())
     }
@@ -246,7 +215,7 @@ fn scalar(value: &Value) -> Option<String> {
     }
 }
 
-/// The known option that a typing error most likely stands for.
+/// The known option closest to a misspelled one.
 fn nearest(option: &str, known: &[&str]) -> Option<String> {
     let distance = |known: &&&str| levenshtein(option, known);
     let best = known.iter().min_by_key(distance)?;
@@ -264,14 +233,14 @@ mod tests {
     }
 
     #[test]
-    fn a_typing_error_is_named_with_what_was_meant() {
+    fn misspelled_option_gets_a_suggestion() {
         let error = |config| open(config).err().unwrap().to_string();
         assert_eq!(
             error(json!({"comand": ""})),
             "docker: unknown option \"comand\"; did you mean \"command\"?"
         );
         assert_eq!(error(json!({"xyz": ""})), "docker: unknown option \"xyz\"");
-        assert_eq!(error(json!({"load": ""})), "docker: option \"load\" is not built yet");
+        assert_eq!(error(json!({"load": ""})), "docker: option \"load\" is not supported");
     }
 
     #[test]

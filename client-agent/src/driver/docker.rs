@@ -1,18 +1,18 @@
-//! The `docker` driver: a task is a container, found again by its name and its labels.
+//! The `docker` driver. Each task is a container, identified by its name and labels.
 //!
-//! The engine supervises it: output and exit code wait there while no agent runs, so a container needs no process of
-//! ours beside it. It is removed when its end is stored.
+//! The engine keeps output and exit code while the agent is down, so containers need no supervisor. A container is
+//! removed once its exit is stored.
 
 mod advice;
 mod bridge;
 mod capabilities;
-mod collection;
 mod command;
 mod container;
 mod engine;
 pub(crate) mod fingerprint;
 mod handle;
 mod image;
+mod image_gc;
 mod infra;
 mod labels;
 mod launch;
@@ -40,33 +40,32 @@ use serde_json::Value;
 
 use super::config::ConfigError;
 use super::{
-    Abilities, Consumption, Driver, ExecCommand, HandleError, Progress, Recovered, Root, StartFailure,
+    Abilities, Driver, ExecCommand, HandleError, Progress, Recovered, ResourceUsage, Root, StartFailure,
     TaskConfig, TaskHandle,
 };
 use crate::clock::now_ns;
 use crate::exec::ExecProcess;
 use crate::task::event;
-use collection::Collection;
-use engine::{Engine, Found, explain};
-use handle::Habits;
-use image::{Images, Patience};
+use engine::{Engine, ListedContainer, explain};
+use handle::ContainerPolicy;
+use image::{Images, PullTimeouts};
+use image_gc::ImageGc;
 use removal::Removal;
 use settings::Settings;
 
 const NAME: &str = "docker";
-/// How long containers may take to end with their node.
-const END_PATIENCE_SECONDS: i32 = 2;
+/// Grace period when all containers of the node are stopped.
+const END_TIMEOUT_SECONDS: i32 = 2;
 
-/// Runs containers.
 pub(crate) struct Docker {
     engine: Engine,
     settings: Settings,
     images: Images,
-    collection: Collection,
+    collection: ImageGc,
     /// CPU of the whole node, MHz.
     node_mhz: i64,
     node_id: NodeId,
-    /// An engine has answered.
+    /// The engine has responded at least once.
     seen: AtomicBool,
 }
 
@@ -84,9 +83,9 @@ fn nanos(ns: i64) -> Duration {
 }
 
 impl Docker {
-    /// A driver for the containers of this node. What it has to remember lies in `state_dir`.
+    /// The driver keeps its persistent state in `state_dir`.
     pub(crate) fn new(settings: Settings, state_dir: &Path, node_id: NodeId, node_mhz: i64) -> Self {
-        let (engine, collection) = (Engine::at(&settings.socket), Collection::open(state_dir));
+        let (engine, collection) = (Engine::at(&settings.socket), ImageGc::open(state_dir));
         Docker {
             engine,
             settings,
@@ -98,7 +97,7 @@ impl Docker {
         }
     }
 
-    /// True where there is an engine, though it may be away for a moment.
+    /// True if the host has an engine, even if it is currently unreachable.
     pub(crate) fn is_installed(&self) -> bool {
         Path::new(&self.settings.socket).exists()
     }
@@ -106,15 +105,15 @@ impl Docker {
     /// Removes images that no task needs any more, for as long as the agent runs.
     pub(crate) async fn collect_images(&self) {
         if self.settings.image_gc {
-            self.collection.tend(&self.engine, self.settings.image_gc_delay_ns).await;
+            self.collection.collect_periodically(&self.engine, self.settings.image_gc_delay_ns).await;
         }
     }
 
-    fn habits(&self) -> Habits {
-        Habits { collect_logs: self.settings.collect_logs, keep: !self.settings.container_gc }
+    fn policy(&self) -> ContainerPolicy {
+        ContainerPolicy { collect_logs: self.settings.collect_logs, keep: !self.settings.container_gc }
     }
 
-    /// Sees that the engine has the task's image.
+    /// Ensures that the engine has the task's image.
     async fn fetch(&self, task: &TaskConfig, progress: &Progress) -> Result<(), StartFailure> {
         let options = options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
         let failed = |why: String| StartFailure::recoverable(why);
@@ -129,7 +128,7 @@ impl Docker {
         if present && !forced && image::parts(&options.image).1 != "latest" {
             return Ok(());
         }
-        // The preparation ends when its listener does.
+        // If the receiver is gone, this preparation is being cancelled.
         let _ = progress.send(event::driver(now_ns(), "Downloading image"));
         let login = match login::find(&options.image, options.login.as_ref(), &self.settings).await {
             Err(_) if options.reader.flag("auth_soft_fail").unwrap_or(false) => None,
@@ -139,11 +138,12 @@ impl Docker {
             0 => self.settings.image_pull_timeout_ns,
             asked => asked,
         };
-        let patience = Patience { whole: nanos(whole), pause: nanos(self.settings.pull_activity_timeout_ns) };
-        match self.images.pull(&self.engine, &options.image, login, patience).await {
-            // An image made on this machine has no registry to ask for a newer one.
+        let timeout =
+            PullTimeouts { whole: nanos(whole), pause: nanos(self.settings.pull_activity_timeout_ns) };
+        match self.images.pull(&self.engine, &options.image, login, timeout).await {
+            // A locally built image has no registry to pull from.
             Err(why) if present && !forced => {
-                tracing::info!(task = task.label, why, "the image that is here is used");
+                log_task!(info, task, why, "image pull failed; using the local image");
                 Ok(())
             }
             pulled => {
@@ -199,19 +199,19 @@ impl Driver for Docker {
         async move { command::start(&self.engine, &container_name(&task), exec).await }.boxed()
     }
 
-    fn consumption<'a>(&'a self, alloc: AllocId, task: &'a str) -> BoxFuture<'a, Option<Consumption>> {
+    fn consumption<'a>(&'a self, alloc: AllocId, task: &'a str) -> BoxFuture<'a, Option<ResourceUsage>> {
         async move { usage::ask(&self.engine, &name_of(task, alloc)).await }.boxed()
     }
 
     fn recover(&self, task: TaskConfig) -> BoxFuture<'_, Recovered> {
-        async move { self.find_again(&task).await }.boxed()
+        async move { self.recover_container(&task).await }.boxed()
     }
 
     fn end_all(&self, alloc: AllocId) -> BoxFuture<'_, ()> {
         async move {
             let (removal, alloc) = (Removal::of(&self.engine, self.node_id), alloc.to_string());
-            let chosen = move |found: &Found| found.alloc == alloc;
-            // A machine that has shown no engine yet has no containers of this agent's.
+            let chosen = move |found: &ListedContainer| found.alloc == alloc;
+            // If the engine has never responded, there are no containers to remove later.
             if removal.now(&chosen).await.is_err() && self.seen.load(Ordering::Relaxed) {
                 removal.later(chosen);
             }
@@ -225,9 +225,10 @@ impl Driver for Docker {
                 return;
             }
             let (removal, known) = (Removal::of(&self.engine, self.node_id), known.clone());
-            let unknown = move |found: &Found| found.alloc.parse().is_ok_and(|id| !known.contains(&id));
+            let unknown =
+                move |found: &ListedContainer| found.alloc.parse().is_ok_and(|id| !known.contains(&id));
             if removal.now(&unknown).await.is_err() {
-                // Those that are made meanwhile belong to allocations that are not known yet.
+                // Containers created after this point belong to allocations that are not in `known` yet.
                 let now_s = now_ns() / 1_000_000_000;
                 removal.later(move |found| found.created_s < now_s && unknown(found));
             }
@@ -237,7 +238,7 @@ impl Driver for Docker {
 }
 
 impl Docker {
-    /// Ends and removes every container of this node, whatever it belongs to; each gets a moment to end by itself.
+    /// Stops and removes every container of this node, after a short grace period.
     pub(crate) async fn end_node(&self) -> Result<(), String> {
         let found = match self.engine.containers(&self.node_id.to_string(), "").await {
             Ok(found) => found,
@@ -245,7 +246,7 @@ impl Docker {
             Err(error) => return Err(explain(&error)),
         };
         let ended = found.iter().map(|container| async {
-            self.engine.stop(&container.id, END_PATIENCE_SECONDS).await?;
+            self.engine.stop(&container.id, END_TIMEOUT_SECONDS).await?;
             self.engine.remove(&container.id).await
         });
         futures::future::try_join_all(ended).await.map(drop).map_err(|error| explain(&error))

@@ -1,4 +1,4 @@
-//! The `exec` driver: a command in a root directory, namespaces and control groups of its own, without root's rights.
+//! The `exec` driver: runs an unprivileged command with its own root directory, namespaces and cgroups.
 
 pub(crate) mod settings;
 
@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 
-use super::capabilities::{Asked, USUAL};
+use super::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
 use super::config::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info};
@@ -22,21 +22,21 @@ const NAME: &str = "exec";
 /// Options of every driver that isolates its tasks like this one.
 pub(super) const ISOLATION: &[&str] = &["pid_mode", "ipc_mode", "cap_add", "cap_drop", "work_dir"];
 const OPTIONS: &[&str] = &["command", "args"];
-/// Below a task's control directory: what its overlays need while it runs.
+/// Holds overlay work directories, in the task's control directory.
 const SCRATCH: &str = "root";
 
 /// Runs commands in isolation.
 pub(crate) struct Exec(pub(crate) Arc<Settings>);
 
-/// How a task is isolated, as its job says.
+/// The job's isolation options.
 pub(super) struct Isolation {
     own_pids: Option<bool>,
     own_ipc: Option<bool>,
-    capabilities: Asked,
+    capabilities: CapabilityRequest,
     work_dir: String,
 }
 
-/// True for a namespace of the task's own, false for the machine's.
+/// True for a private namespace, false for the host's.
 fn mode(reader: &ConfigReader, option: &str) -> Result<Option<bool>, ConfigError> {
     match reader.text(option)?.as_str() {
         "" => Ok(None),
@@ -51,17 +51,17 @@ impl Isolation {
         Ok(Isolation {
             own_pids: mode(reader, "pid_mode")?,
             own_ipc: mode(reader, "ipc_mode")?,
-            capabilities: Asked::read(reader)?,
+            capabilities: CapabilityRequest::read(reader)?,
             work_dir: reader.text("work_dir")?,
         })
     }
 
-    /// The surroundings of a program, which the caller puts in.
+    /// Builds the launch specification, except for the command, which the caller sets.
     pub(super) fn launch(&self, task: &TaskConfig, settings: &Settings) -> Result<Launch, StartFailure> {
-        let granted = self.capabilities.granted(USUAL, &settings.allow_caps);
+        let granted = self.capabilities.granted(DEFAULT_CAPABILITIES, &settings.allow_caps);
         let bidirectional = task.mounts.iter().find(|mount| mount.propagation == "bidirectional");
         if let Some(mount) = bidirectional {
-            let why = format!("volume at {}: bidirectional propagation is not built yet", mount.target);
+            let why = format!("volume at {}: bidirectional propagation is not supported", mount.target);
             return Err(StartFailure::fatal(why));
         }
         let root = OwnRoot {

@@ -1,4 +1,4 @@
-//! A program of this machine that a driver needs: whether it is there, and what it says of its version.
+//! Detects a host program that a driver needs, and its version.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -9,11 +9,11 @@ use std::time::{Duration, SystemTime};
 use model::node::DriverInfo;
 use tokio::process::Command;
 
-/// How long a program may take to tell its version.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Timeout of the version command.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A program that is looked for again and again, and asked only when it is another one.
-pub(super) struct Installed {
+/// Caches a program's version output until the program changes.
+pub(super) struct InstalledProgram {
     name: &'static str,
     argument: &'static str,
     known: Mutex<Option<Known>>,
@@ -23,47 +23,48 @@ pub(super) struct Installed {
 struct Known {
     path: PathBuf,
     changed: SystemTime,
-    told: String,
+    version_output: String,
 }
 
-impl Installed {
-    /// A program by its name, and the argument that makes it tell its version.
+impl InstalledProgram {
+    /// `argument` makes the program print its version.
     pub(super) const fn new(name: &'static str, argument: &'static str) -> Self {
-        Installed { name, argument, known: Mutex::new(None) }
+        InstalledProgram { name, argument, known: Mutex::new(None) }
     }
 
-    /// The driver's state: none where the program is absent, otherwise `info` with attributes out of what it says.
+    /// Returns `info` with attributes parsed from the version output, or an undetected driver if the program is
+    /// missing.
     pub(super) async fn fingerprint(
         &self,
         info: DriverInfo,
         attributes: impl FnOnce(&str) -> BTreeMap<String, String>,
     ) -> DriverInfo {
         match self.ask().await {
-            Some(told) => {
+            Some(version_output) => {
                 let mut info = info;
-                info.attributes.extend(attributes(&told));
+                info.attributes.extend(attributes(&version_output));
                 info
             }
             None => DriverInfo { update_time_ns: info.update_time_ns, ..DriverInfo::default() },
         }
     }
 
-    /// What it says; `None` where it is not there or says nothing.
+    /// The version output; `None` if the program is missing or prints nothing.
     async fn ask(&self) -> Option<String> {
         let path = find(self.name)?;
         let changed = path.metadata().and_then(|metadata| metadata.modified()).ok()?;
         let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).clone();
         if let Some(known) = known.filter(|known| known.path == path && known.changed == changed) {
-            return Some(known.told);
+            return Some(known.version_output);
         }
-        let told = run(&path, self.argument).await?;
-        let known = Known { path, changed, told: told.clone() };
+        let version_output = run(&path, self.argument).await?;
+        let known = Known { path, changed, version_output: version_output.clone() };
         *self.known.lock().unwrap_or_else(PoisonError::into_inner) = Some(known);
-        Some(told)
+        Some(version_output)
     }
 }
 
-/// Where the agent itself would find a program.
+/// Searches the agent's `PATH`.
 pub(super) fn find(name: &str) -> Option<PathBuf> {
     let search = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&search).map(|dir| dir.join(name)).find(|path| path.is_file())
@@ -72,7 +73,7 @@ pub(super) fn find(name: &str) -> Option<PathBuf> {
 async fn run(path: &Path, argument: &str) -> Option<String> {
     let mut command = Command::new(path);
     command.arg(argument).stdin(Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(PATIENCE, command.output()).await.ok()?.ok()?;
-    let told = [output.stdout, output.stderr].concat();
-    output.status.success().then(|| String::from_utf8_lossy(&told).into_owned())
+    let output = tokio::time::timeout(TIMEOUT, command.output()).await.ok()?.ok()?;
+    let version_output = [output.stdout, output.stderr].concat();
+    output.status.success().then(|| String::from_utf8_lossy(&version_output).into_owned())
 }

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::config::{ConfigError, ConfigReader};
 use super::exec::settings::Settings;
 use super::exec::{ISOLATION, Isolation, info};
-use super::installed::Installed;
+use super::installed::InstalledProgram;
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig};
 use crate::supervisor::wire::Launch;
@@ -22,7 +22,7 @@ const OPTIONS: &[&str] = &["class", "class_path", "jar_path", "jvm_options", "ar
 /// Runs Java programs.
 pub(crate) struct Java {
     settings: Arc<Settings>,
-    installed: Installed,
+    installed: InstalledProgram,
 }
 
 fn read(config: &BTreeMap<String, Value>) -> Result<(Vec<String>, Isolation), ConfigError> {
@@ -44,9 +44,9 @@ fn read(config: &BTreeMap<String, Value>) -> Result<(Vec<String>, Isolation), Co
     Ok((args, Isolation::read(&reader)?))
 }
 
-/// Attributes out of the three lines that `java -version` tells.
-fn attributes(told: &str) -> BTreeMap<String, String> {
-    let mut lines = told.lines().map(str::trim).filter(|line| !line.starts_with("Picked up "));
+/// Parses the three lines of `java -version` into attributes.
+fn attributes(version_output: &str) -> BTreeMap<String, String> {
+    let mut lines = version_output.lines().map(str::trim).filter(|line| !line.starts_with("Picked up "));
     let version = lines.next().and_then(|line| line.split('"').nth(1)).unwrap_or_default();
     let (runtime, machine) = (lines.next().unwrap_or_default(), lines.next().unwrap_or_default());
     [("version", version), ("runtime", runtime), ("vm", machine)]
@@ -56,7 +56,7 @@ fn attributes(told: &str) -> BTreeMap<String, String> {
 
 impl Java {
     pub(crate) fn new(settings: &Settings) -> Self {
-        Java { settings: Arc::new(settings.clone()), installed: Installed::new("java", "-version") }
+        Java { settings: Arc::new(settings.clone()), installed: InstalledProgram::new("java", "-version") }
     }
 }
 
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn command_lines() {
+    fn command_line_is_built_from_options() {
         let jar = json!({"jar_path": "local/a.jar", "jvm_options": ["-Xmx64m"], "args": ["x", 1]});
         assert_eq!(args(jar).unwrap(), "-Xmx64m -jar local/a.jar x 1");
         let class = json!({"class": "Main", "class_path": "/local", "args": ["x"]});
@@ -109,10 +109,10 @@ mod tests {
     }
 
     #[test]
-    fn what_java_tells() {
-        let told =
+    fn java_version_output_is_parsed() {
+        let version_output =
             "openjdk version \"17.0.15\" 2025-04-15\nOpenJDK Runtime Environment (build 1)\nOpenJDK VM\n";
-        let found = attributes(told);
+        let found = attributes(version_output);
         assert_eq!(found["driver.java.version"], "17.0.15");
         assert_eq!(found["driver.java.runtime"], "OpenJDK Runtime Environment (build 1)");
         assert_eq!(found["driver.java.vm"], "OpenJDK VM");

@@ -1,6 +1,6 @@
-//! The mock driver: runs nothing, but behaves as it is told. It exists for tests of everything around drivers.
+//! The mock driver, for tests: simulates a task from its configuration without running anything.
 //!
-//! A mock task is its start time and its configuration, so it goes on after the agent's restart like a real one.
+//! A mock task consists only of its start time and configuration, so it survives an agent restart like a real one.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -33,10 +33,9 @@ const OPTIONS: &[&str] = &[
     "stdout_repeat",
     "stdout_repeat_duration",
 ];
-/// Most repetitions of `stdout_string`: output of a mock is held to a bounded file.
+/// Limit on repetitions of `stdout_string`, which bounds the log file.
 const REPEAT_MAX: i64 = 10_000;
 
-/// Runs nothing.
 pub(crate) struct MockDriver;
 
 #[derive(Debug, Clone, Default)]
@@ -135,7 +134,7 @@ async fn print(config: MockConfig, path: PathBuf) {
             tokio::time::sleep(nanos(config.stdout_repeat_duration_ns)).await;
         }
         text.push_str(&config.stdout_string);
-        // Written whole each time: a mock's output is small, and nobody appends to it but this task.
+        // Rewrite the whole file: it is small and has no other writer.
         if tokio::fs::write(&path, &text).await.is_err() {
             return;
         }
@@ -231,7 +230,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn it_exits_as_told() {
+    async fn task_exits_as_configured() {
         let handle = MockDriver.start(task(json!({"run_for": "5ms", "exit_code": 3}))).await.ok().unwrap();
         assert_eq!(handle.wait().await.exit_code, 3);
         let failure =
@@ -240,7 +239,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn it_stops_when_asked_and_goes_on_after_a_restart() {
+    async fn task_stops_on_request_and_survives_agent_restart() {
         let handle = MockDriver.start(task(json!({"run_for": "1h"}))).await.ok().unwrap();
         handle.stop(Some(2), 1000).await.unwrap();
         assert_eq!(handle.wait().await.signal, 2);

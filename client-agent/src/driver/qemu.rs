@@ -1,4 +1,4 @@
-//! The `qemu` driver: a virtual machine as a process of this one.
+//! The `qemu` driver: runs a virtual machine as a supervised process.
 
 pub(crate) mod settings;
 
@@ -11,7 +11,7 @@ use model::node::DriverInfo;
 use serde_json::Value;
 
 use super::config::{ConfigError, ConfigReader};
-use super::installed::{Installed, find};
+use super::installed::{InstalledProgram, find};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info};
 use crate::supervisor::wire::Launch;
@@ -19,7 +19,7 @@ use settings::Settings;
 
 const NAME: &str = "qemu";
 const EMULATOR: &str = "qemu-system-x86_64";
-/// Every emulator's name begins like this. Other programs are the business of `raw_exec`, where it is allowed.
+/// Required prefix of emulator names, so that this driver cannot replace `raw_exec` for arbitrary programs.
 const EMULATORS: &str = "qemu-system-";
 const OPTIONS: &[&str] = &[
     "image_path",
@@ -31,16 +31,16 @@ const OPTIONS: &[&str] = &[
     "args",
     "emulator",
 ];
-/// Memory that a machine may have, MiB.
+/// Allowed memory of a virtual machine.
 const MEMORY_MB: std::ops::RangeInclusive<i64> = 128..=4_000_000;
-/// Sockets in the task's directory: the emulator's monitor, and the agent inside the machine.
+/// Sockets in the task directory for the QEMU monitor and the guest agent.
 const MONITOR: &str = "qemu-monitor.sock";
 const GUEST_AGENT: &str = "qga.sock";
 
 /// Runs virtual machines.
 pub(crate) struct Qemu {
     settings: Settings,
-    installed: Installed,
+    installed: InstalledProgram,
 }
 
 struct Config {
@@ -61,7 +61,7 @@ fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
     };
     let emulator = or("emulator", EMULATOR)?;
     if !emulator.starts_with(EMULATORS) || emulator.contains('/') {
-        return Err(reader.invalid("emulator", format!("{emulator:?} is no emulator such as {EMULATOR}")));
+        return Err(reader.invalid("emulator", format!("{emulator:?} is not an emulator such as {EMULATOR}")));
     }
     Ok(Config {
         emulator,
@@ -84,7 +84,7 @@ impl Config {
             return Err(format!("a virtual machine needs {least} to {most} MB of memory, not {memory}"));
         }
         let name = Path::new(&self.image).file_name().unwrap_or_default().to_string_lossy().into_owned();
-        // A comma separates the options of a drive; two stand for one in a name.
+        // Commas separate drive options, so a comma in the name is doubled.
         let drive = format!("file={},if={}", self.image.replace(',', ",,"), self.interface);
         let mut line = vec![
             "-machine".to_owned(),
@@ -114,11 +114,12 @@ impl Config {
         Ok(line)
     }
 
-    /// Ports of the allocation that lead into the machine.
+    /// Port forwarding rules from the allocation into the guest.
     fn forwards(&self, task: &TaskConfig) -> Result<String, String> {
         let mut forwards = String::new();
         for (label, inside) in &self.ports {
-            let inside: u16 = inside.parse().map_err(|_| format!("port_map: {inside:?} is no port"))?;
+            let inside: u16 =
+                inside.parse().map_err(|_| format!("port_map: {inside:?} is not a port number"))?;
             let port = task.ports.iter().find(|port| port.label == *label);
             let port = port.ok_or_else(|| format!("port_map: the group's network has no port {label:?}"))?;
             for protocol in ["udp", "tcp"] {
@@ -131,10 +132,10 @@ impl Config {
 
 impl Qemu {
     pub(crate) fn new(settings: &Settings) -> Self {
-        Qemu { settings: settings.clone(), installed: Installed::new(EMULATOR, "--version") }
+        Qemu { settings: settings.clone(), installed: InstalledProgram::new(EMULATOR, "--version") }
     }
 
-    /// Images lie in the task's directory or where the operator says: a machine must not be started from any disk.
+    /// Images must be in the task directory or an allowed path, so that a guest cannot read arbitrary host files.
     fn admits_image(&self, image: &Path) -> bool {
         let climbs = image.components().any(|part| part == Component::ParentDir);
         let allowed = || self.settings.image_paths.iter().any(|dir| image.starts_with(dir));
@@ -171,7 +172,7 @@ impl Program for Qemu {
         let mut config = read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
         let architecture = config.emulator.strip_prefix(EMULATORS).unwrap_or_default();
         self.settings.admit(architecture, &config.args).map_err(StartFailure::fatal)?;
-        // Within the task's directory a path may be told in full, as variables have it.
+        // Accept absolute paths into the task directory, which interpolated variables produce.
         if let Ok(relative) = Path::new(&config.image).strip_prefix(&task.dirs.task) {
             config.image = relative.display().to_string();
         }
@@ -180,7 +181,7 @@ impl Program for Qemu {
             return Err(StartFailure::fatal(why));
         }
         let args = config.line(task).map_err(StartFailure::fatal)?;
-        // In full, so that nothing in the task's directory takes its place.
+        // Use an absolute path, so that a file in the task directory cannot shadow the emulator.
         let emulator = find(&config.emulator).unwrap_or_else(|| Path::new("/usr/bin").join(&config.emulator));
         let launch = Launch {
             args,
@@ -217,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn command_lines() {
+    fn command_line_is_built_from_options() {
         let line = plan(json!({"image_path": "/a/t/local/x.img", "port_map": [{"ssh": 22}]}), 256).unwrap();
         let start =
             "-machine type=pc,accel=tcg -name x.img -m 256M -drive file=local/x.img,if=ide -nographic";
@@ -230,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused() {
+    fn invalid_and_forbidden_options_are_rejected() {
         let error = |config: Value, memory: i64| plan(config, memory).unwrap_err();
         assert!(error(json!({"image_path": "/etc/passwd"}), 256).contains("not in the allowed paths"));
         assert!(error(json!({"image_path": "../x/x.img"}), 256).contains("not in the allowed paths"));
@@ -239,7 +240,7 @@ mod tests {
         let other = json!({"image_path": "x.img", "emulator": "qemu-system-arm"});
         assert_eq!(error(other, 256), "\"arm\" is not in emulators_allowlist");
         assert!(error(json!({"image_path": "x.img"}), 64).contains("128 to 4000000 MB"));
-        assert!(error(json!({"image_path": "x", "emulator": "/bin/sh"}), 256).contains("is no emulator"));
+        assert!(error(json!({"image_path": "x", "emulator": "/bin/sh"}), 256).contains("is not an emulator"));
         assert!(error(json!({"image_path": "x", "port_map": {"no": 22}}), 256).contains("no port \"no\""));
     }
 }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::config::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig};
-use crate::supervisor::groups::Groups;
+use crate::supervisor::cgroups::Cgroups;
 use crate::supervisor::wire::Launch;
 use settings::Settings;
 
@@ -28,7 +28,6 @@ const OPTIONS: &[&str] = &[
 /// Where control groups are mounted.
 const GROUPS: &str = "/sys/fs/cgroup";
 
-/// Runs commands as they are.
 pub(crate) struct RawExec(pub(crate) Settings);
 
 struct Config {
@@ -38,8 +37,8 @@ struct Config {
     /// Patterns of variables that the task does not get.
     denied_envvars: Vec<String>,
     oom_score_adj: i64,
-    /// Control groups instead of the task's own; none at all when empty.
-    groups: Option<Groups>,
+    /// Overrides the task's own cgroups; empty means none at all.
+    groups: Option<Cgroups>,
 }
 
 fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
@@ -54,8 +53,8 @@ fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
     })
 }
 
-/// Groups that the job names, by controller with version 1. Which version there is, the machine decides.
-fn groups(reader: &ConfigReader) -> Result<Option<Groups>, ConfigError> {
+/// Reads the job's cgroup overrides for the host's cgroup version (per controller on v1).
+fn groups(reader: &ConfigReader) -> Result<Option<Cgroups>, ConfigError> {
     let below = |mount: &str, path: &str| Path::new(GROUPS).join(mount).join(path.trim_start_matches('/'));
     let named = reader.map("cgroup_v1_override")?;
     let mut dirs: Vec<PathBuf> = named.iter().map(|(controller, path)| below(controller, path)).collect();
@@ -64,10 +63,10 @@ fn groups(reader: &ConfigReader) -> Result<Option<Groups>, ConfigError> {
         let hybrid = Path::new(GROUPS).join("unified").is_dir();
         dirs.push(below(if hybrid { "unified" } else { "" }, &path));
     }
-    Ok((reader.flag("no_cgroups")? || !dirs.is_empty()).then_some(Groups(dirs)))
+    Ok((reader.flag("no_cgroups")? || !dirs.is_empty()).then_some(Cgroups(dirs)))
 }
 
-/// The environment without what is denied: names, or patterns that begin or end with `*`.
+/// Removes denied variables, given as names or as patterns that begin or end with `*`.
 fn allowed(env: &BTreeMap<String, String>, denied: &[&[String]]) -> BTreeMap<String, String> {
     let fits = |name: &str, pattern: &str| match (pattern.strip_prefix('*'), pattern.strip_suffix('*')) {
         _ if pattern == "*" => true,
@@ -114,7 +113,7 @@ impl Program for RawExec {
             user: task.user.clone(),
             ..Launch::default()
         };
-        let foreign_groups = config.groups.or_else(|| self.0.no_cgroups.then(Groups::default));
+        let foreign_groups = config.groups.or_else(|| self.0.no_cgroups.then(Cgroups::default));
         let oom_score_adj = config.oom_score_adj;
         Ok(Plan { launch, oom_score_adj, foreign_groups, ..Plan::default() })
     }
@@ -149,13 +148,13 @@ mod tests {
     fn control_groups_are_the_tasks_own_unless_the_job_says_otherwise() {
         let groups = |config: Value| read(&serde_json::from_value(config).unwrap()).unwrap().groups;
         assert_eq!(groups(json!({"command": "x"})), None);
-        assert_eq!(groups(json!({"command": "x", "no_cgroups": true})), Some(Groups::default()));
+        assert_eq!(groups(json!({"command": "x", "no_cgroups": true})), Some(Cgroups::default()));
         let named = groups(json!({"command": "x", "cgroup_v1_override": [{"pids": "a/b"}]}));
-        assert_eq!(named, Some(Groups(vec!["/sys/fs/cgroup/pids/a/b".into()])));
+        assert_eq!(named, Some(Cgroups(vec!["/sys/fs/cgroup/pids/a/b".into()])));
     }
 
     #[test]
-    fn what_the_operator_forbids_and_cannot_be_read_stops_every_task() {
+    fn unparsable_restriction_refuses_every_task() {
         let read = |config: Value| Settings::read(&serde_json::from_value(config).unwrap());
         let (settings, wrong) = read(json!({"enabled": true, "denied_envvar": ["A"]}));
         let told = "plugin \"raw_exec\": unknown option \"denied_envvar\"; did you mean \"denied_envvars\"?";

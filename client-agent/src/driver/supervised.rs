@@ -1,9 +1,9 @@
-//! Drivers that run a process: what they have in common. A supervisor of its own outlives the agent for each task.
+//! The common part of process-based drivers. Each task gets a supervisor process that outlives the agent.
 //!
-//! Whether a task was started is decided by its directory, not by the agent's memory: the supervisor's lock and
-//! records tell. That is why one start never becomes two, whenever the agent dies.
+//! The supervisor's lock and records on disk show whether a task was started, so an agent crash never causes a second
+//! start.
 
-mod beside;
+mod exec_in_task;
 mod handle;
 pub(crate) mod hierarchies;
 mod orphan;
@@ -22,7 +22,7 @@ use super::config::ConfigError;
 use super::{Abilities, Driver, ExecCommand, HandleError, Recovered, StartFailure, TaskConfig, TaskHandle};
 use super::{TaskNetwork, healthy_info};
 use crate::exec::ExecProcess;
-use crate::supervisor::groups::{Groups, Limits};
+use crate::supervisor::cgroups::{Cgroups, Limits};
 use crate::supervisor::wire::{Launch, LogSpec, Spec};
 
 use hierarchies::Hierarchies;
@@ -31,62 +31,58 @@ pub(crate) use orphan::end_all;
 const UNSEEN_NETWORK: &str =
     "only containers can join this network: the agent does not see the machine's processes";
 
-/// What a driver decides of a task: which program runs, and in which surroundings.
+/// The program to run for a task, and its environment.
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
-    /// Program, user and root directory. Control groups and network are the business of this module.
+    /// Program, user and root directory. This module adds cgroups and network.
     pub(crate) launch: Launch,
-    /// How readily the kernel ends it for want of memory; 0 for as usual.
+    /// 0 keeps the default.
     pub(crate) oom_score_adj: i64,
-    /// Control groups of the operator's that it joins instead of groups of its own.
-    pub(crate) foreign_groups: Option<Groups>,
-    /// Socket of a virtual machine's monitor, which shuts it down.
+    /// Existing cgroups to join instead of creating new ones.
+    pub(crate) foreign_groups: Option<Cgroups>,
+    /// The QEMU monitor socket, for graceful shutdown.
     pub(crate) monitor: Option<PathBuf>,
 }
 
 /// A driver that runs a process.
 pub(crate) trait Program: Send + Sync + 'static {
-    /// Its name in job files.
+    /// The name used in job files.
     fn name(&self) -> &'static str;
-    /// What it says of itself now.
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
         async move { healthy_info(self.name(), now_ns) }.boxed()
     }
-    /// What it can do for its tasks.
     fn abilities(&self) -> Abilities;
-    /// Refuses a user; the error is for people.
+    /// Checks that tasks may run as this user. The error is user-facing.
     fn admit(&self, user: &str) -> Result<(), String>;
-    /// Refuses a configuration that it would not honour to the letter.
+    /// Rejects a configuration that the driver cannot apply in full.
     fn validate(&self, config: &BTreeMap<String, Value>) -> Result<(), ConfigError>;
-    /// Says what to run for a task.
     fn plan(&self, task: &TaskConfig) -> Result<Plan, StartFailure>;
 }
 
-/// What supervisors are started with.
 #[derive(Debug, Clone)]
-pub(crate) struct Means {
+pub(crate) struct SupervisorContext {
     /// The program that is run as `<exe> supervisor <spec.json>`.
     pub(crate) exe: PathBuf,
     /// Where tasks get their control groups.
     pub(crate) hierarchies: Arc<Hierarchies>,
 }
 
-/// Makes a whole driver of a [`Program`].
-pub(crate) struct Supervising<P> {
+/// Implements the driver interface for a [`Program`].
+pub(crate) struct SupervisedDriver<P> {
     program: P,
-    means: Means,
+    context: SupervisorContext,
 }
 
-impl<P: Program> Supervising<P> {
-    pub(crate) fn new(program: P, means: &Means) -> Self {
-        Supervising { program, means: means.clone() }
+impl<P: Program> SupervisedDriver<P> {
+    pub(crate) fn new(program: P, context: &SupervisorContext) -> Self {
+        SupervisedDriver { program, context: context.clone() }
     }
 
     fn specification(&self, task: &TaskConfig) -> Result<Spec, StartFailure> {
         let Plan { mut launch, oom_score_adj, foreign_groups, monitor } = self.program.plan(task)?;
         let groups = match foreign_groups {
-            Some(_) => Groups::default(),
-            None => self.means.hierarchies.of_task(&task.label.replace('/', "."), !task.cores.is_empty()),
+            Some(_) => Cgroups::default(),
+            None => self.context.hierarchies.of_task(&task.label.replace('/', "."), !task.cores.is_empty()),
         };
         launch.joins = foreign_groups.unwrap_or_else(|| groups.clone());
         if let TaskNetwork::Shared { namespace, .. } = &task.network {
@@ -119,7 +115,7 @@ fn limits(task: &TaskConfig) -> Limits {
     }
 }
 
-impl<P: Program> Driver for Supervising<P> {
+impl<P: Program> Driver for SupervisedDriver<P> {
     fn name(&self) -> &'static str {
         self.program.name()
     }
@@ -143,7 +139,7 @@ impl<P: Program> Driver for Supervising<P> {
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<Arc<dyn TaskHandle>, StartFailure>> {
         async move {
             let spec = self.specification(&task)?;
-            let handle = start::start(&self.means.exe, &task, &spec).await?;
+            let handle = start::start(&self.context.exe, &task, &spec).await?;
             Ok(handle as Arc<dyn TaskHandle>)
         }
         .boxed()
@@ -152,7 +148,7 @@ impl<P: Program> Driver for Supervising<P> {
     fn exec(&self, task: TaskConfig, exec: ExecCommand) -> BoxFuture<'_, Result<ExecProcess, HandleError>> {
         async move {
             let spec = self.specification(&task).map_err(|failure| HandleError(failure.message))?;
-            beside::run(&self.means.exe, &task, spec.launch, exec).map_err(HandleError)
+            exec_in_task::run(&self.context.exe, &task, spec.launch, exec).map_err(HandleError)
         }
         .boxed()
     }

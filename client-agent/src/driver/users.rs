@@ -1,5 +1,4 @@
-//! Users that tasks may not run as: by name for the drivers that the operator has checked, and by number for each
-//! driver that is told so.
+//! Denylists for task users: by name across drivers, and by uid or gid per driver.
 
 use std::ffi::CString;
 use std::ops::RangeInclusive;
@@ -11,7 +10,7 @@ use super::config::{ConfigError, ConfigReader};
 /// The client options `user.denylist` and `user.checked_drivers`.
 #[derive(Debug, Clone)]
 pub struct UserRules {
-    /// Names that no task of a checked driver may run as. `root` stands for every user with root's rights.
+    /// Denied user names. `root` also covers every other user with root privileges.
     pub denied: Vec<String>,
     /// Drivers whose tasks are checked.
     pub checked_drivers: Vec<String>,
@@ -28,7 +27,7 @@ impl Default for UserRules {
 }
 
 impl UserRules {
-    /// Refuses a user; the error is for people.
+    /// Rejects a denied user with a user-facing error.
     pub(crate) fn admit(&self, driver: &str, user: &str) -> Result<(), String> {
         let denies = |name: &str| self.denied.iter().any(|denied| denied == name);
         let is_root = || User::from_name(user).ok().flatten().is_some_and(|user| user.uid.is_root());
@@ -56,8 +55,8 @@ impl DeniedIds {
         Ok(DeniedIds { users: ranges(reader, users)?, groups: ranges(reader, groups)? })
     }
 
-    /// Refuses a user by its number or by that of one of its groups. `usual` is who runs tasks that name no user; the
-    /// agent's own without one.
+    /// Rejects a user whose uid or any gid is denied. `usual` is the driver's default user; `None` means the agent's
+    /// user.
     pub(crate) fn admit(&self, user: &str, usual: Option<&str>) -> Result<(), String> {
         if *self == Self::default() {
             return Ok(());
@@ -93,7 +92,7 @@ fn ranges(reader: &ConfigReader, option: &str) -> Result<Vec<RangeInclusive<u32>
     parts
         .map(|part| {
             range(part).ok_or_else(|| {
-                reader.invalid(option, format!("{part:?} is no number and no range such as 1000-2000"))
+                reader.invalid(option, format!("{part:?} is not a number or a range such as 1000-2000"))
             })
         })
         .collect()
@@ -115,15 +114,15 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_denied() {
+    fn denied_ids_are_rejected() {
         let read = |config: serde_json::Value| {
             let config = serde_json::from_value(config).unwrap();
             DeniedIds::read(&ConfigReader::open("x", &config, &DeniedIds::OPTIONS, &[]).unwrap())
         };
-        let nobody = User::from_name("nobody").unwrap().unwrap();
-        let denied = read(json!({"denied_host_uids": format!("5, {}-4000000", nobody.uid)})).unwrap();
-        let told = format!("running as uid {} is disallowed", nobody.uid);
-        assert_eq!(denied.admit("", Some("nobody")).unwrap_err(), told);
+        let user = User::from_name("nobody").unwrap().unwrap();
+        let denied = read(json!({"denied_host_uids": format!("5, {}-4000000", user.uid)})).unwrap();
+        let expected = format!("running as uid {} is disallowed", user.uid);
+        assert_eq!(denied.admit("", Some("nobody")).unwrap_err(), expected);
         assert_eq!(denied.admit("root", None), Ok(()));
         let denied = read(json!({"denied_host_gids": 0})).unwrap();
         assert_eq!(denied.admit("root", None).unwrap_err(), "running as gid 0 is disallowed");

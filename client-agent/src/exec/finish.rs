@@ -1,4 +1,4 @@
-//! A command that gets no input and is run to its end, such as a check.
+//! Runs a command without input to completion, for example a script check.
 
 use std::pin::pin;
 use std::sync::{Mutex, PoisonError};
@@ -7,13 +7,12 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::{DRAIN, ExecChild, ExecProcess};
 
-/// A command that is ended when nothing waits for it any more.
-struct Awaited {
+struct KillOnDrop {
     child: Box<dyn ExecChild>,
     ended: bool,
 }
 
-impl Drop for Awaited {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         if !self.ended {
             self.child.kill();
@@ -21,11 +20,10 @@ impl Drop for Awaited {
     }
 }
 
-/// Waits for a command's end. The answer is its exit code and the first `output_bytes` of all that it has written.
-/// Dropped before, it ends the command.
+/// Returns the command's exit code and the first `output_bytes` of its output. Dropping the future kills the command.
 pub(crate) async fn finish(process: ExecProcess, output_bytes: usize) -> (i64, Vec<u8>) {
     let ExecProcess { child, mut inlet, stdout, stderr } = process;
-    let mut command = Awaited { child, ended: false };
+    let mut command = KillOnDrop { child, ended: false };
     inlet.close().await;
     let kept = Mutex::new(Vec::new());
     let outputs = [Some(stdout), stderr].into_iter().flatten();
@@ -39,7 +37,7 @@ pub(crate) async fn finish(process: ExecProcess, output_bytes: usize) -> (i64, V
         None => command.child.wait().await,
         Some(code) => {
             if output_bytes > 0 {
-                // What it wrote last may still be on its way. Not for long: a descendant may keep the output open.
+                // Wait briefly for remaining output. A descendant may keep the pipe open, so there is a timeout.
                 let _ = tokio::time::timeout(DRAIN, &mut reading).await;
             }
             code
@@ -50,7 +48,7 @@ pub(crate) async fn finish(process: ExecProcess, output_bytes: usize) -> (i64, V
     (code, kept)
 }
 
-/// Reads all that comes, so that the command does not wait for a reader, and keeps the beginning.
+/// Drains the output so that the command never blocks, keeping the first `most` bytes.
 async fn read(mut output: Box<dyn AsyncRead + Send + Unpin>, kept: &Mutex<Vec<u8>>, most: usize) {
     let mut bytes = [0; 4096];
     while let Ok(length @ 1..) = output.read(&mut bytes).await {

@@ -16,7 +16,7 @@ use tokio::process::{Child, ChildStdin, Command};
 
 use crate::open_files;
 
-/// Where a terminal's input stands. ^D ends the input only at the beginning of a line; elsewhere it hands the line over.
+/// Tracks whether terminal input is at the start of a line. ^D means EOF only there; elsewhere it flushes the line.
 #[derive(Default)]
 pub(crate) struct InputLine {
     begun: bool,
@@ -27,21 +27,17 @@ impl InputLine {
         self.begun = input.last().map_or(self.begun, |last| !b"\n\r\x04".contains(last));
     }
 
-    /// What ends the input from here.
+    /// The bytes that signal EOF from the current position.
     pub(crate) fn end_of_input(&self) -> &'static [u8] {
         if self.begun { b"\x04\x04" } else { b"\x04" }
     }
 }
 
-/// What to run and how.
 pub(crate) struct ExecSpec {
-    /// The program's path.
     pub(crate) program: PathBuf,
-    /// Its arguments.
     pub(crate) args: Vec<String>,
-    /// Process whose process namespace it lives in; this agent's without one.
+    /// The process whose PID namespace to join; `None` for the agent's.
     pub(crate) processes_of: Option<i32>,
-    /// With a terminal.
     pub(crate) tty: bool,
 }
 
@@ -54,19 +50,19 @@ pub(crate) struct ExecProcess {
     pub(crate) stderr: Option<Box<dyn AsyncRead + Send + Unpin>>,
 }
 
-/// The command itself; dropped, it is ended with what it has started.
+/// A running command. Dropping it kills the command and its children.
 pub(crate) trait ExecChild: Send {
-    /// Waits for the exit code: 128 + signal for one that a signal ended. May be dropped and called again.
+    /// Waits for the exit code, which is 128 + signal after a fatal signal. Cancel-safe.
     fn wait(&mut self) -> BoxFuture<'_, i64>;
-    /// Ends it and what it has started.
+    /// Kills the command and its children.
     fn kill(&self);
 }
 
-/// Where its input goes.
+/// A command's standard input.
 pub(crate) trait Inlet: Send {
-    /// Hands on input; an error means that the command reads no more.
+    /// An error means that the command has closed its input.
     fn write_all<'a>(&'a mut self, bytes: &'a [u8]) -> BoxFuture<'a, io::Result<()>>;
-    /// Ends the input; the output goes on.
+    /// Closes the input. The output stays open.
     fn close(&mut self) -> BoxFuture<'_, ()>;
     /// Sets the size of its terminal, if it has one.
     fn resize(&mut self, height: u16, width: u16) -> BoxFuture<'_, ()>;
@@ -95,7 +91,7 @@ impl ExecChild for Process {
 
     fn kill(&self) {
         if let Some(group) = self.group {
-            // It may have ended already.
+            // The group may already have exited.
             let _ = killpg(group, Signal::SIGKILL);
         }
     }
@@ -103,7 +99,7 @@ impl ExecChild for Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Only while its number is its own: once it was waited for, the kernel may have given it away.
+        // After the child is reaped, its pid may belong to another process.
         if self.child.id().is_some() {
             self.kill();
         }
@@ -142,18 +138,17 @@ impl Inlet for Terminal {
     }
 
     fn close(&mut self) -> BoxFuture<'_, ()> {
-        // A terminal that is gone needs no end of input.
+        // The terminal may already be closed.
         async move { drop(self.0.write_all(self.1.end_of_input()).await) }.boxed()
     }
 
     fn resize(&mut self, height: u16, width: u16) -> BoxFuture<'_, ()> {
-        // A terminal that refuses its size still works.
+        // A failed resize is harmless.
         let _ = self.0.resize(Size::new(height, width));
         async {}.boxed()
     }
 }
 
-/// Starts a command.
 pub(crate) fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
     let start = |spec: &ExecSpec| if spec.tty { with_terminal(spec) } else { with_pipes(spec) };
     let started = match spec.processes_of {
@@ -161,7 +156,7 @@ pub(crate) fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
         Some(pid) => std::thread::scope(|scope| {
             let spec = &spec;
             let runtime = tokio::runtime::Handle::current();
-            // Only children of the thread that asks for a process namespace live in it.
+            // Joining a PID namespace affects only the children of the calling thread.
             let spawner = scope.spawn(move || {
                 let _entered = runtime.enter();
                 join_processes(pid).map_err(|error| reason(&error)).and_then(|()| start(spec))
@@ -169,7 +164,7 @@ pub(crate) fn spawn(spec: ExecSpec) -> Result<ExecProcess, String> {
             spawner.join().unwrap_or_else(|_| Err("the spawning thread panicked".to_owned()))
         }),
     };
-    // Clients show this to people, in Nomad's words.
+    // Nomad's wording, which clients display.
     started.map_err(|error| format!("failed to start command: fork/exec {}: {error}", spec.program.display()))
 }
 
@@ -177,7 +172,7 @@ fn join_processes(pid: i32) -> io::Result<()> {
     Ok(setns(std::fs::File::open(format!("/proc/{pid}/ns/pid"))?, CloneFlags::CLONE_NEWPID)?)
 }
 
-/// The system's reason without its number.
+/// The OS error message without its number.
 fn reason(error: &io::Error) -> String {
     match error.raw_os_error() {
         Some(number) => Errno::from_raw(number).desc().to_lowercase(),

@@ -1,4 +1,4 @@
-//! How control groups are mounted, and the memory limit of the one that this process lives in.
+//! Detects the cgroup version and this process's cgroup memory limit.
 
 use std::fs;
 use std::path::Path;
@@ -6,17 +6,17 @@ use std::path::Path;
 use super::{Attributes, put};
 
 const MOUNTPOINT: &str = "/sys/fs/cgroup";
-/// Limits above this are no limits: version 1 says "none" with a huge number.
+/// cgroups v1 reports "unlimited" as a number above this.
 const NO_LIMIT_BYTES: u64 = 1 << 60;
 
-/// Tells how control groups are mounted: `v1`, `v2`, `hybrid` or nothing.
+/// Sets the cgroup mode: `v1`, `v2` or `hybrid`.
 pub(super) fn fingerprint(attributes: &mut Attributes) {
     let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
     let mode = mode(&mounts);
     if !mode.is_empty() {
         put(attributes, "unique.cgroup.mountpoint", MOUNTPOINT);
         put(attributes, "unique.cgroup.version", mode);
-        // What Nomad's jobs ask for: its number, where only a machine without version 1 has version 2.
+        // Nomad's attribute, in which a hybrid host counts as version 1.
         put(attributes, "os.cgroups.version", if mode == "v2" { 2 } else { 1 });
     }
 }
@@ -45,8 +45,8 @@ pub(super) fn memory_limit() -> Option<u64> {
     least_limit(Path::new(MOUNTPOINT), &fs::read_to_string("/proc/self/cgroup").unwrap_or_default())
 }
 
-/// A container on version 1 is told its path on the host and has its own group mounted as the root, which is the last
-/// of that path's ancestors.
+/// On v1, a container sees its host path but has its own cgroup mounted at the root. Walking the path's ancestors
+/// covers that case last.
 fn least_limit(mountpoint: &Path, groups: &str) -> Option<u64> {
     let of_hierarchy = |line: &str| {
         let mut fields = line.splitn(3, ':').skip(1);
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn modes() {
+    fn cgroup_mode_is_detected() {
         let v1 = "cgroup /sys/fs/cgroup/cpu cgroup rw 0 0\n";
         let v2 = "cgroup2 /sys/fs/cgroup cgroup2 rw 0 0\n";
         assert_eq!(mode(v1), "v1");

@@ -1,4 +1,4 @@
-//! Networks of the operator's, for jobs that name one, and what bridge networks need where no engine makes them.
+//! Advertises the configured CNI networks, and the plugins that bridge networking needs without Docker.
 
 use model::node::{NodeNetwork, NodeResources};
 

@@ -1,4 +1,4 @@
-//! Cores, their speed and what both make together, as far as the control group lets this process use them.
+//! Detects the usable cores, their clock speed and the total compute.
 
 use std::fs;
 
@@ -12,7 +12,7 @@ const FALLBACK_MHZ: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
     let cpuinfo = fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    // Counts what this process may be scheduled on, limits of its control group included.
+    // This respects CPU affinity and cgroup limits.
     let cores =
         std::thread::available_parallelism().map_or(1, |cores| i64::try_from(cores.get()).unwrap_or(1));
     let frequency = max_frequency_mhz().or_else(|| cpuinfo_mhz(&cpuinfo)).unwrap_or(FALLBACK_MHZ);
@@ -30,7 +30,7 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     resources.cpu_cores = cores;
 }
 
-/// Keeps the cores from tasks that are reserved or not reservable, and with them their share of the node's MHz.
+/// Withholds reserved and non-reservable cores from tasks, along with their share of the node's MHz.
 pub(super) fn reserve(
     options: &Options,
     attributes: &mut Attributes,

@@ -1,4 +1,4 @@
-//! What drivers say of themselves, as part of the node; asked again while the agent runs.
+//! Keeps the node's driver information up to date.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,10 +11,9 @@ use crate::clock::now_ns;
 use crate::driver::Drivers;
 use crate::host::Host;
 
-/// How often drivers are asked how they are.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Replaces what the node says of a driver: its attributes are there while it is healthy.
+/// Replaces a driver's information. Its attributes are set only while it is healthy.
 pub(crate) fn put(node: &mut Node, name: &str, info: DriverInfo) {
     let of_driver = format!("driver.{name}");
     if let Some(before) = node.drivers.get(name) {
@@ -29,10 +28,10 @@ pub(crate) fn put(node: &mut Node, name: &str, info: DriverInfo) {
     node.drivers.insert(name.to_owned(), info);
 }
 
-/// Tells the servers when a driver falls ill or recovers, for as long as the agent runs.
+/// Polls the drivers forever and updates the node when one changes.
 pub(crate) async fn watch(drivers: Drivers, host: Arc<Host>) {
     loop {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         for driver in drivers.iter() {
             let info = driver.fingerprint(now_ns()).await;
             let known = host.node.now().drivers.get(driver.name()).cloned().unwrap_or_default();
@@ -42,7 +41,7 @@ pub(crate) async fn watch(drivers: Drivers, host: Arc<Host>) {
                     driver = driver.name(),
                     healthy = info.healthy,
                     why = info.health_description,
-                    "a driver has changed"
+                    "driver status changed"
                 );
                 host.node.change(|node| put(node, driver.name(), info));
             }

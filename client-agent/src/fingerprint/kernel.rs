@@ -20,7 +20,7 @@ pub(super) fn fingerprint(attributes: &mut Attributes) -> String {
         fs::read_to_string("/etc/os-release").or_else(|_| fs::read_to_string("/usr/lib/os-release"));
     let release = release.unwrap_or_default();
     let (name, version) = (release_field(&release, "ID"), release_field(&release, "VERSION_ID"));
-    // An image without a distribution still runs on something.
+    // Minimal container images have no distribution name.
     put(attributes, "os.name", if name.is_empty() { "linux" } else { &name });
     put(attributes, "os.version", version);
     let named = nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok());
@@ -31,7 +31,7 @@ pub(super) fn fingerprint(attributes: &mut Attributes) -> String {
 
 /// Signals that tasks can be sent, by name.
 fn signals() -> String {
-    // One number has two names; jobs may use either.
+    // SIGIOT is an alias of SIGABRT; jobs may use either.
     let named = Signal::iterator().map(Signal::as_str).chain(["SIGIOT"]);
     named.collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(",")
 }

@@ -10,7 +10,7 @@ use sysinfo::{IpNetwork, Networks};
 use super::{Attributes, put};
 use crate::options::Options;
 
-/// Speed that is told where nobody knows it, Mbit/s; for old clients.
+/// The link speed reported to old clients when it is unknown, Mbit/s.
 const MBITS: i64 = 1000;
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {
@@ -34,7 +34,7 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     resources.networks = chosen;
 }
 
-/// Gives the addresses of a host network its name; those of other devices are there for those who ask by that name only.
+/// Labels addresses with their host network. Addresses of other devices are available only under that name.
 fn name_addresses(
     chosen: &mut Vec<NodeNetwork>,
     devices: &[(String, Vec<IpNetwork>)],
@@ -55,7 +55,7 @@ fn name_addresses(
     }
 }
 
-/// True for addresses of a range such as `10.0.0.0/8`; an empty range has all of them.
+/// True if the address is in a CIDR range such as `10.0.0.0/8`. An empty range matches all.
 fn within(address: IpAddr, range: &str) -> bool {
     let Some((base, length)) = range.split_once('/') else {
         return range.is_empty();

@@ -9,14 +9,14 @@ use sysinfo::Disks;
 use super::{Attributes, put};
 use crate::options::Options;
 
-/// Room on a volume, bytes.
+/// Size and free space of a volume, bytes.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Space {
     pub(crate) total: u64,
     pub(crate) free: u64,
 }
 
-/// Room on the volume of a directory; `None` when it cannot be asked.
+/// `None` if the file system cannot be queried.
 pub(crate) fn space(dir: &Path) -> Option<Space> {
     let found = statvfs(dir).ok()?;
     let unit = found.fragment_size();
@@ -33,7 +33,7 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
         options.disk_free_mb.map_or(space.free, |mb| mb.unsigned_abs() << 20),
     );
     let configured = options.disk_free_mb.or(options.disk_total_mb).filter(|mb| *mb > 0);
-    // What is free now, not what the volume could hold: the rest is taken by somebody else.
+    // Offer the free space, not the volume's size: the rest is already in use.
     resources.disk_mb = configured.unwrap_or(i64::try_from(space.free >> 20).unwrap_or(0));
 }
 

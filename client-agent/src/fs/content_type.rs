@@ -1,12 +1,11 @@
-//! What a file is, told from its first bytes, as browsers and Go's HTTP server tell it.
+//! Detects a file's content type from its first bytes, as Go's HTTP server does.
 
-/// Bytes that are looked at.
-pub(crate) const LOOK_AT: usize = 512;
+pub(crate) const SNIFF_BYTES: usize = 512;
 
 const UNKNOWN: &str = "application/octet-stream";
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// First bytes and what they mean.
+/// File signatures and their content types.
 const MAGIC: &[(&[u8], &str)] = &[
     (b"%PDF-", "application/pdf"),
     (b"%!PS-Adobe-", "application/postscript"),
@@ -36,7 +35,7 @@ const MAGIC: &[(&[u8], &str)] = &[
     (b"\x00asm", "application/wasm"),
 ];
 
-/// Beginnings of HTML after blanks, whatever their case; a blank or `>` has to follow.
+/// HTML prefixes, matched case-insensitively after whitespace. A space or `>` must follow.
 const HTML: &[&str] = &[
     "<!doctype html",
     "<html",
@@ -57,9 +56,8 @@ const HTML: &[&str] = &[
     "<!--",
 ];
 
-/// Tells the type of a file that begins with `bytes`.
 pub(crate) fn detect(bytes: &[u8]) -> &'static str {
-    let bytes = bytes.get(..LOOK_AT).unwrap_or(bytes);
+    let bytes = bytes.get(..SNIFF_BYTES).unwrap_or(bytes);
     let first = bytes.iter().position(|byte| !b"\t\n\x0c\r ".contains(byte)).unwrap_or(bytes.len());
     let trimmed = bytes.get(first..).unwrap_or_default();
     if HTML.iter().any(|tag| begins_with_tag(trimmed, tag)) {
@@ -101,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn table() {
+    fn content_types_are_detected() {
         let cases: &[(&[u8], &str)] = &[
             (b"", TEXT),
             (b"0123456789", TEXT),

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn table() {
+    fn modes_format_as_in_go() {
         let cases = [
             (0o100_644, "-rw-r--r--"),
             (0o040_777, "drwxrwxrwx"),

@@ -1,4 +1,4 @@
-//! Reading a file for somebody: as it is, or in frames for as long as it grows.
+//! Streams a file, either raw or as frames that follow its growth.
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
@@ -16,17 +16,15 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use super::tree::Tree;
 use super::{blocking, content_type};
-use crate::directory::Listing;
+use crate::alloc_registry::Listing;
 use crate::http::HttpAnswer;
 use crate::http::responder::Responder;
 
-/// Largest piece of a file at a time, bytes.
 const CHUNK_BYTES: usize = 64 << 10;
-/// Pieces that wait for the reader.
 const CHUNKS_MAX: usize = 8;
-/// How often a file that has been read to its end is looked at again.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// A quiet stream says `{}` this often, so that the reader knows that it lives.
+/// How often to check for new data at the end of the file.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// An idle stream sends `{}` at this interval.
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(1);
 const FRAMES: &str = "text/plain; charset=utf-8";
 
@@ -47,7 +45,7 @@ fn seek(file: &mut File, path: &str, offset: i64) -> Result<u64, FsError> {
     file.seek(SeekFrom::Start(from)).map_err(|error| failed(path, &error))
 }
 
-/// A file as it is, from `offset`, `limit` bytes unless that is 0 or less.
+/// Streams raw bytes from `offset`, up to `limit` if that is positive.
 pub(super) async fn plain(
     listing: &Listing,
     path: String,
@@ -63,7 +61,7 @@ pub(super) async fn plain(
         Ok((file, first))
     });
     let (mut file, first) = begin.await?;
-    // An empty answer has no type, as Go sends it.
+    // Go sends no content type for an empty body.
     let kind = if first.is_empty() { "" } else { content_type::detect(&first) };
     let (sender, chunks) = mpsc::channel(CHUNKS_MAX);
     tokio::task::spawn_blocking(move || {
@@ -73,7 +71,7 @@ pub(super) async fn plain(
             if sender.blocking_send(Bytes::from(next)).is_err() {
                 return;
             }
-            // The answer has begun: it can only end early.
+            // The headers are already sent, so an error can only truncate the body.
             next = piece(&mut file, left).unwrap_or_default();
         }
     });
@@ -81,7 +79,7 @@ pub(super) async fn plain(
     Ok(HttpAnswer { status: 200, content_type: kind.to_owned(), body })
 }
 
-/// A file in frames.
+/// Streams a file as JSON frames.
 pub(super) async fn frames(
     responder: &Arc<Responder>,
     listing: &Listing,
@@ -94,7 +92,7 @@ pub(super) async fn frames(
     let begin = {
         let (tree, path) = (tree.clone(), path.clone());
         blocking(move || {
-            // A name that leads nowhere is the asker's fault; what goes wrong later is not.
+            // A bad path is a client error. Later failures are server errors.
             let entry = tree.stat(&path).map_err(|error| FsError { status: 400, ..error })?;
             if entry.is_dir() {
                 return Err(FsError::new(400, format!("file {path:?} is a directory")));
@@ -112,7 +110,7 @@ pub(super) async fn frames(
     let reader = FrameReader { tree, path, file, offset, follow, frames: sender };
     let cancel = responder.cancel.clone();
     tokio::spawn(async move {
-        // Either way nobody reads on.
+        // The stream ends when the client disconnects or the agent stops.
         let _ = cancel.run_until_cancelled(reader.run()).await;
     });
     let body = ReceiverStream::new(chunks).boxed();
@@ -176,7 +174,7 @@ impl FrameReader {
                 }
                 beat = Instant::now() + HEARTBEAT_EVERY;
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

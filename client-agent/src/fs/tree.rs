@@ -1,7 +1,6 @@
-//! An allocation's directory as clients see it: nothing above it, no link that leads out of it, no secrets.
+//! Confines file requests to the allocation directory and denies access to secrets.
 //!
-//! Tasks own parts of the tree and may change it at any moment, so a path is resolved by the kernel, beneath the
-//! directory, in one step.
+//! Tasks can change the tree at any time, so the kernel resolves each path beneath the directory in one step.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -16,13 +15,13 @@ use serde_json::{Value, json};
 
 use super::{content_type, mode};
 use crate::alloc::dir::CONTROL;
+use crate::alloc_registry::Listing;
 use crate::clock;
-use crate::directory::Listing;
 use crate::supervisor::open_dir;
 
-/// Names of one directory that are listed; more are an error.
+/// Listing a directory with more entries is an error.
 const NAMES_MAX: usize = 100_000;
-/// Directories of a task that are never read for anybody.
+/// Task directories whose files are never served.
 const PROHIBITED: [(&str, &str); 2] = [("secrets", "secret"), ("private", "private")];
 
 /// One file or directory.
@@ -48,12 +47,11 @@ impl Entry {
         }
     }
 
-    /// True for a directory.
     pub(super) fn is_dir(&self) -> bool {
         self.is_dir
     }
 
-    /// As the file system page shows it.
+    /// The entry as the API returns it.
     pub(super) fn json(&self) -> Value {
         let mut value = json!({
             "Name": self.name,
@@ -76,7 +74,7 @@ pub(super) struct Tree {
     tasks: Vec<String>,
 }
 
-/// A path without `.`, `..` and doubled slashes; `None` when it leads above its beginning.
+/// Normalizes a path; `None` if `..` escapes its start.
 fn clean(path: &str) -> Option<String> {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
@@ -112,7 +110,7 @@ impl Tree {
 
     fn open(&self, what: &str, path: &str, flags: OFlag) -> Result<File, FsError> {
         let cleaned = clean(path).ok_or_else(escapes)?;
-        // The original tells the place on the node.
+        // Nomad's errors contain the full host path.
         let place = self.root.join(&cleaned).display().to_string();
         if cleaned.split('/').next() == Some(CONTROL) {
             return Err(fault(what, &place, &io::Error::from_raw_os_error(nix::errno::Errno::ENOENT as i32)));
@@ -141,7 +139,7 @@ impl Tree {
             if entries.len() >= NAMES_MAX {
                 return Err(FsError::new(500, format!("directory {path:?} has more than {NAMES_MAX} files")));
             }
-            // One that has gone meanwhile is none of it.
+            // Skip entries that were deleted meanwhile.
             if let Ok(metadata) = name.metadata() {
                 entries.push(Entry::of(&text, &metadata));
             }
@@ -150,7 +148,6 @@ impl Tree {
         Ok(entries)
     }
 
-    /// Facts about a file.
     pub(super) fn stat(&self, path: &str) -> Result<Entry, FsError> {
         let found = self.open("stat", path, OFlag::O_PATH)?;
         let metadata = found.metadata().map_err(|error| fault("stat", path, &error))?;
@@ -164,8 +161,8 @@ impl Tree {
             && let Ok(file) = self.read(path)
         {
             let mut head = Vec::new();
-            // What cannot be read is of no known kind.
-            let _ = file.take(content_type::LOOK_AT as u64).read_to_end(&mut head);
+            // A read error only affects the detected content type.
+            let _ = file.take(content_type::SNIFF_BYTES as u64).read_to_end(&mut head);
             kind = content_type::detect(&head);
             if kind.starts_with("text/plain") && path.ends_with(".json") {
                 kind = "application/json";
@@ -186,7 +183,7 @@ impl Tree {
         if kind.is_fifo() || kind.is_socket() || kind.is_char_device() || kind.is_block_device() {
             return Err(FsError::new(500, format!("file {path:?} is not a regular file")));
         }
-        // Opened anew by its descriptor: what was looked at is what is read, whatever the name means by now.
+        // Reopen through the descriptor, so that the checked file is read even if the path has changed.
         let real = std::fs::read_link(format!("/proc/self/fd/{}", found.as_raw_fd()));
         self.check_prohibited(path, &real.map_err(|error| fault("open", path, &error))?)?;
         let opened = File::open(format!("/proc/self/fd/{}", found.as_raw_fd()));
@@ -224,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_read() {
+    fn secrets_and_escaping_paths_are_denied() {
         let dir = tempfile::tempdir().unwrap();
         let tree = tree(dir.path());
         let error = |path: &str| tree.read(path).map(drop).unwrap_err().text;
@@ -241,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_told_of_files() {
+    fn list_and_stat_describe_files() {
         let dir = tempfile::tempdir().unwrap();
         let tree = tree(dir.path());
         let names = |path: &str| -> Vec<String> {

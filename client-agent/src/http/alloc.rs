@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use super::HttpAnswer;
 use super::responder::Responder;
 use crate::alloc::command::AllocCommand;
-use crate::directory::Listing;
+use crate::alloc_registry::Listing;
 use crate::task::runner::parse_signal;
 use crate::{fs, stats};
 
@@ -44,7 +44,7 @@ async fn ask(
     make: impl FnOnce(oneshot::Sender<Result<(), String>>) -> AllocCommand,
 ) -> Result<(), String> {
     let (reply, answer) = oneshot::channel();
-    // An allocation that is being removed drops the question, which is answered as below.
+    // If the allocation is being removed, the reply channel is dropped, which is handled below.
     let _ = listing.commands.send(make(reply)).await;
     answer.await.unwrap_or_else(|_| Err("the allocation has been removed".to_owned()))
 }
@@ -72,7 +72,7 @@ pub(super) async fn signal(responder: &Responder, id: &str, body: &[u8]) -> Http
         Ok(listing) => listing,
         Err(answer) => return answer,
     };
-    // An unknown signal is the original's SIGINT under raw_exec: it answers 200.
+    // Nomad's raw_exec sends SIGINT for an unknown signal and returns 200.
     let signal = parse_signal(&asked.signal).unwrap_or(nix::sys::signal::Signal::SIGINT);
     command(&listing, |reply| AllocCommand::Signal { task: one(asked.task), signal, reply }).await
 }
@@ -111,7 +111,7 @@ pub(super) async fn restart(responder: &Responder, id: &str, body: &[u8]) -> Htt
     .await
 }
 
-/// `GET /v1/client/allocation/:id/stats`: of all tasks, or of one; an unknown one uses nothing.
+/// `GET /v1/client/allocation/:id/stats`, for all tasks or one. An unknown task has zero usage.
 pub(super) async fn stats(responder: &Arc<Responder>, id: &str, task: &str) -> HttpAnswer {
     let listing = match find(responder, id) {
         Ok(listing) => listing,
@@ -135,9 +135,9 @@ pub(super) async fn collect(responder: &Responder, id: &str) -> HttpAnswer {
 
 /// `GET /v1/client/gc`: removes the directories of all allocations that have ended.
 pub(super) async fn collect_all(responder: &Responder) -> HttpAnswer {
-    for (_, listing) in responder.directory.all() {
+    for (_, listing) in responder.registry.all() {
         if listing.update.borrow().client_status.terminal() {
-            // One that is not to be removed after all says why; nobody asked for that one alone.
+            // Skip allocations that cannot be collected.
             let _ = ask(&listing, AllocCommand::Collect).await;
         }
     }

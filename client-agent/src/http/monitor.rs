@@ -13,7 +13,7 @@ use super::HttpAnswer;
 use super::query::Query;
 use super::responder::Responder;
 
-/// How long a stream of frames is silent before it sends an empty one.
+/// An idle stream sends an empty frame at this interval.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 /// Follows the log. A request for another agent gets 404, on which the HTTP server passes it to a server.

@@ -13,7 +13,7 @@ struct ApplyBody {
     meta: Option<DynamicMeta>,
 }
 
-/// `POST /v1/client/metadata`: sets keys, and takes those away that are `null`.
+/// `POST /v1/client/metadata`: sets keys, and removes those that are `null`.
 pub(super) async fn apply_metadata(responder: &Responder, body: &[u8]) -> HttpAnswer {
     if body.iter().all(u8::is_ascii_whitespace) {
         return HttpAnswer::text(400, "Request body is empty");

@@ -1,8 +1,7 @@
-//! The query of a request's target: decoded names and values, the first of a name counts.
+//! Parses a query string. The first value of a repeated name wins.
 
 use std::collections::BTreeMap;
 
-/// A parsed query.
 pub(crate) struct Query(BTreeMap<String, String>);
 
 impl Query {
@@ -46,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn decoding() {
+    fn query_values_are_decoded() {
         let query = Query::parse("task=a%20b+c&type=stdout&type=stderr&follow&bad=%zz%");
         assert_eq!(query.get("task"), "a b c");
         assert_eq!(query.get("type"), "stdout");

@@ -1,38 +1,33 @@
-//! What answers to requests are made from.
+//! The state that the agent's HTTP handlers share.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::directory::Directory;
+use crate::alloc_registry::AllocRegistry;
 use crate::driver::Drivers;
 use crate::host::Host;
 use crate::stats;
 use crate::store::Store;
 
-/// Answers requests for the agent's own paths.
 pub(crate) struct Responder {
-    /// The machine.
     pub(crate) host: Arc<Host>,
-    /// Its dynamic host volumes.
     pub(crate) volumes: crate::volumes::Volumes,
-    /// The allocations.
-    pub(crate) directory: Arc<Directory>,
-    /// What runs commands beside tasks.
+    pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) drivers: Drivers,
-    /// Whether it does so at all.
+    /// Whether `alloc exec` is allowed.
     pub(crate) remote_exec: bool,
-    /// Where metadata of the node is kept.
+    /// Persists dynamic node metadata.
     pub(crate) store: Store,
     /// Directory of all allocations.
     pub(crate) alloc_dir: PathBuf,
-    /// Figures of tasks when they were last asked for.
+    /// The previous usage sample of each task.
     pub(crate) samples: stats::alloc::Samples,
-    /// Times of processors when they were last asked for.
+    /// The previous sample of the host's CPU times.
     pub(crate) cpu_times: stats::host::CpuTimes,
-    /// The host's figures when they were last asked for.
+    /// Cached host statistics.
     pub(crate) host_stats: stats::recent::Recent<serde_json::Value>,
-    /// Ends answers that go on.
+    /// Ends streaming responses at shutdown.
     pub(crate) cancel: CancellationToken,
 }

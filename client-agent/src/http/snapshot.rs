@@ -1,4 +1,4 @@
-//! `GET /v1/client/allocation/:id/snapshot`: what an ended allocation leaves to a successor on another node.
+//! `GET /v1/client/allocation/:id/snapshot`: streams a terminal allocation's data for disk migration.
 
 use std::io::{self, BufWriter, Write};
 
@@ -12,11 +12,11 @@ use super::responder::Responder;
 use crate::alloc::archive;
 use crate::fs::find;
 
-/// Largest piece, bytes, and how many wait for the reader.
+/// Chunk size and queue capacity.
 const PIECE_BYTES: usize = 64 << 10;
 const PIECES_MAX: usize = 8;
 
-/// Writes to the reader of the answer.
+/// A blocking writer into the response body.
 struct Pieces(mpsc::Sender<Bytes>);
 
 impl Write for Pieces {
@@ -39,12 +39,11 @@ pub(super) fn answer(responder: &Responder, id: &str) -> HttpAnswer {
         return HttpAnswer::text(409, format!("allocation {id} still runs"));
     }
     let (sender, pieces) = mpsc::channel(PIECES_MAX);
-    let id = id.to_owned();
     tokio::task::spawn_blocking(move || {
         let to = BufWriter::with_capacity(PIECE_BYTES, Pieces(sender));
         if let Err(error) = archive::pack(&listing.root, &listing.tasks, to) {
             // The reader sees an archive without its last entry.
-            tracing::warn!(alloc = id, %error, "cannot hand on the disk of an allocation");
+            log_alloc!(warn, listing.alloc.borrow().clone(), %error, "cannot send the allocation's disk for migration");
         }
     });
     let body = ReceiverStream::new(pieces).boxed();

@@ -1,4 +1,4 @@
-//! What the leader asks about dynamic host volumes. A change goes on to its end when the asker goes away.
+//! Handles the leader's requests for dynamic host volumes. A change completes even if the request is cancelled.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ pub(super) async fn put(responder: Arc<Responder>, body: &[u8]) -> HttpAnswer {
 
 /// `DELETE /v1/client/volume/:id`
 pub(super) async fn delete(responder: Arc<Responder>, id: String) -> HttpAnswer {
-    finish(async move { responder.volumes.delete(&id, &responder.directory).await }).await
+    finish(async move { responder.volumes.delete(&id, &responder.registry).await }).await
 }
 
 async fn finish(change: impl Future<Output = Result<(), String>> + Send + 'static) -> HttpAnswer {

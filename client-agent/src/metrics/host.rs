@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::http::responder::Responder;
 
-/// Names of gauges, and where an answer has their values.
+/// Gauge names and the location of their values in a statistics response.
 pub(super) type Table = &'static [(&'static str, &'static str)];
 
 const HOST: Table = &[
@@ -46,7 +46,7 @@ pub(super) fn collect(responder: &Responder, stats: &Value, node: &[(&str, &str)
     }
 }
 
-/// Adds the gauges of a table that an answer has values for.
+/// Adds the gauges for which the response has a value.
 pub(super) fn gauges(table: Table, answer: &Value, labels: &Labels, scrape: &mut Scrape) {
     for (name, pointer) in table {
         if let Some(value) = answer.pointer(pointer).and_then(Value::as_f64) {

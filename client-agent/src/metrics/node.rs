@@ -1,17 +1,17 @@
-//! The node's allocations and tasks by status, and the resources that they take and leave.
+//! Metrics for allocations and tasks by status, and for allocated and free resources.
 
 use model::resources::fit::Room;
 use model::{AllocUpdate, Allocation, ClientStatus, Node, TaskRunState};
 use runtime::metrics::{Labels, Scrape};
 
-use crate::directory::Directory;
+use crate::alloc_registry::AllocRegistry;
 
-pub(super) fn collect(node: &Node, directory: &Directory, labels: &Labels, scrape: &mut Scrape) {
+pub(super) fn collect(node: &Node, registry: &AllocRegistry, labels: &Labels, scrape: &mut Scrape) {
     let (mut allocs, mut tasks) = (Vec::new(), Vec::new());
     let (mut taken, mut max_memory_mb) = (Room::default(), 0);
-    for (_, listing) in directory.all() {
+    for (_, listing) in registry.all() {
         let (alloc, update) = (listing.alloc.borrow().clone(), listing.update.borrow().clone());
-        allocs.push(status(&alloc, &update, directory));
+        allocs.push(status(&alloc, &update, registry));
         tasks.extend(update.task_states.values().map(|task| task.state));
         if !update.client_status.terminal() {
             taken = taken.plus(Room::of_alloc(&alloc.resources));
@@ -35,8 +35,8 @@ pub(super) fn collect(node: &Node, directory: &Directory, labels: &Labels, scrap
 }
 
 /// A pending allocation is blocked while one that it replaces runs here, and migrating while it waits for a disk.
-fn status(alloc: &Allocation, update: &AllocUpdate, directory: &Directory) -> &'static str {
-    let runs = |id| directory.get(id).is_some_and(|other| !other.update.borrow().client_status.terminal());
+fn status(alloc: &Allocation, update: &AllocUpdate, registry: &AllocRegistry) -> &'static str {
+    let runs = |id| registry.get(id).is_some_and(|other| !other.update.borrow().client_status.terminal());
     let mut replaced = alloc.preempted_allocations.iter().copied().chain([alloc.previous_allocation]);
     let migrates = !alloc.previous_allocation.is_nil()
         && alloc.group().is_some_and(|group| group.ephemeral_disk.migrate);

@@ -1,4 +1,4 @@
-//! What has happened to each task since this agent started. A task's state keeps only its last events.
+//! Per-task counters since the agent started. Task states cannot provide them, because they keep only recent events.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,4 +1,4 @@
-//! The series of each task: what has happened to it, and with `publish_allocation_metrics` what it uses.
+//! Per-task metrics: event counters and, with `publish_allocation_metrics`, resource usage.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ const USAGE: Table = &[
 
 /// `usage` has the answers of `/v1/client/allocation/:id/stats`.
 pub(super) fn collect(responder: &Responder, usage: &BTreeMap<AllocId, Value>, scrape: &mut Scrape) {
-    for (id, listing) in responder.directory.all() {
+    for (id, listing) in responder.registry.all() {
         let (alloc, update) = (listing.alloc.borrow().clone(), listing.update.borrow().clone());
         let (job, id_text) = (job_labels(&alloc.namespace, &alloc.job.name, &alloc.job.parent_id), id.text());
         for (task, state) in &update.task_states {

@@ -1,21 +1,25 @@
-//! Desired sets and bodies on their way from the stream to the roster, in the order in which they came.
+//! Forwards desired sets and allocation bodies to `allocations.rs`, in order.
 
 use proto::v1;
 use tokio::sync::mpsc;
 
 use super::Outgoing;
-use crate::roster::Message;
+use crate::allocations::Message;
 
-/// Hands on a complete set; false when the agent ends.
+/// Returns false if the agent is shutting down.
 pub(super) async fn desired(
-    roster: &mpsc::Sender<Message>,
+    allocations: &mpsc::Sender<Message>,
     set: v1::DesiredSet,
     outgoing: &Outgoing,
 ) -> bool {
-    roster.send(Message::Desired(set, outgoing.clone())).await.is_ok()
+    allocations.send(Message::Desired(set, outgoing.clone())).await.is_ok()
 }
 
-/// Hands on bodies; false when the agent ends.
-pub(super) async fn bodies(roster: &mpsc::Sender<Message>, bodies: v1::Bodies, outgoing: &Outgoing) -> bool {
-    roster.send(Message::Bodies(bodies, outgoing.clone())).await.is_ok()
+/// Returns false if the agent is shutting down.
+pub(super) async fn bodies(
+    allocations: &mpsc::Sender<Message>,
+    bodies: v1::Bodies,
+    outgoing: &Outgoing,
+) -> bool {
+    allocations.send(Message::Bodies(bodies, outgoing.clone())).await.is_ok()
 }

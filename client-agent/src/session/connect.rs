@@ -1,4 +1,4 @@
-//! Which servers there are and a channel to one of them. A name may stand for many addresses.
+//! Tracks server addresses and connects to them. A name may resolve to several addresses.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -11,18 +11,16 @@ use tonic::transport::{Channel, Endpoint};
 use super::hello::HelloError;
 use crate::options::DEFAULT_SERVER_PORT;
 
-/// Time for a TCP connection.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(1);
-/// Time for a name to be resolved.
-const RESOLVE_PATIENCE: Duration = Duration::from_secs(2);
-/// An idle connection is probed this often …
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
+/// Keepalive interval.
 const PROBE_EVERY: Duration = Duration::from_secs(1);
-/// … and left when the probe is unanswered for this long.
-const PROBE_PATIENCE: Duration = Duration::from_secs(3);
+/// The connection is closed if a keepalive gets no reply within this time.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Most addresses that are remembered.
 const SERVERS_MAX: usize = 256;
 
-/// Servers that are known: those of the configuration and those that servers named.
+/// Configured servers and those learned from the cluster.
 pub(super) struct Servers {
     configured: Vec<String>,
     learned: BTreeSet<String>,
@@ -34,22 +32,22 @@ impl Servers {
         Servers { configured: configured.to_vec(), learned: BTreeSet::new(), mint }
     }
 
-    /// Remembers what a server says of the others.
+    /// Stores the server list received from a server.
     pub(super) fn learn(&mut self, servers: &[String]) {
         if !servers.is_empty() {
-            // The newest word replaces the last: servers that are gone must not be tried for ever.
+            // Replace the list, so that removed servers are not tried forever.
             self.learned = servers.iter().take(SERVERS_MAX).cloned().collect();
         }
     }
 
-    /// Their addresses, shuffled, each once.
+    /// All resolved addresses, deduplicated and shuffled.
     pub(super) async fn addresses(&self) -> Vec<SocketAddr> {
         let mut addresses = BTreeSet::new();
         for server in self.configured.iter().chain(&self.learned) {
-            match timeout(RESOLVE_PATIENCE, tokio::net::lookup_host(with_port(server))).await {
+            match timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host(with_port(server))).await {
                 Ok(Ok(found)) => addresses.extend(found.take(SERVERS_MAX)),
                 Ok(Err(error)) => tracing::warn!(server, %error, "cannot resolve a server's name"),
-                Err(_) => tracing::warn!(server, "resolving a server's name takes too long"),
+                Err(_) => tracing::warn!(server, "timed out resolving a server's name"),
             }
         }
         let mut shuffled: Vec<(u64, SocketAddr)> =
@@ -73,10 +71,10 @@ fn with_port(server: &str) -> String {
 pub(super) async fn open(address: SocketAddr) -> Result<Channel, HelloError> {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).map_err(HelloError::Connect)?;
     let endpoint = endpoint
-        .connect_timeout(CONNECT_PATIENCE)
+        .connect_timeout(CONNECT_TIMEOUT)
         .tcp_nodelay(true)
         .http2_keep_alive_interval(PROBE_EVERY)
-        .keep_alive_timeout(PROBE_PATIENCE)
+        .keep_alive_timeout(PROBE_TIMEOUT)
         .keep_alive_while_idle(true);
     endpoint.connect().await.map_err(HelloError::Connect)
 }
@@ -86,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports() {
+    fn default_port_is_added() {
         let cases = [
             ("server", "server:4647"),
             ("server:4648", "server:4648"),

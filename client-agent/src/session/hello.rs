@@ -1,4 +1,4 @@
-//! The first two messages of a session: who the node is, and whether the server takes it.
+//! The session handshake: the node's hello and the server's welcome or rejection.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 use tonic::transport::Channel;
 
-/// Time for a server to answer; a frozen one must not hold the node longer than other servers are patient.
-const HELLO_PATIENCE: Duration = Duration::from_secs(3);
+/// Short enough that a frozen server does not make the node miss its heartbeat deadline.
+const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
 /// Messages that wait for the stream.
 const OUTGOING_MAX: usize = 64;
 /// Longest message, bytes.
@@ -30,7 +30,7 @@ pub(super) enum HelloError {
     Call(#[from] Box<tonic::Status>),
     #[error("the server does not answer in time")]
     Silent,
-    #[error("the server answers something else than a welcome")]
+    #[error("unexpected handshake response from the server")]
     Confused,
     #[error("refused: {reason}")]
     Refused { reason: String, fatal: bool },
@@ -81,7 +81,7 @@ pub(super) async fn greet(
     let mut client = NodeAgentClient::new(channel)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
-    let answered = timeout(HELLO_PATIENCE, async {
+    let answered = timeout(HELLO_TIMEOUT, async {
         let response = client.session(ReceiverStream::new(messages)).await.map_err(Box::new)?;
         let mut incoming = response.into_inner();
         let answer = incoming.message().await.map_err(Box::new)?;

@@ -1,4 +1,4 @@
-//! Requests for the agent's own paths that arrive over its session, and their answers, chunk by chunk.
+//! Serves HTTP requests that arrive over the session and streams their responses back.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,7 +15,7 @@ use super::{Outgoing, message, send};
 use crate::http::responder::Responder;
 use crate::http::{HttpAnswer, answer, converse};
 
-/// Requests answered at a time; more are told to come back.
+/// Limit on concurrent requests; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
 /// Largest chunk, bytes.
 const CHUNK_MAX: usize = 64 << 10;
@@ -32,7 +32,7 @@ pub(super) struct Requests {
 /// One request under way.
 struct Open {
     cancel: CancellationToken,
-    /// Where the other side of a conversation goes.
+    /// The input channel of a bidirectional stream.
     input: Option<mpsc::Sender<Bytes>>,
 }
 
@@ -78,14 +78,14 @@ impl Requests {
                 };
                 deliver(&outgoing, number, answered, frame.conversation).await;
             };
-            // A cancelled request is dropped where it stands; nobody waits for its end.
+            // Cancellation drops the handler; no response is expected.
             let _ = cancel.run_until_cancelled(work).await;
             open.lock().unwrap_or_else(PoisonError::into_inner).remove(&number);
         });
     }
 
-    /// Takes what the other side of a conversation says. One that keeps to the window never finds the queue full; of
-    /// another the conversation ends.
+    /// Queues input for a bidirectional stream. A full queue means that the sender ignored the flow control window, and
+    /// ends the stream.
     pub(super) fn input(&self, frame: v1::HttpInputFrame) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(request) = open.get(&frame.request) else { return };
@@ -98,7 +98,7 @@ impl Requests {
     }
 }
 
-/// What is said, with an acknowledgement for every message that is taken.
+/// Wraps the input so that each consumed message is acknowledged.
 fn acknowledged(mut said: mpsc::Receiver<Bytes>, outgoing: Outgoing, request: u64) -> mpsc::Receiver<Bytes> {
     let (sender, input) = mpsc::channel(1);
     tokio::spawn(async move {

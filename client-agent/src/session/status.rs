@@ -11,9 +11,9 @@ use tokio::time::{Instant, sleep_until};
 use crate::outbox::{BATCH_MAX, Outbox};
 use crate::store::Store;
 
-/// A batch that nobody acknowledges is sent again after this long.
-const ACK_PATIENCE: Duration = Duration::from_secs(10);
-/// A batch that the servers could not take is sent again after this long.
+/// An unacknowledged batch is resent after this time.
+const ACK_TIMEOUT: Duration = Duration::from_secs(10);
+/// A rejected batch is resent after this time.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Sends what the outbox holds over one session.
@@ -40,7 +40,7 @@ impl StatusSender {
         }
     }
 
-    /// Waits until a batch is to be sent. May be dropped and called again.
+    /// Waits until a batch is due. Cancel-safe.
     pub(super) async fn ready(&mut self, outbox: &Outbox) {
         if let Some(under_way) = &self.under_way {
             return sleep_until(under_way.again_at).await;
@@ -52,7 +52,7 @@ impl StatusSender {
         }
     }
 
-    /// The batch to send now; `None` when everything has been taken back.
+    /// The batch to send; `None` if the outbox has been emptied meanwhile.
     pub(super) fn next(&mut self, outbox: &Outbox) -> Option<v1::AgentMessage> {
         self.gather_until = None;
         self.under_way = None;
@@ -65,14 +65,14 @@ impl StatusSender {
             batch: self.batches,
             updates: updates.iter().map(|update| encode(update).into()).collect(),
         };
-        let again_at = Instant::now() + ACK_PATIENCE;
+        let again_at = Instant::now() + ACK_TIMEOUT;
         self.under_way = Some(UnderWay { batch: self.batches, updates, again_at });
-        // A batch of several causes is put under the first that is traced.
+        // A batch uses the trace of its first traced update.
         let traceparent = traces.into_iter().find(|trace| !trace.is_empty()).unwrap_or_default();
         Some(v1::AgentMessage { traceparent, body: Some(AgentBody::Status(body)) })
     }
 
-    /// Takes the server's word on a batch.
+    /// Handles the server's acknowledgement or rejection.
     pub(super) fn acknowledged(&mut self, store: &Store, outbox: &Outbox, ack: &v1::StatusAck) {
         let Some(under_way) = self.under_way.take_if(|under_way| under_way.batch == ack.batch) else {
             return;
@@ -81,16 +81,16 @@ impl StatusSender {
             tracing::warn!(
                 error = ack.error,
                 updates = under_way.updates.len(),
-                "status updates are not taken"
+                "the server rejected status updates; retrying"
             );
             let again_at = Instant::now() + RETRY_PAUSE;
             self.under_way = Some(UnderWay { again_at, ..under_way });
             return;
         }
         for update in &under_way.updates {
-            // Only spares the servers a repetition after the agent's restart; losing it does no harm.
+            // This only avoids a duplicate update after an agent restart, so failure is harmless.
             if let Err(error) = store.put_acknowledged(update) {
-                tracing::warn!(%error, "cannot keep an acknowledgement");
+                tracing::warn!(%error, "cannot save a status acknowledgement");
             }
         }
         outbox.acknowledge(&under_way.updates);

@@ -1,4 +1,4 @@
-//! What the processes of an allocation use, as `GET /v1/client/allocation/:id/stats` shows it.
+//! An allocation's resource usage, for `GET /v1/client/allocation/:id/stats`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,59 +10,57 @@ use serde_json::{Map, Value, json};
 
 use super::processes::{self, Usage};
 use crate::alloc::dir::TaskDirs;
+use crate::alloc_registry::Listing;
 use crate::clock::now_ns;
-use crate::directory::Listing;
-use crate::driver::Consumption;
+use crate::driver::ResourceUsage;
 use crate::http::responder::Responder;
+use crate::supervisor::cgroups::Cgroups;
 use crate::supervisor::files;
-use crate::supervisor::groups::Groups;
 use crate::task::config::task_of;
 
-/// Tasks whose last figures are remembered; beyond that all are forgotten.
+/// The sample cache is cleared when it exceeds this size.
 const TASKS_MAX: usize = 10_000;
 
-/// When a task was last looked at and what it had used by then.
+/// The previous sample of each task.
 #[derive(Default)]
 pub(crate) struct Samples(Mutex<BTreeMap<(AllocId, String), Sample>>);
 
 #[derive(Debug, Clone, Copy, Default)]
 struct Sample {
     at_ns: i64,
-    spent: Spent,
+    spent: CpuTime,
 }
 
-/// Time on processors since a task's start, µs.
+/// CPU time since a task started, µs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct Spent {
+struct CpuTime {
     user_us: u64,
     system_us: u64,
 }
 
-/// What a running task consists of.
+/// The processes and cgroups of a running task.
 struct Members {
     processes: Vec<Usage>,
-    groups: Groups,
+    groups: Cgroups,
 }
 
-/// A task as its driver tells of it.
-struct Told {
-    consumption: Consumption,
+struct DriverUsage {
+    consumption: ResourceUsage,
     started_at_ns: i64,
 }
 
-/// What is known of a task at one time.
-struct Figures {
+struct TaskUsage {
     used: Used,
-    /// Of each process, where they are known.
+    /// Usage per process, if known.
     pids: Map<String, Value>,
-    spent: Spent,
-    /// What to compare with when it was never looked at.
+    spent: CpuTime,
+    /// The baseline to use if there is no previous sample.
     since: Option<Sample>,
 }
 
-impl Told {
-    fn figures(&self) -> Figures {
-        let Consumption {
+impl DriverUsage {
+    fn figures(&self) -> TaskUsage {
+        let ResourceUsage {
             user_us,
             system_us,
             rss,
@@ -73,7 +71,7 @@ impl Told {
             throttled_periods,
             throttled_ns,
         } = self.consumption;
-        Figures {
+        TaskUsage {
             used: Used {
                 rss,
                 cache,
@@ -85,19 +83,19 @@ impl Told {
                 ..Used::default()
             },
             pids: Map::new(),
-            spent: Spent { user_us, system_us },
-            since: Some(Sample { at_ns: self.started_at_ns, spent: Spent::default() }),
+            spent: CpuTime { user_us, system_us },
+            since: Some(Sample { at_ns: self.started_at_ns, spent: CpuTime::default() }),
         }
     }
 }
 
-/// What something uses: of one process or of several.
+/// Usage of one process or the sum of several.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 struct Used {
     rss: u64,
     cache: u64,
     swap: u64,
-    /// All that its control group is charged with; its processes' memory where there is no group.
+    /// Memory charged to the cgroup, or the processes' memory without one.
     usage: u64,
     max_usage: u64,
     /// Only containers can have a hard limit of CPU.
@@ -122,7 +120,7 @@ impl Used {
         self.total_ticks += other.total_ticks;
     }
 
-    /// Shares of time on processors since an earlier look; those of before stay without one.
+    /// Computes CPU percentages since an earlier sample. Without one, the values stay unchanged.
     fn count_time(&mut self, now: Sample, since: Option<Sample>, mhz: f64) {
         if let Some(since) = since {
             let elapsed_us = (now.at_ns.saturating_sub(since.at_ns) as f64 / 1e3).max(1e4);
@@ -152,7 +150,7 @@ impl Used {
     }
 }
 
-/// Figures of an allocation, of all of its tasks unless `task` names one.
+/// Usage of all tasks, or only of `task` if it is given.
 pub(crate) async fn usage(
     responder: &Arc<Responder>,
     id: AllocId,
@@ -161,25 +159,25 @@ pub(crate) async fn usage(
 ) -> Value {
     let wanted = |name: &&String| task.is_empty() || name.as_str() == task;
     let tasks: Vec<String> = listing.tasks.iter().filter(wanted).cloned().collect();
-    let told = told(responder, id, listing, &tasks).await;
+    let driver_usage = driver_usage(responder, id, listing, &tasks).await;
     let (responder, listing) = (Arc::clone(responder), Arc::clone(listing));
-    let read = move || read(&responder, id, &listing, &tasks, &told);
+    let read = move || read(&responder, id, &listing, &tasks, &driver_usage);
     tokio::task::spawn_blocking(read).await.unwrap_or_default()
 }
 
-/// What drivers say themselves of the tasks that run.
-async fn told(
+/// Collects usage from the drivers that report it themselves.
+async fn driver_usage(
     responder: &Responder,
     id: AllocId,
     listing: &Listing,
     tasks: &[String],
-) -> BTreeMap<String, Told> {
+) -> BTreeMap<String, DriverUsage> {
     let (alloc, update) = (listing.alloc.borrow().clone(), listing.update.borrow().clone());
     let asked = tasks.iter().map(async |name| {
         let state = update.task_states.get(name).filter(|state| state.state == TaskRunState::Running)?;
         let driver = responder.drivers.get(&task_of(&alloc, name).driver)?;
         let consumption = driver.consumption(id, name).await?;
-        Some((name.clone(), Told { consumption, started_at_ns: state.started_at_ns }))
+        Some((name.clone(), DriverUsage { consumption, started_at_ns: state.started_at_ns }))
     });
     futures::future::join_all(asked).await.into_iter().flatten().collect()
 }
@@ -189,16 +187,16 @@ fn read(
     id: AllocId,
     listing: &Listing,
     wanted: &[String],
-    told: &BTreeMap<String, Told>,
+    driver_usage: &BTreeMap<String, DriverUsage>,
 ) -> Value {
     let mhz = responder.host.cpu_mhz();
     let mut tasks = Map::new();
     let (mut sum, mut latest) = (Used::default(), 0);
     for name in wanted {
         let now = now_ns();
-        let found = told.get(name).map(Told::figures);
+        let found = driver_usage.get(name).map(DriverUsage::figures);
         let found = found.or_else(|| Some(figures(members(&listing.root, name)?)));
-        let Some(Figures { mut used, pids, spent, since }) = found else { continue };
+        let Some(TaskUsage { mut used, pids, spent, since }) = found else { continue };
         let sample = Sample { at_ns: now, spent };
         let before = responder.samples.take(id, name, sample).or(since);
         used.count_time(sample, before, mhz);
@@ -217,14 +215,14 @@ fn members(root: &Path, task: &str) -> Option<Members> {
 }
 
 impl Samples {
-    /// A task's time on processors when it was last looked at, s.
+    /// A task's CPU time at its last sample.
     pub(crate) fn busy_seconds(&self, id: AllocId, task: &str) -> f64 {
         let samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let Sample { spent, .. } = samples.get(&(id, task.to_owned())).copied().unwrap_or_default();
         (spent.user_us + spent.system_us) as f64 / 1e6
     }
 
-    /// Notes what is used now and says what was used when it was last noted.
+    /// Stores a sample and returns the previous one.
     fn take(&self, id: AllocId, task: &str, now: Sample) -> Option<Sample> {
         let mut samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if samples.len() >= TASKS_MAX {
@@ -238,22 +236,22 @@ fn unit(var: SysconfVar, usual: f64) -> f64 {
     sysconf(var).ok().flatten().map_or(usual, |value| value as f64)
 }
 
-/// What the kernel has counted for the group, processes that are gone included; otherwise what those present tell.
-fn spent(members: &Members) -> Spent {
+/// The cgroup's CPU time, which includes exited processes; otherwise the sum over live processes.
+fn spent(members: &Members) -> CpuTime {
     let us = |key: &str| members.groups.number("cpu.stat", key);
     if let (Some(user_us), Some(system_us)) = (us("user_usec "), us("system_usec ")) {
-        return Spent { user_us, system_us };
+        return CpuTime { user_us, system_us };
     }
     let per_second = unit(SysconfVar::CLK_TCK, 100.0);
     let sum = |ticks: fn(&Usage) -> u64| {
         let all: u64 = members.processes.iter().map(ticks).sum();
         (all as f64 / per_second * 1e6) as u64
     };
-    Spent { user_us: sum(|process| process.user_ticks), system_us: sum(|process| process.system_ticks) }
+    CpuTime { user_us: sum(|process| process.user_ticks), system_us: sum(|process| process.system_ticks) }
 }
 
-/// Replaces the memory of processes, which share some of it, by what their group is charged with.
-fn charge(all: &mut Used, groups: &Groups) {
+/// Uses the cgroup's memory instead of the sum over processes, which counts shared pages twice.
+fn charge(all: &mut Used, groups: &Cgroups) {
     let whole =
         |files: [&str; 2]| files.iter().find_map(|file| groups.read(file)?.trim().parse::<u64>().ok());
     let part = |keys: [&str; 2]| keys.iter().find_map(|key| groups.number("memory.stat", key));
@@ -265,8 +263,8 @@ fn charge(all: &mut Used, groups: &Groups) {
     all.swap = whole(["memory.swap.current", ""]).or_else(|| part(["swap ", "swap "])).unwrap_or(0);
 }
 
-/// What a task uses as a whole, and each of its processes by itself, since they started.
-fn figures(members: Members) -> Figures {
+/// Total and per-process usage since the task started.
+fn figures(members: Members) -> TaskUsage {
     let per_second = unit(SysconfVar::CLK_TCK, 100.0);
     let page = unit(SysconfVar::PAGE_SIZE, 4096.0) as u64;
     let mut pids = Map::new();
@@ -286,5 +284,5 @@ fn figures(members: Members) -> Figures {
         pids.insert(process.pid.to_string(), used.json(true));
     }
     charge(&mut all, &members.groups);
-    Figures { used: all, pids, spent: spent(&members), since: None }
+    TaskUsage { used: all, pids, spent: spent(&members), since: None }
 }

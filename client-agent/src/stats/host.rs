@@ -1,4 +1,4 @@
-//! Figures of the host, as `GET /v1/client/stats` shows them.
+//! Host statistics for `GET /v1/client/stats`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::clock::now_ns;
 use crate::fingerprint::memory;
 use crate::http::responder::Responder;
 
-/// Busy times of the processors when they were last asked for, in clock ticks since boot.
+/// The previous sample of each CPU, in clock ticks since boot.
 #[derive(Default)]
 pub(crate) struct CpuTimes(Mutex<BTreeMap<String, Times>>);
 
@@ -33,7 +33,6 @@ impl CpuTimes {
     }
 }
 
-/// The host's figures.
 pub(crate) async fn host(responder: &Arc<Responder>) -> Arc<Value> {
     let shared = Arc::clone(responder);
     let measure = async { tokio::task::spawn_blocking(move || read(&shared)).await.unwrap_or_default() };
@@ -65,7 +64,7 @@ fn read(responder: &Responder) -> Value {
     })
 }
 
-/// Room of the volume that a path is on.
+/// Usage of the volume that contains `path`.
 fn volume(device: &str, path: &Path) -> Value {
     let found = statvfs(path).ok();
     let share = |part: u64, whole: u64| if whole == 0 { 0.0 } else { part as f64 * 100.0 / whole as f64 };
@@ -92,7 +91,7 @@ fn volume(device: &str, path: &Path) -> Value {
     })
 }
 
-/// Every processor's share of time since it was last asked for.
+/// Each CPU's utilization since the previous sample.
 fn cpus(last: &CpuTimes, mhz: f64) -> Vec<Value> {
     let now = times(&std::fs::read_to_string("/proc/stat").unwrap_or_default());
     let before = std::mem::replace(&mut *last.0.lock().unwrap_or_else(PoisonError::into_inner), now.clone());
@@ -137,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn processors_are_told_apart_from_their_sum() {
+    fn per_cpu_times_exclude_the_total_line() {
         let read = times("cpu  9 9 9 9\ncpu0 1 2 3 4 5 6 7 8 0 0\nctxt 5\n");
         assert_eq!(read.len(), 1);
         assert_eq!(read["cpu0"], Times { user: 3, system: 24, idle: 9 });

@@ -4,22 +4,18 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-/// What a process has used so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Usage {
     pub(crate) pid: i32,
     pub(crate) parent: i32,
-    /// Time in its own code, clock ticks.
     pub(crate) user_ticks: u64,
-    /// Time in the kernel on its behalf, clock ticks.
     pub(crate) system_ticks: u64,
     /// Start, clock ticks since boot.
     pub(crate) start_ticks: u64,
-    /// Memory that it holds, pages.
     pub(crate) rss_pages: u64,
 }
 
-/// All processes below one. Only a kernel that keeps no lists of children makes this read every process of the host.
+/// All descendants of a process. Scans every process only if the kernel has no `children` files.
 pub(crate) fn descendants(pid: i32) -> Vec<Usage> {
     let all = (!Path::new("/proc/thread-self/children").exists()).then(all);
     let (mut found, mut parents, mut seen) = (Vec::new(), vec![pid], BTreeSet::from([pid]));
@@ -64,7 +60,7 @@ fn parse_usage(pid: i32, text: &str) -> Option<Usage> {
     })
 }
 
-/// How long ago a process started, seconds; 0 when the kernel does not say how long it has been up.
+/// 0 if the uptime is unavailable.
 pub(crate) fn age_seconds(process: &Usage, ticks_per_second: f64) -> f64 {
     let uptime = fs::read_to_string("/proc/uptime").unwrap_or_default();
     let up: f64 = uptime.split_whitespace().next().and_then(|text| text.parse().ok()).unwrap_or(0.0);

@@ -1,4 +1,4 @@
-//! A measurement that is used again for `telemetry.collection_interval`. Nothing is measured until it is asked for.
+//! Caches an on-demand measurement for `telemetry.collection_interval`.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

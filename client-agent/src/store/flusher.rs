@@ -1,4 +1,4 @@
-//! One thread that flushes sled: whoever asks while a flush is under way shares the next one.
+//! Flushes sled on one thread. Callers that arrive during a flush share the next one.
 
 use std::io;
 use std::sync::mpsc;
@@ -13,7 +13,7 @@ const WAITING_MAX: usize = 4096;
 
 type Reply = oneshot::Sender<Result<(), sled::Error>>;
 
-/// Handle of the flushing thread; dropping it waits for the thread, which then has let go of the database.
+/// Dropping this joins the thread, which releases the database.
 pub(super) struct Flusher {
     requests: Option<mpsc::SyncSender<Reply>>,
     thread: Option<thread::JoinHandle<()>>,
@@ -28,7 +28,7 @@ impl Flusher {
                 waiting.extend(receiver.try_iter());
                 let result = db.flush().map(drop);
                 for reply in waiting {
-                    // Whoever does not wait any more needs no answer.
+                    // The caller may have stopped waiting.
                     let _ = reply.send(result.clone());
                 }
             }
@@ -47,7 +47,7 @@ impl Drop for Flusher {
     fn drop(&mut self) {
         drop(self.requests.take());
         if let Some(thread) = self.thread.take() {
-            // A panic of the thread has been told to everybody who waited for it.
+            // Waiting callers have already seen a panic as a closed channel.
             let _ = thread.join();
         }
     }

@@ -1,5 +1,5 @@
-//! The state that an agent may find on its disk, fuzzed by the harness of `tests/suites/fuzz`: it opens, or is set
-//! aside and an empty one opens in its place.
+//! Fuzzes the on-disk state with the harness of `tests/suites/fuzz`. The store must open, or be moved aside and
+//! replaced by an empty one.
 
 #[path = "../../../tests/suites/fuzz/database.rs"]
 mod database;

@@ -54,7 +54,6 @@ impl JobId {
         }
     }
 
-    /// The name of this version.
     pub(crate) fn of_job(job: &Job) -> Self {
         JobId {
             namespace: job.namespace.clone(),
@@ -65,39 +64,37 @@ impl JobId {
     }
 }
 
-/// An allocation, with what this node alone knows of it.
+/// An allocation with its node-local state.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub(crate) struct AllocRow {
-    /// As the servers sent it, without its job.
+    /// The allocation as the servers sent it, without its job.
     pub(crate) alloc: Allocation,
-    /// Its health in the deployment that it belongs to.
     pub(crate) health: HealthRow,
-    /// The servers do not list it any more: once its tasks have ended it is forgotten.
+    /// The servers no longer list the allocation; it is deleted once its tasks have ended.
     pub(crate) forget: bool,
-    /// Its directory was removed to make room; what is known of it stays for the servers.
+    /// The directory has been garbage-collected.
     pub(crate) collected: bool,
-    /// When it arrived here, ns since 1970.
+    /// Arrival on this node, ns since 1970.
     pub(crate) began_ns: i64,
-    /// It ran for longer than its group may.
+    /// `max_run_duration` has been exceeded.
     pub(crate) overtime: bool,
 }
 
-/// Health of an allocation and where its clock stands.
+/// An allocation's health in one deployment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub(crate) struct HealthRow {
-    /// The deployment that this is about.
     pub(crate) deployment_id: DeploymentId,
     /// When this version of the allocation began here, ns since 1970.
     pub(crate) since_ns: i64,
-    /// The decision, once it is made.
+    /// `None` while undecided.
     pub(crate) healthy: Option<bool>,
-    /// When it was made, ns since 1970.
+    /// Time of the decision, ns since 1970.
     pub(crate) decided_at_ns: i64,
 }
 
-/// All that a restart finds.
+/// The contents of the store at startup.
 #[derive(Debug, Default)]
 pub(crate) struct Restored {
     pub(crate) cluster_id: String,
@@ -107,7 +104,7 @@ pub(crate) struct Restored {
     pub(crate) allocs: BTreeMap<AllocId, RestoredAlloc>,
 }
 
-/// What a restart finds of one allocation. Without a row it is a leftover.
+/// The stored state of one allocation. Without `row` it is an incomplete leftover.
 #[derive(Debug, Default)]
 pub(crate) struct RestoredAlloc {
     pub(crate) row: Option<AllocRow>,

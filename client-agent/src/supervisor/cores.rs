@@ -1,7 +1,7 @@
-//! Keeps a task on certain cores of the node.
+//! Pins a task to CPU cores.
 //!
-//! A node numbers its cores from 0; the kernel's numbers may have gaps, where a container leaves the agent only some of
-//! them. The supervisor itself is never bound, so what it may run on is all that the node has, in the same order.
+//! A node numbers its cores from 0, but in a container the kernel's numbers may have gaps. The supervisor is never
+//! pinned, so its own affinity mask maps node numbers to kernel numbers.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,12 +10,12 @@ use std::io;
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::unistd::Pid;
 
-use super::groups::Groups;
+use super::cgroups::Cgroups;
 
-/// Looks at the processes of a task until none has appeared since the last look, or so many times.
-const LOOKS_MAX: u32 = 8;
+/// Limit on passes over a task's threads. Passes repeat until no new thread appears.
+const PASSES_MAX: u32 = 8;
 
-/// The kernel's set for numbers of the node. None of them, or none that there is: all.
+/// Converts node core numbers to a kernel CPU set. An empty result means all cores.
 fn set_of(cores: &[u16]) -> nix::Result<CpuSet> {
     let all = sched_getaffinity(Pid::from_raw(0))?;
     let mut chosen = CpuSet::new();
@@ -30,29 +30,29 @@ fn set_of(cores: &[u16]) -> nix::Result<CpuSet> {
     Ok(if any { chosen } else { all })
 }
 
-/// Keeps what is in a control group on those cores, where the machine has groups for that.
-pub(super) fn confine(groups: &Groups, cores: &[u16]) -> io::Result<()> {
+/// Sets the cgroup's cpuset, if the host has that controller.
+pub(super) fn confine(groups: &Cgroups, cores: &[u16]) -> io::Result<()> {
     let set = set_of(cores)?;
     let kernel = (0..CpuSet::count()).filter(|cpu| set.is_set(*cpu).unwrap_or(false));
     groups.set("cpuset.cpus", &kernel.map(|cpu| cpu.to_string()).collect::<Vec<_>>().join(","))
 }
 
-/// Binds the calling thread and what it starts from now on.
+/// Pins the calling thread and its future children.
 pub(super) fn bind_thread(cores: &[u16]) -> nix::Result<()> {
     if cores.is_empty() { Ok(()) } else { sched_setaffinity(Pid::from_raw(0), &set_of(cores)?) }
 }
 
-/// Binds every process beneath this one, threads included. Best effort: what ends meanwhile needs no core.
+/// Pins all threads of all descendants. Best effort.
 pub(super) fn bind_descendants(cores: &[u16]) {
     let Ok(set) = set_of(cores) else { return };
     let mut bound: BTreeSet<i32> = BTreeSet::new();
-    for _ in 0..LOOKS_MAX {
+    for _ in 0..PASSES_MAX {
         let fresh: Vec<i32> = threads().into_iter().filter(|thread| !bound.contains(thread)).collect();
         if fresh.is_empty() {
             return;
         }
         for thread in fresh {
-            // A thread that is gone takes no core, and one of another user that may not be bound stays as it is.
+            // The thread may have exited or belong to another user.
             let _ = sched_setaffinity(Pid::from_raw(thread), &set);
             bound.insert(thread);
         }

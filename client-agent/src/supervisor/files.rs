@@ -1,6 +1,6 @@
-//! What a supervisor leaves on disk: the lock, the start record and the exit record of a task.
+//! A supervisor's files: the lock, the start record and the exit record.
 //!
-//! Files are replaced by rename, so a reader sees an old one or a new one, never half of one.
+//! Records are replaced by rename, so a reader never sees a partial one.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -10,39 +10,33 @@ use std::path::Path;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::groups::Groups;
+use super::cgroups::Cgroups;
 use super::process::{self, ProcessName};
 use crate::driver::ExitResult;
 
-/// Held while a supervisor has anything to say about the task.
+/// Locked for the lifetime of the supervisor.
 pub(crate) const LOCK: &str = "supervisor.lock";
-/// The start record.
 pub(crate) const START: &str = "supervisor.start";
-/// The exit record.
 pub(crate) const EXIT: &str = "supervisor.exit";
 /// The socket on which the agent talks to the supervisor.
 pub(crate) const SOCKET: &str = "supervisor.sock";
 /// Longest file that is read, bytes.
 const FILE_MAX: u64 = 4 << 20;
 
-/// Who runs the task. Written before the task starts, and again once its process is known.
+/// Identifies the supervisor and its task. Written before the start, and again once the pid is known.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StartRecord {
-    /// Which start of the task this is.
     pub(crate) generation: u64,
-    /// Boot of the host that it belongs to.
     pub(crate) boot_id: String,
-    /// Life of the container that it belongs to. Records of earlier releases have none.
+    /// Identifies the run of the agent's container. Records of earlier releases lack it.
     #[serde(default)]
     pub(crate) container_life: Option<String>,
-    /// The supervisor.
     pub(crate) supervisor: ProcessName,
     /// The task's main process, once it is known.
     pub(crate) task: Option<ProcessName>,
-    /// Control groups of the task.
     #[serde(default)]
-    pub(crate) groups: Groups,
-    /// When, ns since 1970.
+    pub(crate) groups: Cgroups,
+    /// Nanoseconds since 1970.
     pub(crate) started_at_ns: i64,
 }
 
@@ -58,13 +52,11 @@ impl StartRecord {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub(crate) struct ExitRecord {
-    /// Which start of the task this is.
     pub(crate) generation: u64,
-    /// What became of it.
     pub(crate) result: ExitResult,
-    /// It could not be started at all.
+    /// Set if the task could not be started.
     pub(crate) start_error: Option<String>,
-    /// When, ns since 1970.
+    /// Nanoseconds since 1970.
     pub(crate) finished_at_ns: i64,
 }
 

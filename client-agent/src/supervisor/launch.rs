@@ -1,15 +1,15 @@
-//! `supervisor launch <file>` becomes the program of a task: joins its control groups and its network, enters its root
-//! directory, gives up what it may not do, and hands the process over.
+//! The launcher, `supervisor launch <file>`: joins a task's cgroups and network, enters its root directory, drops
+//! privileges and execs its program.
 //!
-//! It is a process of its own because namespaces are entered by processes with one thread. A task's standard input is
-//! empty, so what goes wrong is reported there: the supervisor holds the other end and sees it close when the program
-//! begins. `supervisor beside <file>` does the same for a command next to a task, which has an input of its own.
+//! It is a separate process because entering namespaces requires a single thread. Errors are written to its standard
+//! input, a pipe to the supervisor that closes on exec. `supervisor beside <file>` does the same for an exec command,
+//! which needs its standard input for itself.
 
 mod account;
 mod capabilities;
 mod devices;
 mod mounts;
-mod place;
+mod new_root;
 mod root;
 
 use std::fs::File;
@@ -26,14 +26,14 @@ use super::start::{candidates, find_program, make_executable, missing};
 use super::wire::{Launch, RootSpec};
 use account::Account;
 
-/// Word behind `supervisor` that starts a task's program.
+/// The subcommand that starts a task.
 pub(super) const TASK: &str = "launch";
-/// Word behind `supervisor` that starts a command next to a task.
+/// The subcommand that starts a command inside a running task.
 pub(crate) const BESIDE: &str = "beside";
 /// Exit status of a command that could not be started, as shells have it.
 const NOT_STARTED: i32 = 127;
 
-/// Becomes the program that the file tells; returns only when that fails.
+/// Execs the program in the specification. Returns only on failure.
 pub(super) fn launch(word: &str, spec: &Path) -> i32 {
     let beside = word == BESIDE;
     let report = std::io::stdin().as_fd().try_clone_to_owned();
@@ -51,17 +51,18 @@ pub(super) fn launch(word: &str, spec: &Path) -> i32 {
         Ok(report) if !beside => File::from(report).write_all(message.as_bytes()),
         _ => writeln!(std::io::stderr(), "failed to start command: {message}"),
     };
-    // Without a listener the exit status has to do.
+    // If the report cannot be written, the exit status still shows the failure.
     drop(told);
     NOT_STARTED
 }
 
 fn prepare(path: &Path) -> Result<Command, String> {
-    let spec = files::read_json::<Launch>(path).map_err(|error| format!("cannot read what to run: {error}"));
-    // It holds the task's environment, secrets included.
+    let spec = files::read_json::<Launch>(path)
+        .map_err(|error| format!("cannot read the launch specification: {error}"));
+    // The file contains the task's environment, including secrets.
     let _ = std::fs::remove_file(path);
-    let mut launch = spec?.ok_or("what to run is not there")?;
-    // A group that could not be made has been told of; the task runs without its limits.
+    let mut launch = spec?.ok_or("the launch specification is missing")?;
+    // A failure to create the cgroups is already logged. The task then runs without limits.
     let _ = launch.joins.join();
     if let Some(network) = &launch.network {
         let joined = File::open(network).and_then(|file| Ok(setns(file, CloneFlags::CLONE_NEWNET)?));
@@ -71,7 +72,7 @@ fn prepare(path: &Path) -> Result<Command, String> {
     let program = match std::mem::take(&mut launch.root) {
         RootSpec::Host => {
             let program = find_program(&launch.command, &launch.work_dir, &launch.env)?;
-            account.take_on(None)?;
+            account.switch_user(None)?;
             program
         }
         RootSpec::Own(own) => {
@@ -90,31 +91,31 @@ fn prepare(path: &Path) -> Result<Command, String> {
     Ok(command)
 }
 
-/// What is left to do in a root directory of the task's own.
+/// The remaining steps after entering the task's root directory.
 fn inside(launch: &mut Launch, account: &Account, capabilities: u64) -> Result<PathBuf, String> {
-    account.tell(&mut launch.env);
+    account.set_environment(&mut launch.env);
     let program = find_program(&launch.command, Path::new("/"), &launch.env)?;
     make_executable(&program)
         .map_err(|error| format!("{} in the task's root directory: {error}", program.display()))?;
     std::fs::create_dir_all(&launch.work_dir)
         .map_err(|error| format!("cannot make {}: {error}", launch.work_dir.display()))?;
-    account.take_on(Some(capabilities))?;
+    account.switch_user(Some(capabilities))?;
     Ok(program)
 }
 
-/// Looks for a program in the root directory of a running task, so that a missing one is told at once.
+/// Checks that a program exists in a running task's root, to report a missing one early.
 pub(crate) fn finds(pid: i32, launch: &Launch) -> Result<(), String> {
     let name = &launch.command;
-    let place = place::Place::open(Path::new(&format!("/proc/{pid}/root")));
-    let place = place.map_err(|error| format!("cannot look into the task: {error}"))?;
+    let place = new_root::NewRoot::open(Path::new(&format!("/proc/{pid}/root")));
+    let place = place.map_err(|error| format!("cannot open the task's root directory: {error}"))?;
     let found = candidates(name, Path::new("/"), &launch.env).iter().any(|path| place.find(path).is_ok());
     if found { Ok(()) } else { Err(missing(name)) }
 }
 
-/// Enters the namespaces of a running task, its root directory with them. The caller has chosen its processes already.
+/// Enters a running task's namespaces and root. The caller has already joined its PID namespace.
 fn join(pid: i32) -> std::io::Result<()> {
     let open = |name: &str| File::open(format!("/proc/{pid}/ns/{name}"));
-    // All are opened first: the last one takes `/proc` away.
+    // Open all first, because entering the mount namespace changes `/proc`.
     let (ipc, network, mounts) = (open("ipc")?, open("net")?, open("mnt")?);
     setns(ipc, CloneFlags::CLONE_NEWIPC)?;
     setns(network, CloneFlags::CLONE_NEWNET)?;

@@ -1,6 +1,6 @@
-//! The pipes that a task writes its output to, named as the original names them: `.<task>.stdout.fifo` beside the logs.
+//! A task's output pipes, named as in Nomad: `.<task>.stdout.fifo` in the log directory.
 //!
-//! A name that cannot be had is no reason not to start a task: a pipe without one does as well.
+//! If the FIFO cannot be created, an anonymous pipe is used.
 
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
@@ -14,9 +14,9 @@ use super::open_dir;
 
 /// Both ends of a task's output.
 pub(super) struct Output {
-    /// What the task writes to.
+    /// The write end.
     pub(super) task_end: OwnedFd,
-    /// What the supervisor reads from.
+    /// The read end.
     pub(super) our_end: OwnedFd,
 }
 
@@ -29,7 +29,7 @@ pub(super) fn make(dir: &Path, stem: &str) -> io::Result<Output> {
     Ok(Output { task_end: task_end.into(), our_end: our_end.into() })
 }
 
-/// Tasks own the directory: nothing that lies there under this name is followed or trusted.
+/// Tasks can write to the directory, so an existing entry is never followed or reused.
 fn named(dir: &Path, name: &str) -> nix::Result<Output> {
     let dir = open_dir(dir)?;
     match unlinkat(dir.as_fd(), name, UnlinkatFlags::NoRemoveDir) {
@@ -37,7 +37,7 @@ fn named(dir: &Path, name: &str) -> nix::Result<Output> {
         Err(error) => return Err(error),
     }
     mkfifoat(dir.as_fd(), name, Mode::S_IRUSR | Mode::S_IWUSR)?;
-    // A reader that does not wait for a writer, and only then the writer.
+    // Open the read end first, without blocking, so that opening the write end succeeds.
     let flags = OFlag::O_RDONLY | OFlag::O_NONBLOCK | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC;
     let our_end = openat(dir.as_fd(), name, flags, Mode::empty())?;
     let kind = SFlag::from_bits_truncate(fstat(our_end.as_fd())?.st_mode) & SFlag::S_IFMT;
@@ -57,7 +57,7 @@ mod tests {
     use std::io::{Read, Write};
 
     #[test]
-    fn what_goes_in_comes_out_and_links_are_not_followed() {
+    fn pipe_carries_output_and_ignores_symlinks() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("victim"), "safe").unwrap();
         std::os::unix::fs::symlink("victim", dir.path().join(".t.stdout.fifo")).unwrap();

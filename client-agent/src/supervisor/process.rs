@@ -1,4 +1,4 @@
-//! Naming processes: a number alone may come to mean another process, a number with its start time may not.
+//! Identifies processes by pid and start time, because pids are reused.
 
 use std::fs;
 use std::io;
@@ -8,13 +8,12 @@ use serde::{Deserialize, Serialize};
 /// One process of this boot of the host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ProcessName {
-    /// Its number.
     pub(crate) pid: i32,
-    /// When it started, clock ticks since boot, from `/proc/<pid>/stat`.
+    /// Start time in clock ticks since boot.
     pub(crate) start_ticks: u64,
 }
 
-/// What `/proc/<pid>/stat` says that matters here.
+/// The relevant fields of `/proc/<pid>/stat`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Stat {
     pub(crate) zombie: bool,
@@ -24,17 +23,16 @@ pub(crate) struct Stat {
 }
 
 impl ProcessName {
-    /// The process that has this number now.
+    /// The process that currently has this pid.
     pub(crate) fn of_pid(pid: i32) -> io::Result<Self> {
         Ok(ProcessName { pid, start_ticks: stat(pid)?.start_ticks })
     }
 
-    /// This process.
     pub(crate) fn of_self() -> io::Result<Self> {
         Self::of_pid(nix::unistd::getpid().as_raw())
     }
 
-    /// True while this very process runs.
+    /// True if this process, not just its pid, is still running.
     pub(crate) fn runs(&self) -> bool {
         stat(self.pid).is_ok_and(|stat| stat.start_ticks == self.start_ticks && !stat.zombie)
     }
@@ -77,13 +75,12 @@ pub(crate) fn find(matches: impl Fn(&Stat) -> bool) -> Vec<ProcessName> {
     .collect()
 }
 
-/// Names this boot of the host.
 pub(crate) fn boot_id() -> io::Result<String> {
     Ok(fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
 }
 
-/// Names this life of the container, or of the host: its namespace of processes and the start of their first. The
-/// kernel gives a namespace's number to later ones. `None` where `/proc` hides either.
+/// Identifies the current run of the container or host by its PID namespace and the start time of pid 1, since
+/// namespace ids are reused. `None` if `/proc` hides either.
 pub(crate) fn container_life() -> Option<String> {
     Some(format!("{} {}", fs::read_link("/proc/self/ns/pid").ok()?.display(), stat(1).ok()?.start_ticks))
 }
@@ -93,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn odd_command_names_are_read_over() {
+    fn stat_parses_unusual_command_names() {
         let line = "17 (a) b (c) S 4 17 9 0 -1 4194560 1 2 3 4 5 6 7 8 20 0 1 0 4242 0 0";
         let expected = Stat { zombie: false, parent: 4, session: 9, start_ticks: 4242 };
         assert_eq!(parse_stat(line), Some(expected));

@@ -1,4 +1,4 @@
-//! Waiting for the task's main process, and taking every other process of the task down after it.
+//! Waits for the task's main process, then kills its remaining processes.
 
 use std::time::{Duration, Instant};
 
@@ -12,13 +12,13 @@ use super::process;
 use super::serve::Shared;
 use crate::driver::ExitResult;
 
-/// How long descendants are hunted; a fork bomb must not keep the exit from being told.
-const HUNT_PATIENCE: Duration = Duration::from_secs(10);
+/// Bounds the killing of descendants, so that a fork bomb cannot block the exit report.
+const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Reaps children until the main process has ended.
 pub(super) fn wait_for(pid: i32, shared: &Shared) -> ExitRecord {
     loop {
-        // Look first, reap under the lock: see `Shared::reap`.
+        // Wait without reaping, then reap under the lock: see `Shared::reap`.
         let ended = match waitid(Id::All, WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT) {
             Ok(WaitStatus::Exited(ended, _) | WaitStatus::Signaled(ended, _, _)) => ended,
             Ok(_) | Err(Errno::EINTR) => continue,
@@ -48,11 +48,11 @@ fn lost(message: &str) -> ExitRecord {
     ExitRecord { result, ..ExitRecord::default() }
 }
 
-/// Ends whatever the task left running. Orphans become this process's children, so killing children until there are
-/// none ends the whole tree, however it has dispersed over groups and sessions.
+/// Kills all remaining descendants. Orphans are reparented to this process, so killing children until none remain
+/// covers every process group and session.
 pub(super) fn end_descendants() {
     let this = nix::unistd::getpid().as_raw();
-    let deadline = Instant::now() + HUNT_PATIENCE;
+    let deadline = Instant::now() + KILL_TIMEOUT;
     loop {
         match waitpid(Pid::from_raw(-1), Some(WaitPidFlag::WNOHANG)) {
             Err(Errno::ECHILD) => return,

@@ -1,4 +1,4 @@
-//! The supervisor's socket: tells the task's state, takes signals, stops and the acknowledgement.
+//! The supervisor's socket: reports the task's state and accepts signal, stop and acknowledge requests.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::fd::AsRawFd;
@@ -18,9 +18,9 @@ use super::wire::{LINE_MAX, Request, State};
 /// Most connections at a time; an agent needs one.
 const CONNECTIONS_MAX: usize = 16;
 /// A peer that does not read is dropped after this long.
-const WRITE_PATIENCE: Duration = Duration::from_secs(5);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What the supervisor's threads share.
+/// State shared by the supervisor's threads.
 pub(super) struct Shared {
     inner: Mutex<Inner>,
     /// See [`super::wire::Spec::monitor`].
@@ -32,9 +32,9 @@ struct Inner {
     start: StartRecord,
     exit: Option<ExitRecord>,
     acknowledged: bool,
-    /// The task's main process while it is not reaped: only then may its number be used.
+    /// The main process's pid until it is reaped. After that, the pid must not be signalled.
     alive: Option<i32>,
-    /// By number, so that one that has gone can be taken out.
+    /// Connections, numbered so that a closed one can be removed.
     peers: Vec<(u64, UnixStream)>,
     peers_seen: u64,
 }
@@ -57,7 +57,7 @@ impl Shared {
         inner.alive = Some(pid);
     }
 
-    /// Reaps under the lock, so that nobody signals a number that is free again.
+    /// Reaps under the lock, so that no other thread signals a freed pid.
     pub(super) fn reap<T>(&self, reap: impl FnOnce() -> T) -> T {
         let mut inner = self.lock();
         inner.alive = None;
@@ -72,9 +72,9 @@ impl Shared {
     }
 
     /// Waits for the acknowledgement; true once it is there.
-    pub(super) fn wait_acknowledged(&self, patience: Duration) -> bool {
+    pub(super) fn wait_acknowledged(&self, timeout: Duration) -> bool {
         let waiting = |inner: &mut Inner| !inner.acknowledged;
-        let waited = self.changed.wait_timeout_while(self.lock(), patience, waiting);
+        let waited = self.changed.wait_timeout_while(self.lock(), timeout, waiting);
         waited.unwrap_or_else(PoisonError::into_inner).0.acknowledged
     }
 
@@ -85,7 +85,7 @@ impl Shared {
         }
     }
 
-    /// Ends the task's process group and whatever else became this process's child.
+    /// Kills the task's process group and all other children.
     fn end(&self) {
         let inner = self.lock();
         if let Some(pid) = inner.alive {
@@ -98,7 +98,7 @@ impl Shared {
         match *request {
             Request::Signal { signal } => self.signal(signal),
             Request::Bind { ref cores } => {
-                // First the wider bound, then every process: a group that refuses leaves the second.
+                // Set the cpuset first, then each thread's affinity, which works even if the cpuset fails.
                 let _ = cores::confine(&self.lock().start.groups, cores);
                 cores::bind_descendants(cores);
             }
@@ -144,9 +144,9 @@ impl Inner {
     }
 }
 
-/// Presses the power button of a virtual machine; false when nothing takes that.
+/// Requests a guest shutdown through the QEMU monitor. Returns false on failure.
 fn power_down(monitor: &Path) -> bool {
-    // The socket's path may be longer than a socket's name may be; its directory's descriptor is not.
+    // Go through the directory's descriptor, because the full path may exceed the socket path limit.
     let dir = monitor.parent().and_then(|dir| super::open_dir(dir).ok());
     let socket = dir.zip(monitor.file_name()).and_then(|(dir, name)| {
         UnixStream::connect(Path::new("/proc/self/fd").join(dir.as_raw_fd().to_string()).join(name)).ok()
@@ -154,7 +154,7 @@ fn power_down(monitor: &Path) -> bool {
     socket.is_some_and(|mut socket| socket.write_all(b"system_powerdown\n").is_ok())
 }
 
-/// Opens the socket in the current directory. Whoever connects waits until [`serve`] answers.
+/// Binds the socket in the current directory. Connections wait until [`serve`] runs.
 pub(super) fn bind() -> io::Result<UnixListener> {
     match std::fs::remove_file(SOCKET) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -181,7 +181,7 @@ pub(super) fn serve(listener: UnixListener, shared: &Arc<Shared>) -> io::Result<
 }
 
 fn attend(shared: &Arc<Shared>, mut peer: UnixStream) {
-    let _ = peer.set_write_timeout(Some(WRITE_PATIENCE));
+    let _ = peer.set_write_timeout(Some(WRITE_TIMEOUT));
     let Ok(reader) = peer.try_clone() else { return };
     let mut inner = shared.lock();
     if inner.peers.len() >= CONNECTIONS_MAX {
@@ -208,7 +208,7 @@ fn attend(shared: &Arc<Shared>, mut peer: UnixStream) {
                 Err(_) => break,
             }
         }
-        // The peer is gone: forget its writing half too, or every agent's restart would leave a descriptor.
+        // Drop the write half too, or every agent restart would leak a descriptor.
         shared.lock().peers.retain(|(other, _)| *other != number);
     });
 }

@@ -1,4 +1,4 @@
-//! Starting the task's main process: output, process namespace, and the launcher that becomes its program.
+//! Spawns the launcher for a task, with its output pipes and PID namespace.
 
 use std::collections::BTreeMap;
 use std::fs::{File, Permissions};
@@ -13,7 +13,7 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::SigSet;
 
 use super::Child;
-use super::pump::Pump;
+use super::log_writer::LogWriter;
 use super::wire::{RootSpec, Spec};
 use super::{cores, launch, output};
 
@@ -25,7 +25,7 @@ pub(super) fn start(spec: &Spec, spec_path: &Path) -> Result<Child, String> {
     // This program, even where its file has been replaced by a newer one.
     let mut command = Command::new("/proc/self/exe");
     command.arg("supervisor").arg(launch::TASK).arg(spec_path).env_clear().process_group(0);
-    let cannot = |error: std::io::Error| format!("cannot make the task's output: {error}");
+    let cannot = |error: std::io::Error| format!("cannot create the task's output pipes: {error}");
     let mut pumps = Vec::new();
     match &spec.logs {
         Some(logs) => {
@@ -45,26 +45,26 @@ pub(super) fn start(spec: &Spec, spec_path: &Path) -> Result<Child, String> {
     let mut child = spawn(command, spec.cores.clone(), own_pids)
         .map_err(|error| format!("cannot start {:?}: {error}", spec.launch.command))?;
     let mut message = String::new();
-    // The pipe closes without a word when the program begins.
+    // The pipe closes without data when exec succeeds.
     if let Err(error) = report.take(REPORT_MAX).read_to_string(&mut message) {
         message = error.to_string();
     }
     if !message.is_empty() {
-        // It has nothing to do any more, and nothing that it started is left.
+        // Reap the failed launcher.
         let _ = child.kill().and_then(|()| child.wait());
         return Err(message);
     }
-    let pid = i32::try_from(child.id()).map_err(|_| "the task has no usable process number".to_owned())?;
+    let pid = i32::try_from(child.id()).map_err(|_| "the task has no valid process id".to_owned())?;
     if spec.oom_score_adj != 0 {
-        // It takes effect when memory is short; a task that is over already needs it no more.
+        // The task may already have exited.
         let _ = std::fs::write(format!("/proc/{pid}/oom_score_adj"), spec.oom_score_adj.to_string());
     }
-    let pumps = pumps.into_iter().map(|(source, stem, logs)| Pump::begin(source, logs, &stem)).collect();
+    let pumps = pumps.into_iter().map(|(source, stem, logs)| LogWriter::begin(source, logs, &stem)).collect();
     Ok(Child { pid, pumps })
 }
 
-/// A child inherits signal mask, cores and the namespace for its processes from the thread that makes it. That thread
-/// ends afterwards, since one with another namespace can start no more threads.
+/// Spawns from a throwaway thread. The child inherits that thread's signal mask, affinity and PID namespace, and a
+/// thread that has unshared its PID namespace cannot create threads.
 fn spawn(mut command: Command, on: Vec<u16>, own_pids: bool) -> std::io::Result<std::process::Child> {
     let spawner = thread::spawn(move || {
         SigSet::empty().thread_set_mask()?;
@@ -72,13 +72,13 @@ fn spawn(mut command: Command, on: Vec<u16>, own_pids: bool) -> std::io::Result<
         if own_pids {
             unshare(CloneFlags::CLONE_NEWPID)?;
         }
-        // The command goes with this thread, and with it this process's end of the launcher's report.
+        // The command is dropped with this thread, which closes our copy of the report pipe's write end.
         command.spawn()
     });
     spawner.join().unwrap_or_else(|_| Err(std::io::Error::other("the spawning thread panicked")))
 }
 
-/// A path as it is; a name from the `local` directory, from `dir` itself, then from the program's `PATH`.
+/// Uses a path as given. Looks up a bare name in `local`, then `dir`, then the task's `PATH`.
 pub(crate) fn find_program(
     name: &str,
     dir: &Path,
@@ -92,7 +92,7 @@ pub(crate) fn find_program(
     found.ok_or_else(|| missing(name))
 }
 
-/// Where a program may lie, the best first.
+/// Possible paths of a program, in search order.
 pub(super) fn candidates(name: &str, dir: &Path, env: &BTreeMap<String, String>) -> Vec<PathBuf> {
     let task_dirs = ["local", ""].map(|inner| dir.join(inner));
     let search = env.get("PATH").map(String::as_str).unwrap_or("/usr/local/bin:/usr/bin:/bin");
@@ -100,7 +100,7 @@ pub(super) fn candidates(name: &str, dir: &Path, env: &BTreeMap<String, String>)
     task_dirs.into_iter().chain(path_dirs).map(|dir| dir.join(name)).collect()
 }
 
-/// What people are told of a program that is nowhere.
+/// The error message for a missing program.
 pub(super) fn missing(name: &str) -> String {
     format!("executable file {name:?} not found in the task's directory or $PATH")
 }
@@ -109,7 +109,7 @@ fn executable(path: &Path) -> bool {
     path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.permissions().mode() & 0o111 != 0)
 }
 
-/// Lets everyone run a file, as Nomad does with the commands of tasks that have a root directory of their own.
+/// Makes a file executable for all users, as Nomad does for isolated tasks' commands.
 pub(super) fn make_executable(path: &Path) -> std::io::Result<()> {
     let file = File::open(path)?;
     let mode = file.metadata()?.permissions().mode();

@@ -1,4 +1,4 @@
-//! What agent and supervisor say to each other: a specification file at the start, JSON lines on a socket later.
+//! The protocol between agent and supervisor: a specification file at startup, then JSON lines on a socket.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use model::job::LogConfig;
 use serde::{Deserialize, Serialize};
 
+use super::cgroups::{Cgroups, Limits};
 use super::files::{ExitRecord, StartRecord};
-use super::groups::{Groups, Limits};
 use crate::driver::Mount;
 
 /// Longest line on the socket, bytes.
@@ -16,52 +16,48 @@ pub(crate) const LINE_MAX: usize = 64 << 10;
 /// A task to run. The file holds secrets and is removed once it is read.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Spec {
-    /// Which start of the task this is.
     pub(crate) generation: u64,
     /// Name of the task, for its log files.
     pub(crate) task: String,
-    /// What to run and where. It stands in the same file, where `supervisor launch` reads it.
+    /// The part of this file that the launcher reads.
     #[serde(flatten)]
     pub(crate) launch: Launch,
-    /// Control groups that are made for it and removed after it.
+    /// Cgroups that the supervisor creates and removes.
     #[serde(default)]
-    pub(crate) groups: Groups,
-    /// Their limits.
+    pub(crate) groups: Cgroups,
     #[serde(default)]
     pub(crate) limits: Limits,
-    /// How readily the kernel ends it for want of memory; 0 for as usual.
+    /// 0 keeps the default.
     #[serde(default)]
     pub(crate) oom_score_adj: i64,
-    /// Socket of a virtual machine's monitor, which shuts it down instead of a signal.
+    /// The QEMU monitor socket, used for shutdown instead of a signal.
     #[serde(default)]
     pub(crate) monitor: Option<PathBuf>,
-    /// Cores of the node that it is kept on; all of them when empty.
+    /// Cores to pin the task to; empty means all.
     #[serde(default)]
     pub(crate) cores: Vec<u16>,
-    /// Where its log files go; `None` throws its output away.
+    /// `None` discards the output.
     pub(crate) logs: Option<LogSpec>,
 }
 
-/// One program, and where it runs.
+/// A program and its execution environment.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Launch {
     /// Program: a path, or a name looked up in the task's directory and `PATH`.
     pub(crate) command: String,
-    /// Its arguments.
     pub(crate) args: Vec<String>,
-    /// Its whole environment.
+    /// The complete environment.
     pub(crate) env: BTreeMap<String, String>,
-    /// Its working directory, as it sees it.
+    /// The working directory, as a path inside the task's root.
     pub(crate) work_dir: PathBuf,
-    /// Its user; empty for the supervisor's.
+    /// Empty for the supervisor's user.
     pub(crate) user: String,
-    /// Control groups that it joins.
+    /// The cgroups to join.
     #[serde(default)]
-    pub(crate) joins: Groups,
-    /// File that its network namespace is bound to; the machine's network without one.
+    pub(crate) joins: Cgroups,
+    /// Path of the network namespace; `None` for the host network.
     #[serde(default)]
     pub(crate) network: Option<PathBuf>,
-    /// The root directory that it sees.
     #[serde(default)]
     pub(crate) root: RootSpec,
 }
@@ -70,14 +66,12 @@ pub(crate) struct Launch {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum RootSpec {
-    /// The machine's.
     #[default]
     Host,
-    /// One that is made for it.
+    /// A newly built root.
     Own(Box<OwnRoot>),
-    /// The one of a process that runs, with its other namespaces.
+    /// The root and namespaces of a running process.
     Shared {
-        /// That process.
         pid: i32,
         /// See [`OwnRoot::capabilities`].
         capabilities: u64,
@@ -91,28 +85,27 @@ pub(crate) struct OwnRoot {
     pub(crate) task_dir: PathBuf,
     /// Directory that the group's tasks share.
     pub(crate) shared: PathBuf,
-    /// Directory for what is only needed while the task runs; no task sees it.
+    /// Overlay work directories, hidden from tasks.
     pub(crate) scratch: PathBuf,
-    /// Paths of the machine that it is filled with, and where they are seen.
+    /// Maps host paths to paths in the task.
     pub(crate) fill: BTreeMap<PathBuf, PathBuf>,
     /// Volumes.
     pub(crate) mounts: Vec<Mount>,
-    /// It sees no process but its own.
+    /// Use a private PID namespace.
     pub(crate) own_pids: bool,
-    /// It has message queues and shared memory of its own.
+    /// Use a private IPC namespace.
     pub(crate) own_ipc: bool,
-    /// Capabilities that are left to the task, one bit for each of the kernel's numbers.
+    /// The task's capabilities as a kernel bit mask.
     pub(crate) capabilities: u64,
 }
 
 /// Log files of a task.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct LogSpec {
-    /// Their directory.
     pub(crate) dir: PathBuf,
-    /// How many are kept for each of stdout and stderr.
+    /// Files kept per stream.
     pub(crate) max_files: u64,
-    /// Size of one, bytes.
+    /// Size limit per file.
     pub(crate) max_bytes: u64,
 }
 
@@ -127,7 +120,7 @@ impl LogSpec {
     }
 }
 
-/// From the agent.
+/// A message from the agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case")]
 pub(crate) enum Request {
@@ -135,17 +128,16 @@ pub(crate) enum Request {
     Signal { signal: i32 },
     /// Send a signal; after the timeout, or at once when `signal` is 0, end every process of the task.
     Stop { signal: i32, timeout_ms: u64 },
-    /// From now on keep the task on those cores of the node; on all of them when empty.
+    /// Pin the task to these cores; empty means all.
     Bind { cores: Vec<u16> },
     /// The exit of that generation is on the agent's disk.
     Acknowledge { generation: u64 },
 }
 
-/// From the supervisor: on connection, and whenever something changes.
+/// The supervisor's message, sent on connection and after every change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct State {
-    /// Who runs.
     pub(crate) start: StartRecord,
-    /// How it ended, once it has.
+    /// `None` while the task runs.
     pub(crate) exit: Option<ExitRecord>,
 }

@@ -1,5 +1,4 @@
-//! The agent's HTTP API inside a task: the socket `api.sock` among its secrets. Tasks reach it whatever network they
-//! live in.
+//! Exposes the agent's HTTP API to a task as the socket `secrets/api.sock`, which works in any network mode.
 
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -13,14 +12,13 @@ use tokio::net::{TcpStream, UnixListener};
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;
 
-/// Name of the socket.
 const SOCKET: &str = "api.sock";
 /// Connections of one task at a time; more wait.
 const CONNECTIONS_MAX: usize = 64;
 
-/// Answers at a task's socket for as long as the handle lives. `address` is where the agent's HTTP server listens.
+/// Proxies the socket to the agent's HTTP `address` until the handle is dropped.
 pub(super) fn serve(secrets: &Path, address: &str) -> io::Result<AbortOnDropHandle<()>> {
-    // The directory's path may be longer than a socket's name may be; its descriptor's is not.
+    // Go through the directory's descriptor, because the full path may exceed the socket path limit.
     let dir = File::open(secrets)?;
     let path = format!("/proc/self/fd/{}/{SOCKET}", dir.as_raw_fd());
     match fs::remove_file(&path) {

@@ -1,4 +1,4 @@
-//! What a driver is told of a task: everything of the job, interpolated for this node.
+//! Builds a driver's `TaskConfig` from the job, interpolated for this node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,22 +8,21 @@ use model::{Allocation, Node, Task};
 use super::resolver::Dns;
 use super::{env, identities, interpolate, ports, volumes};
 use crate::alloc::dir::TaskDirs;
-use crate::directory::Listing;
+use crate::alloc_registry::Listing;
 use crate::driver::{Abilities, Owner, Root, TaskConfig};
 use crate::host::Host;
 use crate::network::AllocNetwork;
 use crate::templates::{self, Site};
 
-/// A task where it stands.
+/// A task with its allocation, directories and network.
 pub(crate) struct TaskSite {
     pub(crate) alloc: Arc<Allocation>,
     pub(crate) task: Task,
     pub(crate) dirs: TaskDirs,
-    /// Network of its allocation.
     pub(crate) network: AllocNetwork,
-    /// Number of its start; 0 where that does not matter.
+    /// 0 if irrelevant to the caller.
     pub(crate) generation: u64,
-    /// When it started, ns since 1970; 0 where that does not matter.
+    /// Start time, ns since 1970; 0 if irrelevant to the caller.
     pub(crate) started_at_ns: i64,
 }
 
@@ -34,7 +33,7 @@ pub(crate) fn task_of(alloc: &Allocation, name: &str) -> Task {
 }
 
 impl TaskSite {
-    /// A running task, for whoever wants to run something beside it.
+    /// Describes a running task, for executing a command in it.
     pub(crate) fn of(listing: &Listing, task: &str) -> Self {
         let alloc = listing.alloc.borrow().clone();
         TaskSite {
@@ -48,12 +47,12 @@ impl TaskSite {
     }
 }
 
-/// The cores that a task has to itself.
+/// The task's reserved cores.
 pub(crate) fn own_cores(alloc: &Allocation, task: &str) -> Vec<u16> {
     alloc.resources.tasks.get(task).map(|resources| resources.cores.clone()).unwrap_or_default()
 }
 
-/// The cores that a task is kept on: its own, or what the others leave; empty for all.
+/// The cores to pin a task to: its reserved cores or else the shared ones. Empty means all.
 pub(crate) fn cores(host: &Host, alloc: &Allocation, task: &str) -> Vec<u16> {
     let own = own_cores(alloc, task);
     if own.is_empty() { host.cores.shared(&host.node.now()) } else { own }
@@ -79,7 +78,6 @@ pub(crate) fn environment(host: &Host, site: &TaskSite, root: Root) -> BTreeMap<
     env::task_env(&host.env, alloc, task, &place)
 }
 
-/// What a driver with these abilities is told of a task.
 pub(crate) fn task_config(host: &Host, site: &TaskSite, abilities: Abilities) -> TaskConfig {
     let TaskSite { alloc, task, dirs, network, generation, started_at_ns } = site;
     let (node, region) = (&*host.node.now(), host.region.as_str());
@@ -90,7 +88,7 @@ pub(crate) fn task_config(host: &Host, site: &TaskSite, abilities: Abilities) ->
     }
     env.extend(identities::environment(dirs, task));
     let dns = Dns::of(alloc, node, region);
-    // Volumes that are missing have kept the task from being started.
+    // A missing volume has already failed the task's preparation.
     let mut mounts = volumes::mounts(alloc, task, node).unwrap_or_default();
     if abilities.root == Root::Own {
         mounts.extend(dns.mount(dirs));

@@ -1,4 +1,4 @@
-//! The environment of a task: what the host gives, what is known of the allocation, what the job file adds.
+//! Builds a task's environment from the host's variables, the `NOMAD_*` variables and the job's `env` block.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,7 +10,7 @@ use super::ports::with_owners;
 use crate::alloc::dir::TaskDirs;
 use crate::driver::Root;
 
-/// Variables of the agent that no task gets, because they open doors.
+/// Credentials in the agent's environment, which tasks must not inherit.
 const HOST_DENIED: &[&str] = &[
     "CONSUL_TOKEN",
     "CONSUL_HTTP_TOKEN",
@@ -39,19 +39,18 @@ fn clean(name: &str) -> String {
     name.chars().map(|c| if c.is_ascii_alphanumeric() || "_.".contains(c) { c } else { '_' }).collect()
 }
 
-/// A text that becomes the value of variables, and their names.
+/// A value that still needs interpolation, and the variables that will hold it.
 struct Waiting<'a> {
     names: Vec<String>,
     text: &'a str,
 }
 
-/// Gives variables their values. They may name one another: each is interpolated once, after those that it names. Where
-/// they do so in a circle, what cannot be known stays as it is written.
+/// Interpolates each value once, after the variables that it references. References in a cycle stay literal.
 fn settle(env: &mut BTreeMap<String, String>, mut waiting: Vec<Waiting<'_>>, node: &Node, region: &str) {
     while !waiting.is_empty() {
         let unknown: BTreeSet<&str> =
             waiting.iter().flat_map(|one| one.names.iter().map(String::as_str)).collect();
-        // One that names itself means what it was before, as in `PATH = "${PATH}:/opt/bin"`.
+        // A self-reference means the previous value, as in `PATH = "${PATH}:/opt/bin"`.
         let waits = |one: &Waiting<'_>| {
             named(one.text).any(|name| unknown.contains(name) && !one.names.iter().any(|own| own == name))
         };
@@ -71,19 +70,19 @@ fn settle(env: &mut BTreeMap<String, String>, mut waiting: Vec<Waiting<'_>>, nod
 }
 
 /// Directories of a task as it sees them itself.
-struct Seen {
+struct VisibleDirs {
     shared: String,
     local: String,
     secrets: String,
 }
 
-impl Seen {
+impl VisibleDirs {
     fn of(dirs: &TaskDirs, root: Root) -> Self {
         let path = |path: &Path, inside: &str| match root {
             Root::Host => path.display().to_string(),
             Root::Own | Root::Image => inside.to_owned(),
         };
-        Seen {
+        VisibleDirs {
             shared: path(&dirs.shared, "/alloc"),
             local: path(&dirs.local, "/local"),
             secrets: path(&dirs.secrets, "/secrets"),
@@ -91,9 +90,9 @@ impl Seen {
     }
 }
 
-/// What texts of a group may name: the environment that all of its tasks share.
+/// The variables available for interpolation at group level.
 pub(crate) fn alloc_env(alloc: &Allocation, node: &Node, region: &str) -> BTreeMap<String, String> {
-    let nowhere = Seen { shared: String::new(), local: String::new(), secrets: String::new() };
+    let nowhere = VisibleDirs { shared: String::new(), local: String::new(), secrets: String::new() };
     known(alloc, &Task::default(), node, region, &nowhere, "")
 }
 
@@ -103,7 +102,7 @@ pub(crate) struct Place<'a> {
     pub(crate) region: &'a str,
     pub(crate) dirs: &'a TaskDirs,
     pub(crate) root: Root,
-    /// Its address in the allocation's own network; empty in the machine's.
+    /// The allocation's own address; empty on the host network.
     pub(crate) inner_ip: &'a str,
 }
 
@@ -120,12 +119,12 @@ pub(crate) fn task_env(
         && !task.user.is_empty()
         && let Ok(Some(user)) = nix::unistd::User::from_name(&task.user)
     {
-        // In place of the agent's; the job's own `env` still wins. In a root of its own the launcher sets them.
+        // Override the agent's values; the job's `env` still wins. For isolated tasks the launcher sets these.
         env.insert("HOME".to_owned(), user.dir.display().to_string());
         env.extend(["USER", "LOGNAME"].map(|name| (name.to_owned(), user.name.clone())));
     }
-    env.extend(known(alloc, task, node, region, &Seen::of(dirs, root), inner_ip));
-    // Their names reach the task as they are written.
+    env.extend(known(alloc, task, node, region, &VisibleDirs::of(dirs, root), inner_ip));
+    // Names from the `env` block are not sanitized.
     let given = task.env.iter().map(|(name, text)| Waiting { names: vec![name.clone()], text });
     settle(&mut env, given.collect(), node, region);
     env
@@ -136,7 +135,7 @@ fn known(
     task: &Task,
     node: &Node,
     region: &str,
-    dirs: &Seen,
+    dirs: &VisibleDirs,
     inner_ip: &str,
 ) -> BTreeMap<String, String> {
     let job = &alloc.job;
@@ -160,7 +159,7 @@ fn known(
     .into_iter()
     .map(|(name, value)| (name.to_owned(), value))
     .collect();
-    // Texts of a group cannot name what each task has for itself.
+    // Task-specific variables do not exist at group level.
     if task.name.is_empty() {
         for name in ["NOMAD_TASK_NAME", "NOMAD_TASK_DIR", "NOMAD_SECRETS_DIR", "NOMAD_ALLOC_DIR"] {
             env.remove(name);
@@ -181,18 +180,18 @@ fn known(
     limit("NOMAD_CPU_LIMIT", resources.cpu_shares);
     limit("NOMAD_MEMORY_LIMIT", resources.memory_mb);
     limit("NOMAD_MEMORY_MAX_LIMIT", resources.memory_max_mb);
-    // Nomad leaves a space where a task has no cores to itself.
+    // Nomad uses a single space if the task has no reserved cores.
     let cores = crate::cores::list(&resources.cores);
     env.insert("NOMAD_CPU_CORES".to_owned(), if cores.is_empty() { " ".to_owned() } else { cores });
     ports(&mut env, alloc, &task.name, inner_ip);
-    // Last, because it may name the rest.
+    // Metadata comes last, because it may reference the other variables.
     meta(&mut env, alloc, task, node, region);
     env
 }
 
 fn meta(env: &mut BTreeMap<String, String>, alloc: &Allocation, task: &Task, node: &Node, region: &str) {
     let group = alloc.group().map(|group| &group.meta);
-    // The narrower one wins.
+    // Task metadata overrides the group's, which overrides the job's.
     let all: BTreeMap<&String, &String> =
         alloc.job.meta.iter().chain(group.into_iter().flatten()).chain(&task.meta).collect();
     let waiting = all.into_iter().map(|(key, text)| Waiting {
@@ -202,7 +201,7 @@ fn meta(env: &mut BTreeMap<String, String>, alloc: &Allocation, task: &Task, nod
     settle(env, waiting.collect(), node, region);
 }
 
-/// `inner_ip`: the address in the allocation's own network; empty in the machine's.
+/// `inner_ip` is the allocation's own address; empty on the host network.
 fn ports(env: &mut BTreeMap<String, String>, alloc: &Allocation, task: &str, inner_ip: &str) {
     for (port, owner) in with_owners(alloc) {
         let label = clean(&port.label);
@@ -246,7 +245,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn variables_may_name_one_another() {
+    fn variables_may_reference_each_other() {
         let mut env = BTreeMap::from([("PATH".to_owned(), "/bin".to_owned())]);
         let given = [
             ("A", "<${B}>"),
@@ -264,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_task_is_told() {
+    fn task_environment_has_the_expected_variables() {
         let job = model::Job {
             id: "web".into(),
             name: "Web".into(),

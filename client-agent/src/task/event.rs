@@ -6,9 +6,7 @@ use model::{TaskEvent, go_duration};
 
 use crate::driver::ExitResult;
 
-/// Kind of the event that begins a preparation.
 pub(crate) const TASK_SETUP: &str = "Task Setup";
-/// Kind of the event that tells of a task being asked to end.
 pub(crate) const KILLING: &str = "Killing";
 
 pub(crate) fn event(kind: &str, now_ns: i64, display: String) -> TaskEvent {
@@ -76,7 +74,7 @@ pub(crate) fn killing(now_ns: i64, timeout_ns: i64) -> TaskEvent {
     detail(event(KILLING, now_ns, display), "kill_timeout", timeout)
 }
 
-/// A pause before the kill, or its being skipped because somebody asked for that.
+/// The event for a `shutdown_delay` that starts or is skipped on request.
 pub(crate) fn shutdown_delay(now_ns: i64, delay_ns: i64, skipped: bool) -> TaskEvent {
     let (kind, doing) = match skipped {
         false => ("Waiting for shutdown delay", "Waiting for"),
@@ -111,7 +109,7 @@ pub(crate) fn artifact_failed(now_ns: i64, error: &str) -> TaskEvent {
     detail(event("Failed Artifact Download", now_ns, error.into()), "download_error", error)
 }
 
-/// What a driver tells of its preparation.
+/// A progress message from the driver.
 pub(crate) fn driver(now_ns: i64, message: &str) -> TaskEvent {
     detail(event("Driver", now_ns, message.into()), "driver_message", message)
 }
@@ -137,7 +135,7 @@ pub(crate) fn setup_failure(now_ns: i64, error: &str) -> TaskEvent {
     detail(event, "fails_task", "true")
 }
 
-/// A signal on an operator's behalf. Which one stands nowhere, as in Nomad.
+/// A signal requested by an operator. As in Nomad, the event does not name the signal.
 pub(crate) fn signaling(now_ns: i64) -> TaskEvent {
     event("Signaling", now_ns, "Task being sent a signal".into())
 }
@@ -147,7 +145,7 @@ pub(crate) fn signaling_because(now_ns: i64, why: &str) -> TaskEvent {
     event("Signaling", now_ns, why.into())
 }
 
-/// The task is why its allocation is not healthy in its deployment.
+/// The task made its allocation unhealthy.
 pub(crate) fn alloc_unhealthy(now_ns: i64, why: &str) -> TaskEvent {
     let mut event = detail(event("Alloc Unhealthy", now_ns, why.into()), "message", why);
     event.message = why.to_owned();
@@ -158,7 +156,7 @@ pub(crate) fn restart_signaled(now_ns: i64, reason: &str) -> TaskEvent {
     detail(event("Restart Signaled", now_ns, reason.into()), "restart_reason", reason)
 }
 
-/// What became of the allocation's disk.
+/// A message about disk migration or disk usage.
 pub(crate) fn disk(now_ns: i64, message: &str) -> TaskEvent {
     let mut event = detail(event("Ephemeral Disk", now_ns, message.into()), "message", message);
     event.message = message.to_owned();

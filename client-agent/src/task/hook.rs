@@ -1,7 +1,7 @@
-//! What happens around a task before each of its starts: small steps in a fixed order, each in a file of its own.
+//! The hooks that run before each start of a task, in a fixed order, one file each.
 //!
-//! A step leaves its result on disk, so that a later agent finds it there; what a driver is told is made anew from the
-//! allocation and those files by `config.rs`. Steps are dropped where they stand when the task is told to end.
+//! Hooks leave their results on disk, and `config.rs` rebuilds the driver's configuration from them, so an agent
+//! restart loses nothing. A running hook is cancelled when the task is killed.
 
 pub(crate) mod artifacts;
 mod directories;
@@ -17,30 +17,28 @@ use std::sync::Arc;
 use model::TaskEvent;
 
 use super::config::{TaskSite, task_config};
+use super::context::TaskContext;
 use super::event;
-use super::means::TaskMeans;
 use crate::clock::now_ns;
 use crate::driver::{Driver, Progress, StartFailure, TaskConfig};
-use crate::templates::{Templates, Written};
+use crate::templates::{Templates, WrittenDigests};
 
 /// Why a task cannot be started now.
 #[derive(Debug)]
 pub(crate) struct HookFailure {
-    /// What the task's events say.
+    /// The task event that describes the failure.
     pub(crate) event: Box<TaskEvent>,
     /// The next attempt may succeed.
     pub(crate) recoverable: bool,
-    /// The task ends with it, whatever its restart policy says.
+    /// The task fails regardless of its restart policy.
     pub(crate) ends: bool,
 }
 
 impl HookFailure {
-    /// A failure that no further attempt can change.
-    pub(crate) fn lasting(event: TaskEvent) -> Self {
+    pub(crate) fn permanent(event: TaskEvent) -> Self {
         HookFailure { event: Box::new(event), recoverable: false, ends: false }
     }
 
-    /// A failure that the next attempt may not have.
     pub(crate) fn retriable(event: TaskEvent) -> Self {
         HookFailure { event: Box::new(event), recoverable: true, ends: false }
     }
@@ -50,9 +48,9 @@ impl HookFailure {
         HookFailure { event: Box::new(event), recoverable: false, ends: true }
     }
 
-    /// A step that failed in its own words, which the event carries behind the step's name.
+    /// A failure whose message is prefixed with the hook's name.
     pub(crate) fn of_step(step: &str, why: &str) -> Self {
-        Self::lasting(event::hook_failed(now_ns(), &format!("{step}: {why}")))
+        Self::permanent(event::hook_failed(now_ns(), &format!("{step}: {why}")))
     }
 }
 
@@ -65,24 +63,24 @@ impl From<StartFailure> for HookFailure {
 
 /// A task that is about to be started.
 pub(crate) struct Preparation {
-    pub(crate) means: Arc<TaskMeans>,
+    pub(crate) context: Arc<TaskContext>,
     pub(crate) site: TaskSite,
     /// This is the task's first start.
     pub(crate) first: bool,
-    /// Steps that are done once for an allocation have been done.
+    /// The once-per-allocation hooks (payload, artifacts) have already run.
     pub(crate) furnished: bool,
-    /// What its templates were made into before.
-    pub(crate) written: Written,
-    /// Takes what people are told meanwhile.
+    /// Digests of the previously rendered templates.
+    pub(crate) written: WrittenDigests,
+    /// Receives task events during the preparation.
     pub(crate) progress: Progress,
 }
 
 impl Preparation {
-    /// Carries out every step. What the task's templates depend on is followed from then on.
+    /// Runs all hooks. Returns the rendered templates, which stay subscribed to their data.
     pub(crate) async fn carry_out(self) -> Result<Option<Templates>, HookFailure> {
         let driver = validation::driver(&self)?;
         if self.first {
-            self.tell(event::task_setup(now_ns(), "Building Task Directory"));
+            self.emit(event::task_setup(now_ns(), "Building Task Directory"));
         }
         directories::make(&self)?;
         self.done("directories");
@@ -107,8 +105,8 @@ impl Preparation {
     }
 
     fn config(&self, driver: &dyn Driver) -> Result<TaskConfig, HookFailure> {
-        let config = task_config(&self.means.host, &self.site, driver.abilities());
-        let refused = |why: String| HookFailure::lasting(event::failed_validation(now_ns(), &why));
+        let config = task_config(&self.context.host, &self.site, driver.abilities());
+        let refused = |why: String| HookFailure::permanent(event::failed_validation(now_ns(), &why));
         if let Some(name) = &config.missing {
             return Err(refused(format!(
                 "the configuration names ${{{name}}}, which this node does not have"
@@ -122,11 +120,11 @@ impl Preparation {
     }
 
     fn done(&self, step: &str) {
-        tracing::trace!(task = self.site.task.name, step, "prepared");
+        log_alloc!(trace, self.site.alloc, task = self.site.task.name, step, "prepared");
     }
 
-    /// Tells people of a step.
-    fn tell(&self, event: TaskEvent) {
+    /// Emits a task event.
+    fn emit(&self, event: TaskEvent) {
         // The task's runner listens for as long as the preparation goes on.
         let _ = self.progress.send(event);
     }

@@ -1,6 +1,6 @@
-//! Signed identities of a task: in its environment, in files, and renewed before they expire.
+//! Provides a task's workload identities as variables and files, and renews them before they expire.
 //!
-//! What was signed lies beside the supervisor's records, where no task reaches it, so that a later agent finds it there.
+//! The tokens are also saved in the control directory, which tasks cannot reach, for use after an agent restart.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,22 +18,21 @@ use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::config::TaskSite;
-use super::means::TaskMeans;
+use super::context::TaskContext;
 use crate::alloc::dir::TaskDirs;
 use crate::clock::now_ns;
 
 /// File with everything that was signed for the task.
 const KEPT: &str = "identities.json";
-/// Name of the identity that needs no name in variables and files.
+/// This identity has no name suffix in variables and files.
 const DEFAULT: &str = "default";
 /// Renewals that wait for the task's runner.
 const RENEWALS_MAX: usize = 16;
 /// Pause before a failed renewal is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
-/// One signed identity.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-struct Kept {
+struct SavedIdentity {
     name: String,
     token: String,
     /// Seconds since 1970; 0 for one that does not expire.
@@ -49,23 +48,23 @@ pub(crate) fn needed(task: &Task) -> bool {
     wanted(task).any(|identity| identity.env || identity.file)
 }
 
-/// Has the identities signed and puts them where the task looks for them.
-pub(crate) async fn provide(means: &TaskMeans, site: &TaskSite) -> Result<(), String> {
-    sign(means, site.alloc.id, &site.task, &site.dirs).await
+/// Requests signed identities and writes their files.
+pub(crate) async fn provide(context: &TaskContext, site: &TaskSite) -> Result<(), String> {
+    sign(context, site.alloc.id, &site.task, &site.dirs).await
 }
 
-async fn sign(means: &TaskMeans, alloc: AllocId, task: &Task, dirs: &TaskDirs) -> Result<(), String> {
-    let signed = means.signing.sign(alloc, &task.name).await?;
+async fn sign(context: &TaskContext, alloc: AllocId, task: &Task, dirs: &TaskDirs) -> Result<(), String> {
+    let signed = context.signing.sign(alloc, &task.name).await?;
     write(dirs, task, signed).map_err(|error| format!("cannot write the identities: {error}"))
 }
 
 fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>) -> io::Result<()> {
-    let keep = |identity: SignedIdentity| Kept {
+    let keep = |identity: SignedIdentity| SavedIdentity {
         name: identity.name,
         token: identity.token,
         expires_at: identity.expires_at,
     };
-    let kept: Vec<Kept> = signed.into_iter().map(keep).collect();
+    let kept: Vec<SavedIdentity> = signed.into_iter().map(keep).collect();
     put(&dirs.control, KEPT, &serde_json::to_vec(&kept)?, 0o600)?;
     for identity in wanted(task).filter(|identity| identity.file) {
         let Some(found) = kept.iter().find(|kept| kept.name == identity.name) else { continue };
@@ -79,7 +78,7 @@ fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>) -> io::Resul
     Ok(())
 }
 
-/// Replaces a file in one step.
+/// Replaces a file atomically.
 fn put(dir: &Path, name: &str, bytes: &[u8], mode: u32) -> io::Result<()> {
     use std::io::Write;
     let fresh = dir.join(format!(".{name}.new"));
@@ -93,7 +92,7 @@ fn put(dir: &Path, name: &str, bytes: &[u8], mode: u32) -> io::Result<()> {
     fs::rename(&fresh, dir.join(name))
 }
 
-fn kept(dirs: &TaskDirs) -> Vec<Kept> {
+fn kept(dirs: &TaskDirs) -> Vec<SavedIdentity> {
     let found = fs::read(dirs.control.join(KEPT)).ok();
     found.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
 }
@@ -115,14 +114,14 @@ pub(crate) fn environment(dirs: &TaskDirs, task: &Task) -> BTreeMap<String, Stri
     wanted(task).filter(|identity| identity.env).filter_map(variable).collect()
 }
 
-/// Identities of a running task that are renewed. Dropping it ends that.
+/// Renews a task's identities until it is dropped.
 pub(crate) struct Renewals {
     renewed: mpsc::Receiver<WorkloadIdentity>,
     _task: Option<AbortOnDropHandle<()>>,
 }
 
 impl Renewals {
-    /// The next identity that was renewed; never one where none expires. May be dropped and called again.
+    /// Waits for the next renewal; never returns if no identity expires. Cancel-safe.
     pub(crate) async fn next(&mut self) -> WorkloadIdentity {
         match self.renewed.recv().await {
             Some(identity) => identity,
@@ -132,22 +131,28 @@ impl Renewals {
 }
 
 /// Renews the identities of a running task that expire.
-pub(crate) fn follow(means: &Arc<TaskMeans>, site: &TaskSite) -> Renewals {
-    let (told, renewed) = mpsc::channel(RENEWALS_MAX);
+pub(crate) fn follow(context: &Arc<TaskContext>, site: &TaskSite) -> Renewals {
+    let (sender, renewed) = mpsc::channel(RENEWALS_MAX);
     let expires = needed(&site.task) && wanted(&site.task).any(|identity| identity.ttl.0 > 0);
     let renewing = expires.then(|| {
-        let (means, task) = (Arc::clone(means), site.task.clone());
-        let (dirs, alloc) = (site.dirs.clone(), site.alloc.id);
+        let (context, task) = (Arc::clone(context), site.task.clone());
+        let (dirs, alloc) = (site.dirs.clone(), Arc::clone(&site.alloc));
         AbortOnDropHandle::new(tokio::spawn(async move {
             while let Some(pause) = until_renewal(&dirs) {
                 tokio::time::sleep(pause).await;
-                while let Err(error) = sign(&means, alloc, &task, &dirs).await {
-                    tracing::warn!(task = task.name, error, "the task's identities are not renewed");
+                while let Err(error) = sign(&context, alloc.id, &task, &dirs).await {
+                    log_alloc!(
+                        warn,
+                        alloc,
+                        task = task.name,
+                        error,
+                        "cannot renew workload identities; retrying"
+                    );
                     tokio::time::sleep(RETRY_PAUSE).await;
                 }
                 for identity in wanted(&task).filter(|identity| identity.ttl.0 > 0) {
                     // The runner listens for as long as this task lives.
-                    let _ = told.send(identity.clone()).await;
+                    let _ = sender.send(identity.clone()).await;
                 }
             }
         }))

@@ -1,21 +1,21 @@
-//! `${…}` in a task's environment and configuration. Pure. What nobody knows stays literal, as does `$${…}`.
+//! Interpolates `${…}` in a task's environment and configuration. Unknown names and `$${…}` stay literal. Pure.
 
 use std::collections::BTreeMap;
 
 use model::Node;
 use serde_json::Value;
 
-/// Deepest nesting of a driver's configuration that is looked into.
+/// Nesting limit for interpolating a driver's configuration.
 const DEPTH_MAX: u32 = 64;
 
-/// What `${…}` may stand for.
+/// The values available to `${…}`.
 pub(crate) struct Variables<'a> {
     env: &'a BTreeMap<String, String>,
     node: &'a Node,
     region: &'a str,
 }
 
-/// What a text names in `${…}`, unless that is escaped.
+/// The names in a string's unescaped `${…}` references.
 pub(crate) fn named(text: &str) -> impl Iterator<Item = &str> {
     text.split("${").zip(text.split("${").skip(1)).filter_map(|(before, rest)| {
         let name = rest.split_once('}')?.0.trim();
@@ -28,7 +28,6 @@ impl<'a> Variables<'a> {
         Variables { env, node, region }
     }
 
-    /// What a name stands for.
     pub(crate) fn resolve(&self, name: &str) -> Option<String> {
         if let Some(value) = self.env.get(name) {
             return Some(value.clone());
@@ -75,12 +74,12 @@ impl<'a> Variables<'a> {
         out
     }
 
-    /// A command and its arguments, each replaced by itself.
+    /// Interpolates a command and each of its arguments.
     pub(crate) fn words(&self, command: &str, args: &[String]) -> Vec<String> {
         std::iter::once(command).chain(args.iter().map(String::as_str)).map(|word| self.text(word)).collect()
     }
 
-    /// The first fact of the node that a configuration names and the node lacks, such as `attr.absent`.
+    /// The first node attribute that the configuration uses but the node lacks, such as `attr.absent`.
     pub(crate) fn missing(&self, config: &BTreeMap<String, Value>) -> Option<String> {
         config.values().find_map(|value| self.missing_in(value, 0))
     }
@@ -100,7 +99,7 @@ impl<'a> Variables<'a> {
         named(text).filter(of_node).find(|name| self.resolve(name).is_none()).map(str::to_owned)
     }
 
-    /// Replaces in every text of a configuration.
+    /// Interpolates every string in a configuration.
     pub(crate) fn config(&self, config: &BTreeMap<String, Value>) -> BTreeMap<String, Value> {
         config.iter().map(|(key, value)| (key.clone(), self.value(value, 0))).collect()
     }
@@ -124,7 +123,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn table() {
+    fn known_names_are_replaced_and_others_stay() {
         let env = BTreeMap::from([("NOMAD_PORT_http".to_owned(), "8080".to_owned())]);
         let mut node = Node { datacenter: "dc1".into(), ..Node::default() };
         node.attributes.insert("kernel.name".into(), "linux".into());

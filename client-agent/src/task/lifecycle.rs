@@ -1,7 +1,6 @@
-//! The life of a task as a pure state machine: what happened goes in, the new row comes out. The clock's time and the
-//! jitter are arguments; what the row says next is done by `runner.rs`.
+//! A task's lifecycle as a pure state machine over its stored row. Time and jitter are arguments.
 //!
-//! The row is what is flushed. A step that starts or ends something is on disk before anybody is told of it.
+//! `runner.rs` performs the side effects, and flushes the row before it acts on a transition or reports it.
 
 use model::job::RestartPolicy;
 use model::{TaskRunState, TaskState};
@@ -11,26 +10,25 @@ use super::event;
 use super::restart::{Ending, RestartTracker, Verdict};
 use crate::driver::ExitResult;
 
-/// Where a task stands between its steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 pub(crate) enum Phase {
-    /// Not to be started yet.
+    /// Waiting for the order to start.
     #[default]
     Pending,
-    /// To be started under the row's generation; it may have been already.
+    /// The intent to start this generation is stored. The process may already exist.
     Intended,
     /// Started under the row's generation.
     Running,
-    /// To be started again at that time, ns since 1970.
-    Waiting { until_ns: i64 },
-    /// Over.
+    /// Waiting to restart at this time, ns since 1970.
+    Waiting {
+        until_ns: i64,
+    },
     Dead,
 }
 
-/// Why a task is ended before its time.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum KillReason {
-    /// The servers want the allocation gone.
+    /// The allocation was stopped.
     Stopped,
     /// That task of the group has failed.
     SiblingFailed(String),
@@ -38,21 +36,20 @@ pub(crate) enum KillReason {
     LeaderDead,
     /// All main tasks have ended.
     MainDead,
-    /// The group has run for as long as it may.
+    /// `max_run_duration` was exceeded.
     Overtime,
-    /// Its allocation could not be prepared: what went wrong.
+    /// The allocation's setup failed with this error.
     Unprepared(String),
-    /// The agent ends and takes its tasks along.
+    /// The agent is shutting down in development mode.
     Shutdown,
 }
 
-/// Everything that is kept of a task.
+/// The stored state of a task.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub(crate) struct TaskRow {
-    /// What the servers are told.
+    /// The state reported to the servers.
     pub(crate) state: TaskState,
-    /// Where it stands.
     pub(crate) phase: Phase,
     /// Number of the last start; 0 before the first.
     pub(crate) generation: u64,
@@ -60,40 +57,39 @@ pub(crate) struct TaskRow {
     pub(crate) generation_started_ns: i64,
     /// Restarts used up.
     pub(crate) tracker: RestartTracker,
-    /// It has been told to end; how it ends is then no failure.
+    /// The task is being killed, so its exit does not count as a failure.
     pub(crate) killing: bool,
-    /// It has been told to end because it failed.
+    /// The task is being killed because it failed.
     pub(crate) failing: bool,
-    /// Somebody asked for a restart; how it ends then does not count.
+    /// A restart was requested, so the exit does not count against the restart policy.
     pub(crate) restart_asked: bool,
-    /// What is done once for its allocation, such as fetching artifacts, is done.
+    /// The once-per-allocation hooks, such as artifacts, have run.
     pub(crate) furnished: bool,
-    /// After that restart it waits for its turn among the group's tasks.
+    /// After the requested restart, the task waits for its place in the lifecycle order.
     pub(crate) restart_anew: bool,
 }
 
-/// What of a job decides about restarts.
+/// The inputs of a restart decision.
 pub(crate) struct Policy<'a> {
     pub(crate) restart: &'a RestartPolicy,
     pub(crate) on_success: bool,
-    /// In 0..1, by which delays are spread.
+    /// A random number in 0..1.
     pub(crate) jitter: f64,
 }
 
 impl TaskRow {
-    /// The allocation has arrived.
+    /// Records the allocation's arrival.
     pub(crate) fn received(&mut self, now_ns: i64) {
         self.state.push(event::received(now_ns));
     }
 
-    /// A new start is intended. To be flushed before it is carried out.
+    /// Records the intent to start a new generation. Flush the row before starting it.
     pub(crate) fn intend(&mut self) {
         self.generation += 1;
         self.generation_started_ns = 0;
         self.phase = Phase::Intended;
     }
 
-    /// The intended start has happened.
     pub(crate) fn started(&mut self, now_ns: i64) {
         self.phase = Phase::Running;
         self.generation_started_ns = now_ns;
@@ -102,7 +98,6 @@ impl TaskRow {
         self.state.push(event::started(now_ns));
     }
 
-    /// The task has ended by itself or because it was told to.
     pub(crate) fn exited(&mut self, exit: &ExitResult, policy: &Policy<'_>, now_ns: i64) {
         self.state.push(event::terminated(now_ns, exit));
         if self.killing {
@@ -120,7 +115,7 @@ impl TaskRow {
         self.follow(ending, policy, now_ns);
     }
 
-    /// It could not be started, and the event says why.
+    /// Records a failed start attempt.
     pub(crate) fn not_started(
         &mut self,
         event: model::TaskEvent,
@@ -136,17 +131,17 @@ impl TaskRow {
         self.follow(ending, policy, now_ns);
     }
 
-    /// It will not be started any more, and the event says why.
+    /// Fails the task permanently.
     pub(crate) fn fail(&mut self, event: model::TaskEvent, now_ns: i64) {
         self.state.push(event);
         self.die(true, now_ns);
     }
 
-    /// It runs and has to end as failed, and the event says why.
+    /// Marks a running task to be killed as failed.
     pub(crate) fn end_as_failed(&mut self, event: model::TaskEvent) {
         self.state.push(event);
         (self.killing, self.failing) = (true, true);
-        // Its deployment is told at once.
+        // Set this now, so that the deployment fails without waiting for the exit.
         self.state.failed = true;
     }
 
@@ -169,7 +164,7 @@ impl TaskRow {
         self.phase = Phase::Waiting { until_ns: now_ns.saturating_add(delay_ns) };
     }
 
-    /// It has ended and is to run once more, when its turn comes.
+    /// Makes a finished task pending again.
     pub(crate) fn revive(&mut self, event: model::TaskEvent, now_ns: i64) {
         self.state.push(event);
         self.wait("", 0, now_ns);
@@ -180,7 +175,7 @@ impl TaskRow {
         self.state.started_at_ns = 0;
     }
 
-    /// It has to end. Without a process it is over at once; with one, the driver is asked next.
+    /// Records a kill. A task without a process is dead at once; otherwise the runner must stop it.
     pub(crate) fn kill(&mut self, reason: &KillReason, timeout_ns: i64, now_ns: i64) {
         if self.killing || self.phase == Phase::Dead {
             return;
@@ -199,13 +194,13 @@ impl TaskRow {
             KillReason::Stopped | KillReason::Overtime | KillReason::Shutdown => {}
         }
         self.state.push(event::killing(now_ns, timeout_ns));
-        // Nomad tells of no end where nothing ran.
+        // Nomad emits no exit event if nothing was running.
         if matches!(self.phase, Phase::Pending | Phase::Waiting { .. }) {
             self.die(false, now_ns);
         }
     }
 
-    /// What was recorded as running went down with the host: it starts anew, and no restart is counted for it.
+    /// Restarts a task that was lost in a reboot, without counting against its restart policy.
     pub(crate) fn rebooted(&mut self, now_ns: i64) {
         self.state.push(event::restarting(now_ns, "The machine was started again", 0));
         self.phase = Phase::Waiting { until_ns: now_ns };

@@ -1,5 +1,5 @@
-//! Whose an allocation's ports are. Older job files ask for ports in a task's own `network` block; then other tasks may
-//! have ports of the same name. Pure.
+//! Attributes an allocation's ports to its group or tasks. Older job files request ports in a task's `network` block,
+//! so several tasks can have ports with the same label. Pure.
 
 use model::Allocation;
 use model::job::{NetworkAsk, PortAsk};

@@ -1,5 +1,4 @@
-//! How a task finds names where its group says so: `network { dns { … } }` as a file that replaces the machine's
-//! `/etc/resolv.conf` in the task's root directory.
+//! Turns `network { dns { … } }` into the `/etc/resolv.conf` in a task's root.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +12,7 @@ use crate::driver::Mount;
 const MACHINE: &str = "/etc/resolv.conf";
 const FILE: &str = "resolv.conf";
 
-/// What a group says of names; empty where it says nothing.
+/// A group's DNS settings; empty if it has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Dns {
     pub(crate) servers: Vec<String>,
@@ -22,7 +21,6 @@ pub(crate) struct Dns {
 }
 
 impl Dns {
-    /// The group's own block.
     pub(crate) fn of(alloc: &Allocation, node: &Node, region: &str) -> Self {
         let network = alloc.group().and_then(|group| group.networks.first());
         let Some(asked) = network.and_then(|network| network.dns.as_ref()) else { return Dns::default() };
@@ -36,7 +34,7 @@ impl Dns {
         }
     }
 
-    /// Writes the task's file, if it is to have one. What the group leaves open is as on the machine.
+    /// Writes the task's file if the group has DNS settings. Unset parts come from the host's file.
     pub(crate) fn write(&self, dirs: &TaskDirs) -> std::io::Result<()> {
         if *self == Dns::default() {
             return Ok(());
@@ -45,7 +43,7 @@ impl Dns {
         std::fs::write(file(dirs), self.text(&machine))
     }
 
-    /// The file at its place in the task's root directory.
+    /// The mount that puts the file into the task's root.
     pub(crate) fn mount(&self, dirs: &TaskDirs) -> Option<Mount> {
         let set = *self != Dns::default();
         set.then(|| Mount {
@@ -65,7 +63,7 @@ impl Dns {
         let or = |own: &[String], key: &str| if own.is_empty() { of_machine(key) } else { own.to_vec() };
         let mut text = String::new();
         let searches = or(&self.searches, "search");
-        // A single dot stands for none.
+        // A single dot means no search domains.
         if !searches.is_empty() && searches != ["."] {
             text.push_str(&format!("search {}\n", searches.join(" ")));
         }
@@ -80,7 +78,7 @@ impl Dns {
     }
 }
 
-/// No task may write there.
+/// The file's path, in a directory that tasks cannot write to.
 fn file(dirs: &TaskDirs) -> PathBuf {
     Path::new(&dirs.control).join(FILE)
 }
@@ -90,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_left_open_is_as_on_the_machine() {
+    fn unset_dns_settings_come_from_the_host() {
         let machine = "# by hand\nnameserver 10.0.0.1\nnameserver 10.0.0.2\nsearch corp\noptions edns0\n";
         let texts = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
         let own = Dns { servers: texts(&["1.1.1.1"]), searches: texts(&["."]), options: Vec::new() };

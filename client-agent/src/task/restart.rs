@@ -1,4 +1,4 @@
-//! When a task that ended is started again in place. Pure: the clock's time and the jitter come in as arguments.
+//! Applies the `restart` policy to a task that has ended. Pure: time and jitter are arguments.
 
 use model::go_duration;
 use model::job::{JobType, RestartMode, RestartPolicy};
@@ -10,7 +10,7 @@ const DELAYED: &str = "Exceeded allowed attempts, applying a delay";
 const NONE_ALLOWED: &str = "Policy allows no restarts";
 const UNRECOVERABLE: &str = "Error was unrecoverable";
 
-/// Share of the delay by which restarts are spread, in parts of the delay.
+/// Maximum jitter as a fraction of the delay.
 const JITTER: f64 = 0.25;
 
 /// Restarts used up in the current interval; kept across restarts of the agent.
@@ -26,31 +26,24 @@ pub(crate) struct RestartTracker {
 /// How a task ended, as far as restarts care.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ending {
-    /// It exited with code 0.
+    /// Exit code 0.
     Success,
-    /// It exited otherwise.
     Failure,
-    /// It could not be started, but may be the next time.
+    /// The start failed, but a retry may succeed.
     StartRecoverable,
-    /// It could not be started and never will be.
+    /// The start failed permanently.
     StartUnrecoverable,
 }
 
-/// What follows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It is done, and well.
+    /// The task has completed successfully.
     Done,
-    /// It starts again after the delay.
     Restart {
-        /// Why.
         reason: String,
-        /// Pause, ns.
         delay_ns: i64,
     },
-    /// It has failed.
     Fail {
-        /// Why.
         reason: String,
     },
 }
@@ -61,7 +54,7 @@ pub(crate) fn restarts_on_success(job_type: &JobType, ephemeral_hook: bool) -> b
 }
 
 impl RestartTracker {
-    /// Decides what follows an ending. `jitter` is in 0..1.
+    /// Decides whether to restart. `jitter` is in 0..1.
     pub(crate) fn decide(
         &mut self,
         policy: &RestartPolicy,
@@ -75,8 +68,7 @@ impl RestartTracker {
         }
         let fails = policy.mode != RestartMode::Delay;
         if policy.attempts <= 0 && fails {
-            // Also after exit code 0: a task that is to run for ever and has ended has failed, and `reschedule` decides
-            // when it is tried elsewhere.
+            // Even with exit code 0, a long-running task that exits has failed. `reschedule` then applies.
             return Verdict::Fail { reason: NONE_ALLOWED.into() };
         }
         if ending == Ending::StartUnrecoverable {
@@ -134,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn endings() {
+    fn verdict_depends_on_how_the_task_ended() {
         let cases = [
             (0, RestartMode::Fail, false, Ending::Success, "done"),
             (0, RestartMode::Fail, true, Ending::Success, "fail Policy allows no restarts"),

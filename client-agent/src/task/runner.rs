@@ -1,13 +1,12 @@
-//! Does what `lifecycle.rs` says comes next for one task: prepares, starts, waits, kills, restarts.
+//! Carries out the transitions of `lifecycle.rs` for one task: prepare, start, wait, kill, restart.
 //!
-//! Decides nothing. Every step that matters is in the store, flushed, before it is carried out or told.
+//! Every significant step is flushed to the store before it is performed or reported.
 
-/// Logs a line that names the task's job, allocation and name. Log lines do not show the fields of spans.
+/// Logs a line with the job, allocation and task of a runner.
 macro_rules! log {
-    ($level:ident, $runner:ident, $($rest:tt)+) => {{
-        let alloc = $runner.alloc.borrow().clone();
-        tracing::$level!(job = alloc.job_id, alloc = %alloc.id, task = $runner.place.name, $($rest)+)
-    }};
+    ($level:ident, $runner:ident, $($rest:tt)+) => {
+        log_alloc!($level, $runner.alloc.borrow().clone(), task = $runner.role.name, $($rest)+)
+    };
 }
 
 mod change;
@@ -24,91 +23,87 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::config::{TaskSite, cores, own_cores, task_config, task_of};
+use super::context::TaskContext;
 use super::lifecycle::{KillReason, Phase, Policy, TaskRow};
-use super::means::TaskMeans;
-use super::{event, follow, identities, restart};
+use super::{event, identities, restart, template_changes};
 use crate::alloc::dir::TaskDirs;
-use crate::alloc::order::TaskPlace;
+use crate::alloc::order::TaskRole;
 use crate::clock::now_ns;
-use crate::cores::Hold;
+use crate::cores::CoreReservation;
 use crate::driver::{Driver, ExitResult, Recovered, TaskConfig, TaskHandle};
 use crate::network::AllocNetwork;
-use crate::templates::{Templates, Written};
+use crate::templates::{Templates, WrittenDigests};
 
-/// Given to a task between its kill signal and SIGKILL unless the job says otherwise.
+/// The default time between the kill signal and SIGKILL.
 const KILL_TIMEOUT_DEFAULT_NS: i64 = 5_000_000_000;
-/// Pause before the store is tried again when it refuses a write.
+/// Pause before a failed write is retried.
 const STORE_PAUSE: Duration = Duration::from_secs(1);
 
-/// What the allocation tells one of its tasks.
+/// A message from the allocation runner to a task runner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Control {
-    /// Your time has come.
+    /// Start the task.
     Start,
-    /// End.
     Kill(KillReason),
-    /// Take this signal.
     Signal(Signal),
-    /// Start anew.
     Restart {
-        /// Who asked.
+        /// The reason shown in the task event.
         why: String,
-        /// It counts as a failure.
+        /// The restart counts as a task failure.
         failure: bool,
-        /// Wait for one's turn among the group's tasks, as at the first start; also when one has ended.
-        anew: bool,
+        /// Wait for the lifecycle order as on the first start. This also restarts a finished task.
+        in_order: bool,
     },
-    /// Write down what the allocation has found out about the task.
+    /// Add this event to the task's state.
     Note(TaskEvent),
 }
 
-/// What a task tells its allocation.
+/// A task's new state, sent to the allocation runner.
 #[derive(Debug, Clone)]
 pub(crate) struct Report {
     pub(crate) task: String,
     pub(crate) state: TaskState,
 }
 
-/// One task on its way through life. Dropped without harm: a process that it started goes on.
+/// Runs one task. Dropping the runner leaves the task's process running.
 pub(crate) struct TaskRunner {
-    pub(crate) means: Arc<TaskMeans>,
+    pub(crate) context: Arc<TaskContext>,
     /// The allocation as the servers last sent it.
     pub(crate) alloc: watch::Receiver<Arc<Allocation>>,
     /// The allocation's network.
     pub(crate) network: watch::Receiver<Option<AllocNetwork>>,
-    pub(crate) place: TaskPlace,
+    pub(crate) role: TaskRole,
     pub(crate) row: TaskRow,
     pub(crate) control: mpsc::Receiver<Control>,
     pub(crate) reports: mpsc::Sender<Report>,
     pub(crate) dirs: TaskDirs,
     pub(crate) handle: Option<Arc<dyn TaskHandle>>,
-    /// The cores that it has to itself, from before its start to its end.
-    pub(crate) hold: Option<Hold>,
-    /// The cores that this agent has started it on.
+    /// The task's reserved cores, held from before its start until its exit.
+    pub(crate) hold: Option<CoreReservation>,
+    /// The cores to which this agent pinned the task when starting it.
     pub(crate) started_on: Option<Vec<u16>>,
-    /// Answers at its socket for the agent's API.
+    /// Serves the task's API socket.
     pub(crate) api: Option<AbortOnDropHandle<()>>,
-    /// Its templates as its last start has rendered them.
+    /// The templates rendered for the last start.
     pub(crate) templates: Option<Templates>,
-    /// What their files were when they were written.
-    pub(crate) written: Written,
+    pub(crate) written: WrittenDigests,
     /// W3C traceparent of the allocation's span.
     pub(crate) trace: String,
 }
 
-/// The allocation does not listen any more: the agent ends, the task does not.
-struct Abandoned;
+/// The allocation runner is gone or the agent is shutting down. The task keeps running.
+struct RunnerCancelled;
 
 impl TaskRunner {
     /// Runs the task until it is dead or the agent ends.
     pub(crate) async fn run(mut self) {
-        // Whoever abandons a task has nothing left to be told.
-        let _: Result<(), Abandoned> = self.live().await;
+        // Cancellation needs no handling.
+        let _: Result<(), RunnerCancelled> = self.live().await;
     }
 
-    async fn live(&mut self) -> Result<(), Abandoned> {
-        // Templates, services and a new start of a task that is found again need to know where it lives.
-        self.network.wait_for(Option::is_some).await.map_err(|_| Abandoned)?;
+    async fn live(&mut self) -> Result<(), RunnerCancelled> {
+        // Wait for the network to be recovered: templates, services and restarts need it.
+        self.network.wait_for(Option::is_some).await.map_err(|_| RunnerCancelled)?;
         self.restore().await?;
         loop {
             match self.row.phase {
@@ -122,36 +117,36 @@ impl TaskRunner {
     }
 
     fn task(&self) -> Task {
-        task_of(&self.alloc.borrow(), &self.place.name)
+        task_of(&self.alloc.borrow(), &self.role.name)
     }
 
     fn driver(&self) -> Option<Arc<dyn Driver>> {
-        self.means.drivers.get(&self.task().driver)
+        self.context.drivers.get(&self.task().driver)
     }
 
     fn kill_timeout_ns(&self) -> i64 {
         let asked = self.task().kill_timeout_ns;
         let wanted = if asked > 0 { asked } else { KILL_TIMEOUT_DEFAULT_NS };
-        wanted.min(self.means.max_kill_timeout_ns.max(0))
+        wanted.min(self.context.max_kill_timeout_ns.max(0))
     }
 
-    /// Writes the row down, flushes it and tells the allocation.
-    async fn keep(&self) -> Result<(), Abandoned> {
+    /// Writes and flushes the row, then reports the state to the allocation runner.
+    async fn save(&self) -> Result<(), RunnerCancelled> {
         let id = self.alloc.borrow().id;
         loop {
-            let kept = match self.means.store.put_task(id, &self.place.name, &self.row) {
-                Ok(()) => self.means.store.flush().await,
+            let kept = match self.context.store.put_task(id, &self.role.name, &self.row) {
+                Ok(()) => self.context.store.flush().await,
                 Err(error) => Err(error),
             };
             let Err(error) = kept else { break };
-            log!(error, self, %error, "cannot keep the task's state");
+            log!(error, self, %error, "cannot save the task's state");
             tokio::select! {
                 () = tokio::time::sleep(STORE_PAUSE) => {}
-                () = self.means.cancel.cancelled() => return Err(Abandoned),
+                () = self.context.cancel.cancelled() => return Err(RunnerCancelled),
             }
         }
-        let report = Report { task: self.place.name.clone(), state: self.row.state.clone() };
-        self.reports.send(report).await.map_err(|_| Abandoned)
+        let report = Report { task: self.role.name.clone(), state: self.row.state.clone() };
+        self.reports.send(report).await.map_err(|_| RunnerCancelled)
     }
 
     fn site(&self, generation: u64) -> TaskSite {
@@ -166,23 +161,23 @@ impl TaskRunner {
     }
 
     fn config(&self, driver: &dyn Driver) -> TaskConfig {
-        task_config(&self.means.host, &self.site(self.row.generation), driver.abilities())
+        task_config(&self.context.host, &self.site(self.row.generation), driver.abilities())
     }
 
-    /// Finds out what became of the task while no agent ran.
-    async fn restore(&mut self) -> Result<(), Abandoned> {
+    /// Recovers the task after an agent restart.
+    async fn restore(&mut self) -> Result<(), RunnerCancelled> {
         let Some(driver) = self.driver() else {
             return Ok(());
         };
         if injected_faults::is_active(Bug::DoubleStart) && self.row.phase == Phase::Running {
-            // What the last agent's supervisor has left is not looked at.
+            // The injected fault: ignore the previous supervisor's records.
             let _ = std::fs::remove_dir_all(&self.dirs.control);
             let _ = std::fs::create_dir(&self.dirs.control);
             self.row.rebooted(now_ns());
-            return self.keep().await;
+            return self.save().await;
         }
         match self.row.phase {
-            // It has ended and the store knows how, but its supervisor may still wait for word of that.
+            // The exit is stored, but the supervisor may still be waiting for the acknowledgement.
             Phase::Dead | Phase::Waiting { .. } => {
                 if let Recovered::Attached { handle, generation, .. } =
                     driver.recover(self.config(driver.as_ref())).await
@@ -192,7 +187,7 @@ impl TaskRunner {
                 }
                 return Ok(());
             }
-            // Also for a task that the store has never seen started: the store may be younger than the task.
+            // Ask the driver even if no start is recorded: the store may have been recreated.
             Phase::Pending | Phase::Intended | Phase::Running => {}
         }
         match driver.recover(self.config(driver.as_ref())).await {
@@ -202,11 +197,11 @@ impl TaskRunner {
                 self.row.generation = generation;
                 if self.row.phase != Phase::Running {
                     self.row.started(started_at_ns);
-                    self.keep().await?;
+                    self.save().await?;
                 }
             }
             Recovered::NotStarted if self.row.phase == Phase::Running => {
-                // It was seen running and left nothing: its directory is gone or its driver forgets.
+                // The task was running but left no trace: its directory is gone or its driver keeps no record.
                 let gone =
                     ExitResult { exit_code: 1, message: "the task was lost".into(), ..ExitResult::default() };
                 self.ended(&gone).await?;
@@ -214,14 +209,14 @@ impl TaskRunner {
             Recovered::NotStarted => {}
             Recovered::Rebooted => {
                 self.row.rebooted(now_ns());
-                self.keep().await?;
+                self.save().await?;
             }
         }
         Ok(())
     }
 
-    async fn pending(&mut self) -> Result<(), Abandoned> {
-        match self.control.recv().await.ok_or(Abandoned)? {
+    async fn pending(&mut self) -> Result<(), RunnerCancelled> {
+        match self.control.recv().await.ok_or(RunnerCancelled)? {
             Control::Start => self.set_up().await,
             Control::Kill(reason) => self.killed_early(&reason).await,
             Control::Note(event) => self.note(event).await,
@@ -229,46 +224,46 @@ impl TaskRunner {
         }
     }
 
-    /// Nothing more happens to it by itself.
-    async fn dead(&mut self) -> Result<(), Abandoned> {
+    /// Handles control messages for a dead task.
+    async fn dead(&mut self) -> Result<(), RunnerCancelled> {
         self.api = None;
-        match self.control.recv().await.ok_or(Abandoned)? {
+        match self.control.recv().await.ok_or(RunnerCancelled)? {
             Control::Note(event) => self.note(event).await,
-            Control::Restart { why, anew: true, .. } => {
+            Control::Restart { why, in_order: true, .. } => {
                 self.row.revive(event::restart_signaled(now_ns(), &why), now_ns());
-                self.keep().await
+                self.save().await
             }
             Control::Start | Control::Kill(_) | Control::Signal(_) | Control::Restart { .. } => Ok(()),
         }
     }
 
-    async fn note(&mut self, event: TaskEvent) -> Result<(), Abandoned> {
+    async fn note(&mut self, event: TaskEvent) -> Result<(), RunnerCancelled> {
         self.row.state.push(event);
-        self.keep().await
+        self.save().await
     }
 
-    async fn killed_early(&mut self, reason: &KillReason) -> Result<(), Abandoned> {
+    async fn killed_early(&mut self, reason: &KillReason) -> Result<(), RunnerCancelled> {
         self.row.kill(reason, self.kill_timeout_ns(), now_ns());
-        self.keep().await
+        self.save().await
     }
 
     fn cores(&self) -> Vec<u16> {
-        cores(&self.means.host, &self.alloc.borrow(), &self.place.name)
+        cores(&self.context.host, &self.alloc.borrow(), &self.role.name)
     }
 
     fn hold_cores(&mut self) {
-        let own = own_cores(&self.alloc.borrow(), &self.place.name);
+        let own = own_cores(&self.alloc.borrow(), &self.role.name);
         if self.hold.is_none() && !own.is_empty() {
-            self.hold = Some(self.means.host.cores.hold(self.alloc.borrow().id, &self.place.name, &own));
+            self.hold = Some(self.context.host.cores.hold(self.alloc.borrow().id, &self.role.name, &own));
         }
     }
 
     fn policy<'a>(&self, task: &'a Task) -> Policy<'a> {
-        let on_success = restart::restarts_on_success(&self.alloc.borrow().job.kind, self.place.ephemeral());
-        Policy { restart: &task.restart_policy, on_success, jitter: self.means.jitter() }
+        let on_success = restart::restarts_on_success(&self.alloc.borrow().job.kind, self.role.ephemeral());
+        Policy { restart: &task.restart_policy, on_success, jitter: self.context.jitter() }
     }
 
-    async fn running(&mut self) -> Result<(), Abandoned> {
+    async fn running(&mut self) -> Result<(), RunnerCancelled> {
         let Some(handle) = self.handle.clone() else {
             return self
                 .ended(&ExitResult {
@@ -282,24 +277,24 @@ impl TaskRunner {
             self.stop(handle.as_ref()).await;
         }
         self.hold_cores();
-        let mut held = self.means.host.cores.changes();
-        // Also after an agent's restart: nobody has kept it off other tasks' cores meanwhile.
+        let mut held = self.context.host.cores.changes();
+        // Force an update, because core reservations may have changed while the agent was down.
         held.mark_changed();
         let mut kept_on = self.started_on.take();
         let site = self.site(self.row.generation);
         self.serve_api();
-        let mut renewals = identities::follow(&self.means, &site);
+        let mut renewals = identities::follow(&self.context, &site);
         let rendered = self.templates.take();
-        let mut following = self
-            .driver()
-            .and_then(|driver| follow::follow(&self.means, &site, driver, rendered, &self.written));
+        let mut following = self.driver().and_then(|driver| {
+            template_changes::follow(&self.context, &site, driver, rendered, &self.written)
+        });
         loop {
             tokio::select! {
                 exit = handle.wait() => {
                     self.hold = None;
                     self.ended(&exit).await?;
                     handle.acknowledge().await;
-                    tracing::trace!(task = self.place.name, "its driver may forget it");
+                    log!(trace, self, "exit acknowledged");
                     self.handle = None;
                     return Ok(());
                 }
@@ -310,16 +305,16 @@ impl TaskRunner {
                     }
                     kept_on = Some(cores.clone());
                     if let Err(error) = handle.bind(cores).await {
-                        log!(warn, self, %error, "cannot keep the task off other tasks' cores");
+                        log!(warn, self, %error, "cannot update the task's CPU affinity");
                     }
                 }
-                change = follow::next(&mut following), if !self.row.killing => {
+                change = template_changes::next(&mut following), if !self.row.killing => {
                     self.change(change, handle.as_ref()).await?;
                 }
                 renewed = renewals.next(), if !self.row.killing => {
                     self.renewed(&renewed, handle.as_ref()).await?;
                 }
-                control = self.control.recv() => match control.ok_or(Abandoned)? {
+                control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
                     Control::Start => {}
                     Control::Kill(_) if self.row.killing => {}
                     Control::Kill(reason) => {
@@ -331,9 +326,9 @@ impl TaskRunner {
                         self.signal(event::signaling(now_ns()), Some(signal), handle.as_ref()).await?;
                     }
                     Control::Note(event) => self.note(event).await?,
-                    Control::Restart { why, failure, anew } => {
+                    Control::Restart { why, failure, in_order } => {
                         self.row.restart_asked = !failure;
-                        self.row.restart_anew = anew;
+                        self.row.restart_anew = in_order;
                         self.end_for_restart(&why, handle.as_ref()).await?;
                     }
                 }
@@ -347,28 +342,28 @@ impl TaskRunner {
         if let Err(error) = handle.stop(signal, timeout_ms).await {
             log!(error, self, %error, "cannot stop the task");
         }
-        tracing::trace!(task = self.place.name, "asked to end");
+        log!(trace, self, "stop requested");
     }
 
-    async fn ended(&mut self, exit: &ExitResult) -> Result<(), Abandoned> {
+    async fn ended(&mut self, exit: &ExitResult) -> Result<(), RunnerCancelled> {
         let task = self.task();
         let policy = self.policy(&task);
         if exit.oom_killed {
-            self.means
+            self.context
                 .host
                 .tallies
-                .count(self.alloc.borrow().id, &self.place.name, |tally| tally.oom_kills += 1);
+                .count(self.alloc.borrow().id, &self.role.name, |tally| tally.oom_kills += 1);
         }
         self.row.exited(exit, &policy, now_ns());
         log!(info, self, exit_code = exit.exit_code, signal = exit.signal, "task ended");
-        self.keep().await
+        self.save().await
     }
 
-    async fn waiting(&mut self, until_ns: i64) -> Result<(), Abandoned> {
+    async fn waiting(&mut self, until_ns: i64) -> Result<(), RunnerCancelled> {
         let pause = Duration::from_nanos(until_ns.saturating_sub(now_ns()).max(0).unsigned_abs());
         tokio::select! {
             () = tokio::time::sleep(pause) => self.set_up().await,
-            control = self.control.recv() => match control.ok_or(Abandoned)? {
+            control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
                 Control::Kill(reason) => self.killed_early(&reason).await,
                 Control::Note(event) => self.note(event).await,
                 Control::Restart { .. } => self.set_up().await,

@@ -12,7 +12,7 @@ pub(crate) fn mounts(alloc: &Allocation, task: &Task, node: &Node) -> Result<Vec
         let name = &asked.volume;
         let request = group.volumes.get(name).ok_or_else(|| format!("the group has no volume {name:?}"))?;
         if request.kind != "host" && !request.kind.is_empty() {
-            return Err(format!("volume {name:?}: volumes of type {:?} are not built yet", request.kind));
+            return Err(format!("volume {name:?}: volumes of type {:?} are not supported", request.kind));
         }
         let source = request.source_of(alloc.index().unwrap_or(0));
         let volume = node
@@ -37,7 +37,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn a_mount_is_as_strict_as_the_strictest_of_three() {
+    fn mount_is_read_only_if_any_level_says_so() {
         let mut group = model::TaskGroup { name: "g".into(), ..Default::default() };
         let request = VolumeRequest { source: "data".into(), per_alloc: true, ..Default::default() };
         group.volumes.insert("v".into(), request);

@@ -1,4 +1,4 @@
-//! What a template of a task can ask for: its environment, its files, and what servers have told.
+//! The data source of a task's templates: its environment, its files and query results from the servers.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -17,7 +17,7 @@ pub(super) struct Data<'a> {
     pub(super) site: &'a Site,
     pub(super) tree: &'a Tree,
     pub(super) told: &'a BTreeMap<Query, Arc<Told>>,
-    /// The allocation's own services are on their way to the servers: without them, an answer is too old.
+    /// Treat a result as outdated if it lacks the allocation's own services, which are being registered.
     pub(super) expects: bool,
 }
 
@@ -51,7 +51,7 @@ impl Source for Data<'_> {
         for (device, network) in networks.list() {
             found.extend(network.ip_networks().iter().map(|network| (device, network.addr)));
         }
-        // IPv4 first, as most people mean it.
+        // Prefer IPv4.
         found.sort_by_key(|(device, address)| (address.is_ipv6(), (*device).clone(), *address));
         let wanted = |(device, address): &&(&String, IpAddr)| match of {
             Address::Private => is_private(*address),
@@ -116,7 +116,7 @@ fn variable(namespace: &str, found: &v1::VariableFound) -> Variable {
 
 fn instance(found: &v1::Instance) -> Instance {
     let mut found = found.clone();
-    // Templates see tags in order, whatever the job file has.
+    // Templates always see sorted tags.
     found.tags.sort();
     Instance {
         id: found.id,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 ///
 /// # Errors
 ///
-/// Names the line, from 1, that is no assignment, in Nomad's words.
+/// Nomad's message for the first invalid line, numbered from 1.
 pub(super) fn read(text: &str) -> Result<BTreeMap<String, String>, String> {
     let mut variables = BTreeMap::new();
     for (at, line) in text.split('\n').enumerate() {
@@ -35,7 +35,7 @@ fn assignment(line: &str) -> Result<(String, String), String> {
     }
 }
 
-/// A value, parts of which may be in quotes. `#` begins a comment wherever it stands outside of them.
+/// Parses a value that may have quoted parts. Outside quotes, `#` starts a comment.
 fn value(written: &str) -> Result<String, String> {
     let mut value = String::new();
     // How much of the value is not to be trimmed.
@@ -65,7 +65,7 @@ fn value(written: &str) -> Result<String, String> {
     Ok(value)
 }
 
-/// What a backslash within double quotes stands for, as in JSON.
+/// Decodes a JSON-style escape within double quotes.
 fn escaped(letters: &mut std::str::Chars<'_>) -> Result<char, String> {
     const INCOMPLETE: &str = "incomplete escape sequence";
     Ok(match letters.next().ok_or(INCOMPLETE)? {
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_nomads() {
+    fn values_parse_as_in_nomad() {
         for (line, value) in [
             ("A=one two", "one two"),
             ("A='a'b\"c\"", "abc"),
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_in_nomads_words() {
+    fn errors_match_nomad() {
         for (text, problem) in [
             ("A=1\nnothing to see\n", "error on line 2: missing ="),
             ("=x", "error on line 1: empty key"),

@@ -1,4 +1,4 @@
-//! What a task's events say of its templates, in Nomad's words. Pure.
+//! Task events about templates, in Nomad's wording. Pure.
 
 use std::collections::BTreeSet;
 
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_is_named_but_not_without_end() {
+    fn list_of_missing_data_is_truncated() {
         let names = |count: usize| (0..count).map(|at| at.to_string()).collect();
         assert_eq!(missing(1, &names(3)).display_message, "Missing: 0, 1, 2");
         assert_eq!(missing(1, &names(6)).display_message, "Missing: 0, 1, 2, and 3 more");

@@ -1,4 +1,4 @@
-//! Following what templates depend on while their task runs.
+//! Watches template data while the task runs and renders again when it changes.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -17,41 +17,39 @@ use super::{Fault, Templates, render};
 
 /// Changes that wait for the task.
 const CHANGES: usize = 16;
-/// A wait that names no end lasts this many times its beginning at most, as in consul-template.
+/// A `wait` without `max` uses this multiple of `min`, as in consul-template.
 const WAIT_FACTOR: u32 = 4;
 
 /// When a file that could not be written is tried again.
 const TRY_AGAIN: Duration = Duration::from_secs(10);
 
-/// What a task needs after its files changed.
+/// The action that a task needs after its files changed.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Change {
-    /// To start anew.
     Restart,
-    /// This signal, by its name.
+    /// Send the named signal.
     Signal(String),
-    /// To have this in its events.
+    /// Add this task event.
     Note(Box<TaskEvent>),
-    /// To end as failed, for this reason.
+    /// Fail the task with this reason.
     Fail(String),
 }
 
-/// Templates that are followed. Dropping it ends that; the files stay.
-pub(crate) struct Following {
-    /// What the task needs, in order.
+/// Watches templates until it is dropped. The files stay.
+pub(crate) struct TemplateWatch {
     pub(crate) changes: mpsc::Receiver<Change>,
     _task: AbortOnDropHandle<()>,
 }
 
-/// Changes of one template's data that it waits to settle.
+/// The times of a template's pending data changes, for `wait`.
 #[derive(Debug, Clone, Copy)]
-struct Unsettled {
+struct Debounce {
     first: Instant,
     last: Instant,
 }
 
-impl Unsettled {
-    /// When to render: the job's wait within the operator's bounds, or the operator's own.
+impl Debounce {
+    /// When to render: the job's `wait` clamped to `wait_bounds`, or else the agent's default.
     fn due(self, template: &Template, settings: &Settings) -> Instant {
         let (own, bounds) = (&settings.wait, &settings.wait_bounds);
         let (least, most) = match &template.wait {
@@ -80,18 +78,18 @@ impl Templates {
         self,
         scripts: Scripts,
         jitter: impl Fn() -> f64 + Send + Sync + 'static,
-    ) -> Following {
+    ) -> TemplateWatch {
         let (sender, changes) = mpsc::channel(CHANGES);
         let task = tokio::spawn(self.run(sender, scripts, jitter));
-        Following { changes, _task: AbortOnDropHandle::new(task) }
+        TemplateWatch { changes, _task: AbortOnDropHandle::new(task) }
     }
 
     async fn run(mut self, changes: mpsc::Sender<Change>, scripts: Scripts, jitter: impl Fn() -> f64 + Sync) {
         let now = Instant::now();
-        // After an agent's restart the data may be another than the files were made of.
+        // The data may have changed while the agent was down.
         let again = |template: &Template| !self.fresh && !template.once;
-        let unsettled = |template| again(template).then_some(Unsettled { first: now, last: now });
-        let mut unsettled: Vec<Option<Unsettled>> = self.templates.iter().map(unsettled).collect();
+        let unsettled = |template| again(template).then_some(Debounce { first: now, last: now });
+        let mut unsettled: Vec<Option<Debounce>> = self.templates.iter().map(unsettled).collect();
         let (mut effects, mut queue, mut running) = (Effects::default(), VecDeque::new(), JoinSet::new());
         for script in self.first_scripts() {
             running.spawn(scripts.clone().run(script));
@@ -103,7 +101,7 @@ impl Templates {
                 .min();
             let next = [due, effects.at].into_iter().flatten().min();
             tokio::select! {
-                () = self.follower.changed() => self.unsettle(&mut unsettled),
+                () = self.subscription.changed() => self.unsettle(&mut unsettled),
                 () = sleep_until(next.unwrap_or(now)), if next.is_some() => {
                     queue.extend(self.settle(&mut unsettled, &mut effects, &jitter).await);
                     if effects.at.is_some_and(|at| at <= Instant::now()) {
@@ -135,21 +133,21 @@ impl Templates {
         scripts.filter(|script| self.fresh && script.run_on_first_render).collect()
     }
 
-    /// Data has changed. Which template it is for shows when they are rendered.
-    fn unsettle(&self, unsettled: &mut [Option<Unsettled>]) {
+    /// Starts the debounce timers after a data change. Rendering shows which templates it affects.
+    fn unsettle(&self, unsettled: &mut [Option<Debounce>]) {
         let now = Instant::now();
         for (change, template) in unsettled.iter_mut().zip(self.templates.iter()) {
             if !template.once {
                 let first = change.map_or(now, |change| change.first);
-                *change = Some(Unsettled { first, last: now });
+                *change = Some(Debounce { first, last: now });
             }
         }
     }
 
-    /// Renders what has waited long enough. A template that cannot be rendered any more ends the task, as in Nomad.
+    /// Renders the templates that are due. As in Nomad, a render error fails the task.
     async fn settle(
         &mut self,
-        unsettled: &mut [Option<Unsettled>],
+        unsettled: &mut [Option<Debounce>],
         effects: &mut Effects,
         jitter: &(impl Fn() -> f64 + Sync),
     ) -> Option<Change> {
@@ -163,14 +161,16 @@ impl Templates {
             match self.render(at, false).await {
                 Ok(outcome) if outcome.changed => effects.add(template, jitter),
                 Ok(outcome) if !outcome.missing.is_empty() => {
-                    tracing::debug!(task = self.site.task, missing = ?outcome.missing, "a template waits for data");
+                    let super::Site { job, alloc, task, .. } = &*self.site;
+                    tracing::debug!(job, %alloc, task, missing = ?outcome.missing, "a template waits for data");
                 }
                 Ok(_) => {}
-                Err(Fault::Lasting(why)) => return Some(Change::Fail(why)),
+                Err(Fault::Permanent(why)) => return Some(Change::Fail(why)),
                 Err(fault) => {
-                    tracing::warn!(task = self.site.task, %fault, "a changed file is not written; it is tried again");
+                    let super::Site { job, alloc, task, .. } = &*self.site;
+                    tracing::warn!(job, %alloc, task, %fault, "cannot write the rendered template; retrying");
                     let later = now + TRY_AGAIN;
-                    unsettled[at] = Some(Unsettled { first: later, last: later });
+                    unsettled[at] = Some(Debounce { first: later, last: later });
                 }
             }
         }
@@ -181,29 +181,29 @@ impl Templates {
     pub(super) async fn render(&mut self, at: usize, expects: bool) -> Result<render::Outcome, Fault> {
         loop {
             let (site, templates, told) =
-                (Arc::clone(&self.site), Arc::clone(&self.templates), self.follower.told());
+                (Arc::clone(&self.site), Arc::clone(&self.templates), self.subscription.told());
             let (known, written) = (told.len(), self.written.get(at));
             let rendering = tokio::task::spawn_blocking(move || {
                 render::render(&templates[at], &site, &told, expects, written.as_ref())
             });
             let outcome =
-                rendering.await.map_err(|error| Fault::Lasting(format!("Template failed: {error}")))??;
+                rendering.await.map_err(|error| Fault::Permanent(format!("Template failed: {error}")))??;
             self.written.set(at, outcome.digest);
             self.queries[at].clone_from(&outcome.queries);
             let all: BTreeSet<_> = self.queries.iter().flatten().cloned().collect();
-            self.follower.follow(all);
-            // An answer that another task has already is used at once.
-            if outcome.missing.is_empty() || self.follower.told().len() <= known {
+            self.subscription.follow(all);
+            // Render again at once if another task has already fetched the missing data.
+            if outcome.missing.is_empty() || self.subscription.told().len() <= known {
                 return Ok(outcome);
             }
         }
     }
 }
 
-/// What changed files ask for, all at one time.
+/// The combined actions of several changed files.
 #[derive(Default)]
 struct Effects {
-    /// When to tell the task; `None` while there is nothing to tell.
+    /// When to act; `None` if nothing is pending.
     at: Option<Instant>,
     restart: bool,
     /// One for each template, as in Nomad.
@@ -219,12 +219,12 @@ impl Effects {
             "script" => self.scripts.extend(template.change_script.clone()),
             _ => return,
         }
-        // Many nodes get the same change at once; not all of their tasks are to restart together.
+        // Many nodes get the same change at once. Splay keeps their tasks from restarting together.
         let splay = template.splay.map_or(Duration::ZERO, |splay| pause(splay.0));
         self.at.get_or_insert(Instant::now() + splay.mul_f64(jitter()));
     }
 
-    /// What the task has to do, and what is run beside it. A restart stands for all else: the task reads its files anew.
+    /// Splits into task actions and scripts. A restart replaces all others, because the task rereads its files.
     fn split(self) -> (Vec<Change>, Vec<ChangeScript>) {
         if self.restart {
             return (vec![Change::Restart], Vec::new());
@@ -241,13 +241,13 @@ mod tests {
     use runtime::config::Wait;
 
     #[test]
-    fn a_wait_ends_with_quiet_or_with_its_limit() {
+    fn wait_ends_after_quiet_period_or_at_max() {
         let template = |min, max: Option<i64>| Template {
             wait: Some(WaitConfig { min: Some(Ns(min)), max: max.map(Ns) }),
             ..Template::default()
         };
         let first = Instant::now();
-        let change = Unsettled { first, last: first + Duration::from_nanos(70) };
+        let change = Debounce { first, last: first + Duration::from_nanos(70) };
         let due = |template: &Template| change.due(template, &Settings::default()) - first;
         assert_eq!(due(&template(20, None)), Duration::from_nanos(80));
         assert_eq!(due(&template(20, Some(1000))), Duration::from_nanos(90));
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restart_stands_for_all_else() {
+    fn restart_replaces_other_actions() {
         let mut effects = Effects::default();
         let of = |mode: &str| Template { change_mode: Some(mode.to_owned()), ..Template::default() };
         effects.add(&of("noop"), &|| 0.0);

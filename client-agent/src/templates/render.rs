@@ -13,31 +13,30 @@ use super::env_file;
 use super::site::Site;
 use super::tree::{Owner, Tree};
 
-/// Permissions of a file whose template names none.
 const MODE_DEFAULT: u32 = 0o644;
 
 /// SHA-256 of a rendered text.
 pub(super) type Digest = [u8; 32];
 
-/// What became of a template.
+/// The result of rendering one template.
 #[derive(Debug, Default)]
 pub(super) struct Outcome {
-    /// What it depends on.
+    /// The template's dependencies.
     pub(super) queries: BTreeSet<Query>,
-    /// What it waits for; the file is as it was.
+    /// Data that is not available yet. If there is any, the file is unchanged.
     pub(super) missing: BTreeSet<String>,
-    /// The file has another content than before.
+    /// The file's content changed.
     pub(super) changed: bool,
-    /// Of the text; `None` while something is missing.
+    /// Digest of the output; `None` while data is missing.
     pub(super) digest: Option<Digest>,
 }
 
-/// Renders a template with what is known, and writes its file if that is enough. For `expects` see [`Data`]. A text that
-/// was `written` before is left alone, with what the task has made of it since.
+/// Renders a template and writes its file if no data is missing. For `expects` see [`Data`]. If the output matches
+/// `written`, the file is left alone, which preserves the task's own edits.
 ///
 /// # Errors
 ///
-/// The reason in Nomad's words, as it stands behind `Template failed: ` in the task's event.
+/// The message for the task event, in Nomad's wording.
 pub(super) fn render(
     template: &Template,
     site: &Site,
@@ -45,9 +44,9 @@ pub(super) fn render(
     expects: bool,
     written: Option<&Digest>,
 ) -> Result<Outcome, Fault> {
-    let failed = |why: String| Fault::Lasting(format!("Template failed: {why}"));
+    let failed = |why: String| Fault::Permanent(format!("Template failed: {why}"));
     let tree = Tree::open(&site.root).map_err(|error| failed(error.to_string()))?;
-    let (name, text) = text(template, site, &tree).map_err(Fault::Passing)?;
+    let (name, text) = text(template, site, &tree).map_err(Fault::Retriable)?;
     let delimiter = |given: &Option<String>| given.clone().unwrap_or_default();
     let parsed = ::template::Template::for_task(
         &text,
@@ -64,7 +63,7 @@ pub(super) fn render(
     let rendered = parsed.render(&Data { site, tree: &tree, told, expects }, options);
     let outcome = Outcome { queries: rendered.queries, missing: rendered.missing, ..Outcome::default() };
     if !outcome.missing.is_empty() {
-        // What is wrong without the data may be right with it.
+        // A render error may disappear once the missing data arrives.
         return Ok(outcome);
     }
     let bytes = rendered.text.map_err(|error| failed(format!("{name}: execute: {error}")))?;
@@ -82,24 +81,24 @@ pub(super) fn render(
     if template.envvars {
         env_file::read(&String::from_utf8_lossy(&bytes)).map_err(|error| {
             let file = format!("error parsing env template {seen:?}");
-            Fault::Lasting(format!("Template failed to read environment variables: {file}: {error}"))
+            Fault::Permanent(format!("Template failed to read environment variables: {file}: {error}"))
         })?;
     }
     Ok(Outcome { changed, digest: Some(digest), ..outcome })
 }
 
-/// Why a task cannot have its files; the text of its event.
+/// A template failure, with the message for the task event.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Fault {
     /// The template or its data is wrong: the task ends, whatever its restart policy says.
     #[error("{0}")]
-    Lasting(String),
+    Permanent(String),
     /// The file cannot be written, for example because the disk is full. A running task goes on with the one that it has.
     #[error("{0}")]
     Unwritten(String),
-    /// The template's source is not there: the restart policy decides.
+    /// The source file is missing. The restart policy applies.
     #[error("{0}")]
-    Passing(String),
+    Retriable(String),
 }
 
 /// The template's text, and its name in messages.
@@ -121,16 +120,16 @@ fn text(template: &Template, site: &Site, tree: &Tree) -> Result<(String, String
         let place = format!("/{}", place.display());
         format!("failed to read template: failed to open source file {place:?}: open {place}: {why}")
     })?;
-    let text = String::from_utf8(bytes).map_err(|_| format!("the template {seen} is no UTF-8 text"))?;
+    let text = String::from_utf8(bytes).map_err(|_| format!("the template {seen} is not valid UTF-8"))?;
     Ok((seen, text))
 }
 
-/// What the files of a task's templates add to its environment, as they lie there; later ones win.
+/// Reads the variables from rendered `env = true` files. Later templates override earlier ones.
 pub(crate) fn environment(templates: &[Template], site: &Site) -> BTreeMap<String, String> {
     let Ok(tree) = Tree::open(&site.root) else { return BTreeMap::new() };
     let read = |template: &Template| {
         let bytes = tree.read(&site.locate(&template.dest_path).ok()?).ok()?;
-        // A file that cannot be read has kept the task from being started.
+        // An invalid file has already failed the task's preparation.
         env_file::read(&String::from_utf8_lossy(&bytes)).ok()
     };
     templates.iter().filter(|template| template.envvars).filter_map(read).flatten().collect()
@@ -143,7 +142,7 @@ fn owner(template: &Template) -> Result<Owner, Fault> {
         text => u32::from_str_radix(text, 8)
             .ok()
             .filter(|mode| *mode <= 0o7777)
-            .ok_or_else(|| Fault::Lasting(format!("Template failed: {text:?} are no permissions")))?,
+            .ok_or_else(|| Fault::Permanent(format!("Template failed: {text:?} is not a valid file mode")))?,
     };
     // A negative number leaves the owner as it is.
     let id = |given: Option<i64>| given.and_then(|id| u32::try_from(id).ok());

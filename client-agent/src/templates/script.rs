@@ -1,4 +1,4 @@
-//! Commands that are run beside a task because its templates changed.
+//! Runs `change_script` commands in a task.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,10 +11,8 @@ use crate::clock::now_ns;
 use crate::driver::{Driver, ExecCommand, TaskConfig};
 use crate::exec::finish;
 
-/// How long a command may take that names no time.
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);
 
-/// Runs commands beside one task.
 #[derive(Clone)]
 pub(crate) struct Scripts {
     pub(crate) driver: Arc<dyn Driver>,
@@ -22,7 +20,7 @@ pub(crate) struct Scripts {
 }
 
 impl Scripts {
-    /// Runs a command and tells its exit code, -1 for one that took too long, or why it was not started.
+    /// Returns the script's exit code (-1 on timeout) or the reason why it did not start.
     pub(super) async fn run(self, script: ChangeScript) -> (ChangeScript, Result<i64, String>) {
         let command = std::iter::once(&script.command).chain(script.args.iter()).cloned().collect();
         let outcome = match self.driver.exec(self.task, ExecCommand { command, tty: false }).await {
@@ -33,7 +31,7 @@ impl Scripts {
             Err(error) => {
                 let why = error.to_string();
                 let why = why.strip_prefix("failed to start command: ").unwrap_or(&why);
-                // Nomad's drivers are processes of their own; people know the words in front from there.
+                // Nomad adds this prefix, because its drivers are gRPC plugins.
                 Err(format!("rpc error: code = Unknown desc = {why}"))
             }
         };
@@ -46,7 +44,7 @@ fn timeout(script: &ChangeScript) -> Duration {
     if asked == 0 { TIMEOUT_DEFAULT } else { Duration::from_nanos(asked) }
 }
 
-/// What the task is told of a command that has ended.
+/// The task actions that follow from a script's result.
 pub(super) fn script_outcome(script: &ChangeScript, outcome: &Result<i64, String>) -> Vec<Change> {
     let note = Change::Note(Box::new(event::script(now_ns(), &script.command, &script.args, outcome)));
     let failed = script.fail_on_error && !matches!(outcome, Ok(0));

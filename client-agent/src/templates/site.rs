@@ -1,4 +1,4 @@
-//! Where a task's templates are and what they see of their surroundings.
+//! The task context in which templates are rendered, and the resolution of their paths.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,30 +15,28 @@ use crate::task::interpolate::Variables;
 /// Name of the directory that an allocation's tasks share.
 const SHARED: &str = "alloc";
 
-/// What templates of one task need to know.
 pub(crate) struct Site {
     /// The allocation's directory.
     pub(crate) root: PathBuf,
-    /// Name of the task.
     pub(crate) task: String,
     /// The task's environment, with the paths that the task itself sees.
     pub(crate) env: BTreeMap<String, String>,
-    /// The node that it runs on.
     pub(crate) node: Arc<Node>,
     /// Namespace of the job.
     pub(crate) namespace: String,
     /// Region of the job.
     pub(crate) region: String,
+    pub(crate) job: String,
     /// Id of the allocation.
     pub(crate) alloc: String,
     /// Services that the allocation registers before its tasks start.
     pub(crate) services: BTreeSet<String>,
-    /// What the operator has set.
+    /// The `client.template` configuration.
     pub(crate) settings: Arc<Settings>,
 }
 
 impl Site {
-    /// Where a task's templates are. `env` is the task's environment.
+    /// `env` is the task's environment.
     pub(crate) fn of(site: &TaskSite, env: BTreeMap<String, String>, node: Arc<Node>, region: &str) -> Self {
         let region = if site.alloc.job.region.is_empty() { region } else { &site.alloc.job.region };
         Site {
@@ -48,24 +46,23 @@ impl Site {
             node,
             namespace: site.alloc.namespace.clone(),
             region: region.to_owned(),
+            job: site.alloc.job_id.clone(),
             alloc: site.alloc.id.to_string(),
             services: BTreeSet::new(),
             settings: Arc::default(),
         }
     }
 
-    /// What `${…}` stands for.
     pub(super) fn variables(&self) -> Variables<'_> {
         Variables::new(&self.env, &self.node, &self.region)
     }
 
-    /// A text with everything filled in that is known.
+    /// Interpolates a string.
     pub(crate) fn text(&self, text: &str) -> String {
         self.variables().text(text)
     }
 
-    /// A path as the agent sees it, if it begins with one of the task's directories: as the task or as the agent names
-    /// them.
+    /// Converts a path under a task directory, in the task's or the host's spelling, to the agent's view.
     fn known(&self, path: &Path) -> Option<PathBuf> {
         let own = Path::new(&self.task);
         let places = [
@@ -80,14 +77,14 @@ impl Site {
         seen.or_else(|| path.strip_prefix(&self.root).ok().map(Path::to_owned))
     }
 
-    /// Where a source or destination is, beneath the allocation's directory. A path that is none of the task's
-    /// directories is one within the task's own.
+    /// Resolves a source or destination within the allocation directory. Paths without a known prefix are relative to
+    /// the task directory.
     pub(crate) fn locate(&self, written: &str) -> Result<PathBuf, String> {
         let text = self.variables().text(written);
         let path = Path::new(&text);
         let found = self.known(path).or_else(|| {
             let path = clean(path)?;
-            // A task with a root of its own sees the shared directory beside its others.
+            // An isolated task sees the shared directory at `/alloc`.
             let apart = self.env.get("NOMAD_ALLOC_DIR").is_some_and(|seen| seen == "/alloc");
             Some(if apart && path.starts_with(SHARED) { path } else { Path::new(&self.task).join(path) })
         });
@@ -96,7 +93,7 @@ impl Site {
             .ok_or_else(|| format!("{text:?} leads out of the allocation's directory"))
     }
 
-    /// Where a file is that a template names by its full path.
+    /// Resolves an absolute path passed to a template function.
     pub(super) fn locate_full(&self, written: &str) -> Result<PathBuf, String> {
         let path = Path::new(written);
         if !path.is_absolute() {
@@ -119,6 +116,7 @@ mod tests {
             ("NOMAD_SECRETS_DIR", "/secrets"),
         ];
         Site {
+            job: "job".into(),
             root: "/a".into(),
             task: "t".into(),
             env: env.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
@@ -132,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_are_found_however_they_are_named() {
+    fn task_and_host_paths_resolve_alike() {
         let site = site("/local");
         let located =
             |path: &str| site.locate(path).map(|path| path.display().to_string()).unwrap_or_default();

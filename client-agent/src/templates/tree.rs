@@ -1,5 +1,5 @@
-//! The allocation's directory as templates reach it. Tasks own parts of it and may change it at any moment, so every name
-//! is looked up by the kernel, beneath the directory.
+//! File access for templates. Tasks can change the allocation directory at any time, so the kernel resolves every path
+//! beneath it.
 
 use std::fs::{File, Permissions};
 use std::io::{self, Read, Write};
@@ -17,12 +17,11 @@ use crate::supervisor::open_dir;
 /// The longest file that a template reads, bytes.
 const READ_MOST: u64 = 64 << 20;
 
-/// How a rendered file is written.
+/// Mode and ownership of a rendered file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Owner {
-    /// Permissions.
     pub(super) mode: u32,
-    /// The agent's own unless given.
+    /// `None` keeps the agent's user.
     pub(super) uid: Option<u32>,
     pub(super) gid: Option<u32>,
 }
@@ -35,7 +34,7 @@ pub(super) fn read_any(path: &Path) -> io::Result<Vec<u8>> {
 
 fn contents(file: File) -> io::Result<Vec<u8>> {
     if !file.metadata()?.is_file() {
-        return Err(io::Error::other("it is no regular file"));
+        return Err(io::Error::other("not a regular file"));
     }
     let mut bytes = Vec::new();
     if file.take(READ_MOST + 1).read_to_end(&mut bytes)? as u64 > READ_MOST {
@@ -47,7 +46,7 @@ fn contents(file: File) -> io::Result<Vec<u8>> {
 /// An open directory of an allocation.
 pub(super) struct Tree(OwnedFd);
 
-/// A path without `.`, `..` and doubled slashes; `None` when it leads above its beginning.
+/// Normalizes a path; `None` if `..` escapes its start.
 pub(super) fn clean(path: &Path) -> Option<PathBuf> {
     let mut clean = PathBuf::new();
     for component in path.components() {
@@ -92,7 +91,7 @@ impl Tree {
             Err(Errno::EEXIST) => {}
             made => {
                 made?;
-                // The agent's mask is of no account.
+                // Set the mode regardless of the agent's umask.
                 let made =
                     openat(&parent, name, flags | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC, Mode::empty())?;
                 File::from(made).set_permissions(Permissions::from_mode(0o755))?;
@@ -106,7 +105,7 @@ impl Tree {
         self.open_with(path, OFlag::O_RDONLY).is_ok()
     }
 
-    /// Writes a file in one step: a reader sees the old one or the new one. Returns false when it was so before.
+    /// Replaces a file atomically. Returns false if it was already up to date.
     pub(super) fn write(&self, path: &Path, bytes: &[u8], owner: Owner) -> io::Result<bool> {
         let (Some(parent), Some(name)) = (path.parent(), path.file_name()) else {
             return Err(io::Error::other("the destination is a directory"));
@@ -137,7 +136,7 @@ impl Tree {
         if owner.uid.is_some() || owner.gid.is_some() {
             fchown(file, owner.uid.map(Uid::from_raw), owner.gid.map(Gid::from_raw))?;
         }
-        // After the owner: changing that one takes special permissions away.
+        // Set the mode last, because chown clears the setuid and setgid bits.
         file.set_permissions(Permissions::from_mode(owner.mode))
     }
 }

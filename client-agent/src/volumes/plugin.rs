@@ -16,7 +16,7 @@ const CHANGE_LIMIT: Duration = Duration::from_secs(60);
 pub struct VolumeSettings {
     /// Where plugins make volumes.
     pub volumes_dir: PathBuf,
-    /// Every program in it is a plugin.
+    /// Every executable in this directory is a plugin.
     pub plugin_dir: PathBuf,
 }
 
@@ -29,13 +29,13 @@ impl VolumeSettings {
             let answer = self.run(&name, "fingerprint", Vec::new(), FINGERPRINT_LIMIT).await;
             match answer.and_then(|answer| field(&name, &answer, "version")) {
                 Ok(version) => attributes.push((plugin_attribute(&name), version)),
-                Err(error) => tracing::warn!(error, "a host volume plugin is left out"),
+                Err(error) => tracing::warn!(error, "skipping host volume plugin"),
             }
         }
         attributes
     }
 
-    /// Has the volume made, and notes its path and size in it.
+    /// Calls the plugin and stores the resulting path and size in `volume`.
     pub(super) async fn create(&self, volume: &mut DynamicVolume) -> Result<(), String> {
         std::fs::create_dir_all(&self.volumes_dir)
             .map_err(|error| format!("{}: {error}", self.volumes_dir.display()))?;
@@ -88,7 +88,7 @@ impl VolumeSettings {
         let failed = |why: &str| format!("plugin {name:?}: {operation}: {why}");
         let ended = tokio::time::timeout(limit, command.output())
             .await
-            .map_err(|_| failed(&format!("no end within {limit:?}")))?;
+            .map_err(|_| failed(&format!("timed out after {limit:?}")))?;
         let ended = ended.map_err(|error| failed(&error.to_string()))?;
         let answer: Value = serde_json::from_slice(&ended.stdout).unwrap_or_default();
         if ended.status.success() {

@@ -1,11 +1,13 @@
-//! The files that say which volumes this node has. Not in the store, which is set aside when it is damaged: the servers can
-//! tell an agent of its allocations again, and not of these.
+//! One file per dynamic host volume. They are kept outside the store, because a damaged store is discarded and the
+//! servers can restore only allocations, not volumes.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use model::node::DynamicVolume;
+
+use crate::durable_file;
 
 pub(super) struct Records {
     dir: PathBuf,
@@ -16,7 +18,7 @@ impl Records {
         Records { dir: state_dir.join("volumes") }
     }
 
-    /// All that can be read; the others are logged.
+    /// Reads all records, logging and skipping unreadable ones.
     pub(super) fn all(&self) -> Vec<DynamicVolume> {
         let paths = fs::read_dir(&self.dir).into_iter().flatten().flatten().map(|entry| entry.path());
         let read = |path: PathBuf| {
@@ -31,21 +33,17 @@ impl Records {
     pub(super) fn put(&self, volume: &DynamicVolume) -> Result<(), String> {
         self.change(&volume.id, |path| {
             fs::create_dir_all(&self.dir)?;
-            let new = path.with_extension("new");
-            let mut file = File::create(&new)?;
-            file.write_all(&serde_json::to_vec(volume)?)?;
-            file.sync_all()?;
-            fs::rename(new, path)
+            durable_file::sync_parent(&self.dir)?;
+            durable_file::write(path, &serde_json::to_vec(volume)?, 0o666)
         })
     }
 
     pub(super) fn remove(&self, id: &str) -> Result<(), String> {
-        self.change(id, |path| fs::remove_file(path))
+        self.change(id, |path| fs::remove_file(path).and_then(|()| durable_file::sync_parent(path)))
     }
 
     fn change(&self, id: &str, change: impl FnOnce(&Path) -> io::Result<()>) -> Result<(), String> {
         let path = self.dir.join(format!("{id}.json"));
-        let sync = |()| self.dir.ancestors().take(2).try_for_each(|dir| File::open(dir)?.sync_all());
-        change(&path).and_then(sync).map_err(|error| format!("{}: {error}", path.display()))
+        change(&path).map_err(|error| format!("{}: {error}", path.display()))
     }
 }

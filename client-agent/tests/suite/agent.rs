@@ -47,8 +47,8 @@ impl Home {
 
     /// An agent in this process.
     pub(crate) async fn agent(&self, server: &FakeServer) -> ClientAgent {
-        // What is started in the background of a script ignores SIGINT, and so do its children, unless there is a handler. An
-        // agent that is a process of its own has one.
+        // Background jobs of a shell ignore SIGINT, and their children inherit that unless a handler is installed. A
+        // real agent installs one.
         drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::interrupt()).unwrap());
         start(self.options(server), CancellationToken::new()).await.unwrap()
     }
@@ -58,7 +58,7 @@ impl Home {
         self.process_with(server, &json!({}))
     }
 
-    /// The same with settings that the program under test takes.
+    /// Like `process`, with settings for `agent-under-test`.
     pub(crate) fn process_with(&self, server: &FakeServer, settings: &Value) -> AgentProcess {
         let mut command = Command::new(PROGRAM);
         command
@@ -117,31 +117,29 @@ impl AgentProcess {
         self.child.wait().unwrap();
     }
 
-    /// From now on it takes this many steps and is then killed; 0 lets it live. `None` when it is dead already.
+    /// Makes the agent kill itself after this many steps; 0 disables that. `None` if it is already dead.
     pub(crate) fn let_take(&mut self, steps: u64) -> Option<()> {
         writeln!(self.input, "{steps}").ok()?;
         let mut answer = String::new();
         self.output.read_line(&mut answer).ok().filter(|length| *length > 0).map(drop)
     }
 
-    /// True once it is dead.
     pub(crate) fn dead(&mut self) -> bool {
         self.child.try_wait().unwrap().is_some()
     }
 
-    /// What it has open.
+    /// The targets of the agent's open descriptors.
     pub(crate) fn descriptors(&self) -> Vec<String> {
         let open = std::fs::read_dir(format!("/proc/{}/fd", self.pid())).unwrap().flatten();
         open.filter_map(|entry| Some(std::fs::read_link(entry.path()).ok()?.display().to_string())).collect()
     }
 
-    /// The most memory that it has held so far, MiB.
     pub(crate) fn memory_peak_mb(&self) -> u64 {
         memory_peak_mb(self.pid()).unwrap()
     }
 }
 
-/// The most memory that a process has held so far, MiB; `None` when it has ended.
+/// Peak memory of a process; `None` if it has exited.
 pub(crate) fn memory_peak_mb(pid: i32) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
@@ -150,13 +148,13 @@ pub(crate) fn memory_peak_mb(pid: i32) -> Option<u64> {
 
 impl Drop for AgentProcess {
     fn drop(&mut self) {
-        // One that was killed already cannot be killed again.
+        // The agent may already be dead.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// Processes that a process has started and not let go of, also ended ones.
+/// A process's children, including zombies.
 pub(crate) fn children(parent: i32) -> Vec<String> {
     let stats = processes("").into_iter();
     let stats = stats.filter_map(|pid| std::fs::read_to_string(format!("/proc/{pid}/stat")).ok());

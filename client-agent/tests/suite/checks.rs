@@ -1,4 +1,4 @@
-//! Checks of services as job files write them for Consul: the agent makes all of them itself.
+//! Consul-style service checks, all of which the agent runs itself.
 
 mod peers;
 
@@ -51,7 +51,7 @@ fn service(checks: Vec<ServiceCheck>) -> Service {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_kind_of_check_has_its_answer() {
+async fn every_check_type_reports_its_result() {
     let (web, grpc, encrypted) = (peers::web().await, peers::grpc().await, peers::encrypted_grpc().await);
     let https = |name: &str| ServiceCheck { protocol: "https".into(), ..check(name, "http", web) };
     let health = |name: &str, service: &str| ServiceCheck {

@@ -1,4 +1,4 @@
-//! The agent's own paths beside logs: files, metadata, figures, making room.
+//! The `/v1/client` routes for files, metadata, statistics, exec and garbage collection.
 
 use model::ClientStatus;
 use serde_json::Value;
@@ -42,7 +42,7 @@ async fn files_are_served_until_they_are_collected() {
         assert_eq!(get(&agent, "GET", &fs(rest), "").await, (status, text.to_owned()), "{rest}");
     }
     let (status, text) = get(&agent, "GET", &fs("stat/ID?path=none"), "").await;
-    // The whole path on the node, as the original tells it.
+    // Nomad's error contains the full host path.
     let told =
         text.starts_with("stat /") && text.ends_with(&format!("/{id}/none: no such file or directory"));
     assert!(status == 404 && told, "{status} {text}");
@@ -76,7 +76,7 @@ async fn metadata_set_at_run_time_outlives_the_agent() {
 }
 
 #[tokio::test]
-async fn figures_of_a_running_task() {
+async fn running_task_reports_statistics() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let id = server.place(&batch("used", vec![shell("main", "sleep 600")])).await;
@@ -94,7 +94,7 @@ async fn figures_of_a_running_task() {
 }
 
 #[tokio::test]
-async fn a_command_beside_a_task_is_talked_to() {
+async fn exec_exchanges_input_and_output() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let id = server.place(&batch("beside", vec![shell("main", "exec sleep 600")])).await;
@@ -113,7 +113,7 @@ async fn a_command_beside_a_task_is_talked_to() {
         let (input, said) = tokio::sync::mpsc::channel(8);
         let answer = agent.converse(&format!("{base}{command}"), said).await;
         assert_eq!(answer.status, 200);
-        // A terminal takes its size when it likes; what asks for it comes later.
+        // Resizing is asynchronous, so query the size afterwards.
         for message in [
             r#"{"tty_size":{"height":40,"width":120}}"#,
             r#"{"stdin":{"data":"aGkK"}}"#,
@@ -161,7 +161,7 @@ async fn a_command_beside_a_task_is_talked_to() {
 }
 
 #[tokio::test]
-async fn all_tasks_run_once_more_in_their_order() {
+async fn restart_all_follows_lifecycle_order() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let order = "echo $NOMAD_TASK_NAME >> $NOMAD_ALLOC_DIR/data/order";
@@ -191,7 +191,7 @@ async fn all_tasks_run_once_more_in_their_order() {
 }
 
 #[tokio::test]
-async fn the_agent_answers_for_its_own_log() {
+async fn monitor_streams_the_agents_log() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let own = format!("/v1/agent/monitor?node_id={}", agent.node_id());

@@ -1,4 +1,4 @@
-//! The pause between "nobody is to send it work any more" and the kill signal.
+//! `shutdown_delay`: the pause between deregistering services and the kill signal.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use crate::fake_server::FakeServer;
 use crate::jobs::{batch, shell};
 
 #[tokio::test]
-async fn a_shutdown_delay_is_kept_unless_somebody_is_in_a_hurry() {
+async fn shutdown_delay_applies_unless_skipped() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     for (delay_ms, skip) in [(300, false), (600_000, true)] {

@@ -1,6 +1,6 @@
-//! What every driver has to do alike: one set of cases, tried with each driver that runs programs.
+//! Conformance cases that run against every driver.
 //!
-//! A driver that this machine has no means for (no root's rights, no Docker engine) is left out, and the test says so.
+//! A driver that cannot run on this host (no root, no Docker engine) is skipped with a message.
 
 mod disk;
 mod engine;
@@ -24,17 +24,16 @@ use crate::fake_server::FakeServer;
 use crate::jobs::{batch, task};
 use remains::Remains;
 
-/// A driver as the cases use it.
 #[derive(Clone, Copy)]
-struct Kit {
+struct TestDriver {
     driver: &'static str,
-    /// Its configuration for a shell script.
+    /// Builds the driver's configuration for a shell script.
     config: fn(&str) -> Value,
 }
 
-const RAW_EXEC: Kit = Kit { driver: "raw_exec", config: command };
-const EXEC: Kit = Kit { driver: "exec", config: command };
-const DOCKER: Kit = Kit { driver: "docker", config: container };
+const RAW_EXEC: TestDriver = TestDriver { driver: "raw_exec", config: command };
+const EXEC: TestDriver = TestDriver { driver: "exec", config: command };
+const DOCKER: TestDriver = TestDriver { driver: "docker", config: container };
 
 fn command(script: &str) -> Value {
     json!({"command": "/bin/sh", "args": ["-c", script]})
@@ -44,7 +43,7 @@ fn container(script: &str) -> Value {
     json!({"image": image::NAME, "command": "sh", "args": ["-c", script]})
 }
 
-impl Kit {
+impl TestDriver {
     fn task(&self, script: &str) -> Task {
         let mut task = task("t", self.driver, (self.config)(script));
         task.kill_timeout_ns = 10_000_000_000;
@@ -62,7 +61,7 @@ fn output(home: &Home, id: AllocId, stream: &str) -> String {
     std::fs::read_to_string(path).unwrap_or_default()
 }
 
-/// Waits until a task runs and has said so itself.
+/// Waits until a task is running and has printed that it is ready.
 async fn until_ready(home: &Home, server: &FakeServer, id: AllocId) {
     until_says(home, id, "stdout", "ready").await;
     server.until(id, ClientStatus::Running).await;
@@ -73,14 +72,14 @@ async fn until_says(home: &Home, id: AllocId, stream: &str, text: &str) {
     eventually(&format!("{id} says {text:?}"), says).await;
 }
 
-/// Exit codes of all that the task has come to.
+/// The exit codes in the task's events.
 fn exits(server: &FakeServer, id: AllocId) -> Vec<i64> {
     let state = server.task(id, "t").unwrap_or_default();
     state.events.iter().filter(|event| event.kind == "Terminated").map(|event| event.exit_code).collect()
 }
 
-/// Every case that needs no agent killed.
-async fn lives(kit: Kit) {
+/// The cases that do not kill the agent.
+async fn lives(kit: TestDriver) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mut ids = Vec::new();
@@ -92,7 +91,7 @@ async fn lives(kit: Kit) {
     let id = kit.place(&server, "exit", asked).await;
     server.until(id, ClientStatus::Failed).await;
     assert_eq!(exits(&server, id), [3], "{}", kit.driver);
-    // Input, output, errors and the directory itself: nothing else of this machine's is open in a task.
+    // A task has only four open descriptors: the standard streams and the directory being listed.
     until_says(&home, id, "stdout", "t mine 4\n").await;
     until_says(&home, id, "stderr", "wrong\n").await;
     ids.push(id);
@@ -142,7 +141,7 @@ async fn lives(kit: Kit) {
     agent.shutdown().await;
 }
 
-/// Waits until the agent tells of a task's memory and of its time on processors, of which the kernel counts 10 ms at once.
+/// Waits until the agent reports memory and CPU time, which the kernel counts in steps of 10 ms.
 async fn until_uses(agent: &client_agent::ClientAgent, id: AllocId) {
     let path = format!("/v1/client/allocation/{id}/stats");
     let mut looks = 0;
@@ -160,13 +159,13 @@ async fn until_uses(agent: &client_agent::ClientAgent, id: AllocId) {
     }
 }
 
-fn absent(kit: Kit) -> Value {
+fn absent(kit: TestDriver) -> Value {
     let mut config = (kit.config)("");
     config["command"] = json!("/bin/absent");
     config
 }
 
-/// Runs a command next to the task; gives its output and exit code.
+/// Executes a command in the task and returns its output and exit code.
 async fn beside(agent: &client_agent::ClientAgent, id: AllocId, words: &[&str]) -> (String, Option<i64>) {
     let command: String =
         serde_json::to_string(words).unwrap().bytes().map(|byte| format!("%{byte:02x}")).collect();
@@ -187,7 +186,7 @@ async fn beside(agent: &client_agent::ClientAgent, id: AllocId, words: &[&str]) 
 }
 
 /// Agents are killed at any step of a start; every task runs once, and the next agent finds it.
-async fn survives(kit: Kit) {
+async fn survives(kit: TestDriver) {
     const NOTE: &str = "echo x >> $NOMAD_ALLOC_DIR/data/starts; ";
     let (home, server) = (Home::new(), FakeServer::start().await);
     let first = home.process(&server);
@@ -220,8 +219,8 @@ async fn survives(kit: Kit) {
     drop(agent);
 }
 
-/// A supervisor that is killed takes its task with it, also what has left the task's session.
-async fn loses_its_supervisor(kit: Kit) {
+/// Killing a supervisor kills its task, including processes that left the session.
+async fn loses_its_supervisor(kit: TestDriver) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let id = kit.place(&server, "lost", kit.task("setsid sleep 600 & echo ready; sleep 600")).await;
@@ -239,7 +238,7 @@ async fn loses_its_supervisor(kit: Kit) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_agent_that_takes_its_tasks_along_leaves_no_mount() {
+async fn dev_agent_shutdown_leaves_no_mount() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let id = RAW_EXEC.place(&server, "ends", RAW_EXEC.task("sleep 600")).await;
@@ -266,7 +265,7 @@ async fn device_files_of_exec_tasks_do_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn exec_tasks_find_names_as_their_group_says() {
+async fn exec_tasks_use_the_groups_dns_settings() {
     if !isolates() {
         return;
     }

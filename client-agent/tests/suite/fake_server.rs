@@ -1,4 +1,4 @@
-//! A server of one process: welcomes agents, pushes desired sets, answers wants, keeps and acknowledges updates.
+//! An in-process fake server: accepts sessions, pushes desired sets, serves allocations and records updates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -32,11 +32,11 @@ pub(crate) struct Inner {
     pub(crate) heartbeats: u64,
     pub(crate) jobs_sent: u64,
     pub(crate) http: BTreeMap<u64, (u32, String, Vec<u8>, bool)>,
-    /// It is of a version that answers no questions of templates.
+    /// Simulate a version without template queries.
     pub(crate) old: bool,
     /// Variables by path, as templates ask for them.
     pub(crate) variables: BTreeMap<String, BTreeMap<String, String>>,
-    /// What templates of the present session have asked, by number.
+    /// The current session's template queries, by number.
     pub(crate) questions: BTreeMap<u64, v1::DataQuestion>,
     /// Updates are answered with this error instead of being kept.
     pub(crate) ack_error: String,
@@ -236,7 +236,7 @@ impl FakeServer {
         result
     }
 
-    /// Writes a variable with one item, and tells the agent if it has asked.
+    /// Writes a variable with one item and notifies a subscribed agent.
     pub(crate) async fn write(&self, path: &str, key: &str, value: &str) {
         let told: Vec<v1::Told> = {
             let mut inner = self.inner.lock().unwrap();
@@ -248,9 +248,9 @@ impl FakeServer {
         }
     }
 
-    /// Looks without pushing anything.
-    pub(crate) fn look<T>(&self, look: impl FnOnce(&Inner) -> T) -> T {
-        look(&self.inner.lock().unwrap())
+    /// Reads the server's state without pushing a set.
+    pub(crate) fn inspect<T>(&self, inspect: impl FnOnce(&Inner) -> T) -> T {
+        inspect(&self.inner.lock().unwrap())
     }
 
     /// Sends one message to the agent as it is.
@@ -265,7 +265,7 @@ impl FakeServer {
         to_agent.send(Err(Status::unavailable("cut"))).await.ok();
     }
 
-    /// Takes no session any more and ends the present one.
+    /// Ends the current session and refuses new ones.
     pub(crate) async fn vanish(self) {
         let present = self.inner.lock().unwrap().to_agent.take().unwrap();
         drop(self);
@@ -274,7 +274,7 @@ impl FakeServer {
 
     /// Waits for the node to introduce itself.
     pub(crate) async fn node_id(&self) -> NodeId {
-        crate::eventually("the node registers", || self.look(|inner| inner.nodes.keys().next().copied()))
+        crate::eventually("the node registers", || self.inspect(|inner| inner.nodes.keys().next().copied()))
             .await
     }
 
@@ -307,25 +307,25 @@ impl FakeServer {
     }
 
     pub(crate) fn status(&self, id: AllocId) -> Option<ClientStatus> {
-        self.look(|inner| Some(inner.updates.get(&id)?.last()?.client_status))
+        self.inspect(|inner| Some(inner.updates.get(&id)?.last()?.client_status))
     }
 
     pub(crate) fn task(&self, id: AllocId, task: &str) -> Option<TaskState> {
-        self.look(|inner| inner.updates.get(&id)?.last()?.task_states.get(task).cloned())
+        self.inspect(|inner| inner.updates.get(&id)?.last()?.task_states.get(task).cloned())
     }
 
     /// Waits until the agent reports a status.
     pub(crate) async fn until(&self, id: AllocId, status: ClientStatus) -> AllocUpdate {
         let what = format!("{id} is {status:?}");
         crate::eventually(&what, || {
-            self.look(|inner| {
+            self.inspect(|inner| {
                 inner.updates.get(&id)?.last().filter(|update| update.client_status == status).cloned()
             })
         })
         .await
     }
 
-    /// Asks the agent over its session.
+    /// Sends an HTTP request over the agent's session.
     pub(crate) async fn http(
         &self,
         request: u64,
@@ -344,7 +344,7 @@ impl FakeServer {
         self.send(ServerBody::Http(frame)).await;
         let what = format!("an answer to {target}");
         let answer = crate::eventually(&what, || {
-            self.look(|inner| inner.http.get(&request).filter(|answer| answer.3).cloned())
+            self.inspect(|inner| inner.http.get(&request).filter(|answer| answer.3).cloned())
         });
         let (status, content_type, body, _) = answer.await;
         (status, content_type, String::from_utf8(body).unwrap())

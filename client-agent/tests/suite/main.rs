@@ -20,11 +20,11 @@ mod templates;
 use std::time::{Duration, Instant};
 
 /// How long a test waits for anything.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Waits until nothing is left of what `list` finds. The panic tells what is.
+/// Waits until `list` is empty. On timeout, the panic shows what remains.
 async fn until_none(what: &str, mut list: impl FnMut() -> Vec<String>) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let left = list();
         if left.is_empty() {
@@ -37,7 +37,7 @@ async fn until_none(what: &str, mut list: impl FnMut() -> Vec<String>) {
 
 /// Waits until a condition holds; the text names it in the panic.
 async fn eventually<T>(what: &str, mut holds: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         if let Some(value) = holds() {
             return value;

@@ -1,4 +1,4 @@
-//! Killing the agent, its state and its supervisors: every task runs once, and every end of one is told.
+//! Kills the agent and supervisors and damages the state. Every task must run once, and every exit must be reported.
 
 use std::path::PathBuf;
 
@@ -17,7 +17,7 @@ const LIFE_SHORT_MS: u64 = 45;
 /// Longest life of an agent in the other rounds, ms.
 const LIFE_LONG_MS: u64 = 250;
 
-/// Every start of a task leaves its process number in this file.
+/// Appends the task's pid to a file on every start.
 const NOTE: &str = "echo $$ >> $NOMAD_ALLOC_DIR/data/starts; ";
 
 fn starts(home: &Home, id: AllocId) -> Vec<i32> {
@@ -31,7 +31,7 @@ fn alive(pid: i32) -> bool {
     stat.rsplit(')').next().is_some_and(|rest| !rest.is_empty() && !rest.trim_start().starts_with('Z'))
 }
 
-/// Places a task that notes its start and sleeps for long, and waits for its note.
+/// Places a long-running task and waits until it has recorded its pid.
 async fn place_long(home: &Home, server: &FakeServer, name: &str) -> (AllocId, i32) {
     let job = batch(name, vec![shell("t", &format!("{NOTE} exec sleep 900"))]);
     let id = server.place(&job).await;
@@ -56,7 +56,7 @@ impl Short {
         Short { id, code, again }
     }
 
-    /// Waits for its end, which is told as it was, after as many starts as its restart policy says.
+    /// Waits for the task to end, then checks its reported exit and its number of starts.
     async fn check(&self, home: &Home, server: &FakeServer) {
         let failed = self.code != 0;
         let expected = if failed { ClientStatus::Failed } else { ClientStatus::Complete };
@@ -201,7 +201,7 @@ fn agent_pid() -> i32 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_tidy_end_leaves_tasks_running_too() {
+async fn graceful_shutdown_leaves_tasks_running() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let mut options = home.options(&server);
     options.dev = false;
@@ -241,7 +241,7 @@ async fn an_agent_and_a_supervisor_killed_together_leave_nothing_running() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cancelled_development_agent_takes_its_tasks_along() {
+async fn cancelled_dev_agent_kills_its_tasks() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let cancel = tokio_util::sync::CancellationToken::new();
     let agent = client_agent::start(home.options(&server), cancel.clone()).await.unwrap();

@@ -1,4 +1,4 @@
-//! Services that an allocation stands for, from its start to its end.
+//! Service registration over an allocation's lifetime.
 
 use model::ClientStatus;
 use model::job::{Service, ServiceCheck};
@@ -10,7 +10,7 @@ use crate::fake_server::FakeServer;
 use crate::jobs::{batch, shell};
 
 #[tokio::test]
-async fn services_stand_while_their_allocation_runs() {
+async fn services_are_registered_while_the_allocation_runs() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mut job = (*batch("stands", vec![shell("main", "sleep 600")])).clone();

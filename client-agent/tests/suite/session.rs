@@ -19,8 +19,8 @@ async fn a_node_registers_and_keeps_its_identity() {
     let agent = home.agent(&server).await;
     let id = server.node_id().await;
     assert_eq!(agent.node_id(), id);
-    eventually("heartbeats", || server.look(|inner| (inner.heartbeats > 3).then_some(()))).await;
-    server.look(|inner| {
+    eventually("heartbeats", || server.inspect(|inner| (inner.heartbeats > 3).then_some(()))).await;
+    server.inspect(|inner| {
         let node = &inner.nodes[&id];
         assert_eq!(node.attributes["driver.raw_exec"], "1");
         assert!(node.computed_class.starts_with("v1:"));
@@ -28,9 +28,9 @@ async fn a_node_registers_and_keeps_its_identity() {
     agent.shutdown().await;
     drop(agent);
     let again = home.agent(&server).await;
-    eventually("a second session", || server.look(|inner| (inner.sessions == 2).then_some(()))).await;
+    eventually("a second session", || server.inspect(|inner| (inner.sessions == 2).then_some(()))).await;
     assert_eq!(again.node_id(), id);
-    server.look(|inner| assert_eq!((inner.nodes.len(), inner.secrets.len()), (1, 1)));
+    server.inspect(|inner| assert_eq!((inner.nodes.len(), inner.secrets.len()), (1, 1)));
     again.shutdown().await;
 }
 
@@ -47,12 +47,12 @@ async fn a_mock_job_runs_and_its_job_is_sent_once() {
     assert_eq!(kinds, ["Received", "Task Setup", "Started", "Terminated"]);
     let second = server.place(&job).await;
     server.until(second, ClientStatus::Complete).await;
-    server.look(|inner| assert_eq!(inner.jobs_sent, 1));
+    server.inspect(|inner| assert_eq!(inner.jobs_sent, 1));
     agent.shutdown().await;
 }
 
 #[tokio::test]
-async fn an_older_set_is_dropped_and_absence_forgets() {
+async fn older_set_is_ignored_and_omitted_allocation_is_removed() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let job = batch("mock", vec![task("main", "mock_driver", json!({"run_for": "1h"}))]);
@@ -71,7 +71,7 @@ async fn an_older_set_is_dropped_and_absence_forgets() {
 }
 
 #[tokio::test]
-async fn updates_are_kept_until_they_are_taken() {
+async fn updates_are_resent_until_acknowledged() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     server.node_id().await;
@@ -80,7 +80,7 @@ async fn updates_are_kept_until_they_are_taken() {
     let id = server.place(&job).await;
     eventually("the update waits", || (agent.stats().updates_waiting == 1).then_some(())).await;
     server.cut().await;
-    eventually("a new session", || server.look(|inner| (inner.sessions >= 2).then_some(()))).await;
+    eventually("a new session", || server.inspect(|inner| (inner.sessions >= 2).then_some(()))).await;
     server.change(|inner| inner.ack_error.clear());
     server.until(id, ClientStatus::Complete).await;
     eventually("nothing waits", || (agent.stats().updates_waiting == 0).then_some(())).await;
@@ -94,17 +94,17 @@ async fn another_cluster_is_refused() {
     eventually("a session", || agent.stats().connected.then_some(())).await;
     agent.shutdown().await;
     drop(agent);
-    let before = server.look(|inner| inner.heartbeats);
+    let before = server.inspect(|inner| inner.heartbeats);
     server.change(|inner| inner.cluster = "another".into());
     let agent = home.agent(&server).await;
-    eventually("a second hello", || server.look(|inner| (inner.sessions >= 2).then_some(()))).await;
+    eventually("a second hello", || server.inspect(|inner| (inner.sessions >= 2).then_some(()))).await;
     tokio::time::timeout(
         Duration::from_millis(300),
         eventually("never", || agent.stats().connected.then_some(())),
     )
     .await
     .unwrap_err();
-    server.look(|inner| assert!(inner.heartbeats <= before + 1));
+    server.inspect(|inner| assert!(inner.heartbeats <= before + 1));
     agent.shutdown().await;
 }
 

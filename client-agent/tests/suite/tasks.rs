@@ -16,7 +16,7 @@ fn kinds(state: &model::TaskState) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_task_is_told_that_it_writes_too_much() {
+async fn exceeding_ephemeral_disk_adds_an_event() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let options = client_agent::Options { disk_look_ms: 20, ..home.options(&server) };
     let agent = client_agent::start(options, tokio_util::sync::CancellationToken::new()).await.unwrap();
@@ -33,7 +33,7 @@ async fn a_task_is_told_that_it_writes_too_much() {
 }
 
 #[tokio::test]
-async fn commands_run_and_say_how_they_ended() {
+async fn commands_report_their_exit_status() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let fine =
@@ -65,7 +65,7 @@ async fn commands_run_and_say_how_they_ended() {
 }
 
 #[tokio::test]
-async fn a_batch_group_gets_its_time_and_no_more() {
+async fn max_run_duration_stops_a_batch_group() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mut tidy = shell("tidy", "exit 0");
@@ -84,7 +84,7 @@ async fn a_batch_group_gets_its_time_and_no_more() {
 }
 
 #[tokio::test]
-async fn a_stop_asks_and_then_takes_the_whole_tree() {
+async fn stop_signals_then_kills_the_process_tree() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mark = format!("30{}", std::process::id());
@@ -106,7 +106,7 @@ async fn a_stop_asks_and_then_takes_the_whole_tree() {
 }
 
 #[tokio::test]
-async fn a_polite_task_is_asked_with_its_own_signal() {
+async fn stop_uses_the_configured_kill_signal() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mut polite = shell("t", "trap 'exit 7' USR1; while :; do sleep 0.02; done");
@@ -115,14 +115,14 @@ async fn a_polite_task_is_asked_with_its_own_signal() {
     server.until(id, ClientStatus::Running).await;
     server.stop(id);
     let update = server.until(id, ClientStatus::Complete).await;
-    // Before the shell has set its trap the signal ends it; both are how it ended by that signal.
+    // The signal may arrive before the shell sets its trap. Either exit code shows that it was sent.
     let code = update.task_states["t"].events[4].exit_code;
     assert!(code == 7 || code == 138, "exit code {code}");
     agent.shutdown().await;
 }
 
 #[tokio::test]
-async fn hooks_run_in_order_and_the_environment_is_told() {
+async fn hooks_run_in_order_with_their_environment() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let hook = |hook: &str| Some(TaskLifecycle { hook: hook.into(), sidecar: false });
@@ -146,7 +146,7 @@ async fn hooks_run_in_order_and_the_environment_is_told() {
 }
 
 #[tokio::test]
-async fn a_failed_task_takes_its_siblings_along() {
+async fn failed_task_kills_its_siblings() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let job = batch("siblings", vec![shell("bad", "sleep 0.1; exit 1"), shell("good", "sleep 600")]);
@@ -181,7 +181,8 @@ async fn health_is_judged_once_in_a_deployment() {
     };
     let (well, ill) = (deploy(service("well", "sleep 600")), deploy(service("ill", "exit 1")));
     let decided = |id| {
-        server.look(|inner| inner.updates.get(&id)?.iter().find(|update| update.healthy.is_some()).cloned())
+        server
+            .inspect(|inner| inner.updates.get(&id)?.iter().find(|update| update.healthy.is_some()).cloned())
     };
     let update = eventually("healthy", || decided(well)).await;
     let started = update.task_states["t"].started_at_ns;
@@ -221,7 +222,7 @@ async fn output_rotates_and_users_are_switched() {
 }
 
 #[tokio::test]
-async fn a_successor_waits_for_what_it_takes_the_place_of() {
+async fn successor_waits_for_its_predecessor() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mut slow = shell("t", "trap 'sleep 0.5; exit 0' INT; while true; do sleep 0.05; done");
@@ -249,7 +250,7 @@ async fn a_successor_waits_for_what_it_takes_the_place_of() {
 }
 
 #[tokio::test]
-async fn without_servers_a_job_that_says_so_is_stopped() {
+async fn stop_on_client_after_stops_a_disconnected_allocation() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     let mark = format!("32{}", std::process::id());
@@ -273,7 +274,7 @@ async fn without_servers_a_job_that_says_so_is_stopped() {
     agent.shutdown().await;
 }
 
-/// What the kernel lets a process run on.
+/// A process's CPU affinity.
 fn allowed(pid: i32) -> String {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("Cpus_allowed_list:"));

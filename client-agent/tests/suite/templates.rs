@@ -11,7 +11,7 @@ use crate::eventually;
 use crate::fake_server::FakeServer;
 use crate::jobs::{batch, shell};
 
-/// A file `local/NAME` that changes with the variable `app`; nothing is put off.
+/// A template for `local/NAME` that follows the variable `app` without delay.
 fn template(name: &str, text: &str, mode: &str) -> Template {
     Template {
         embedded_tmpl: text.to_owned(),
@@ -33,7 +33,7 @@ fn told(server: &FakeServer, id: model::AllocId) -> Vec<String> {
 }
 
 /// Waits for a task's event.
-async fn until_told(server: &FakeServer, id: model::AllocId, text: &str) -> Vec<String> {
+async fn until_event(server: &FakeServer, id: model::AllocId, text: &str) -> Vec<String> {
     let what = format!("the task is told {text:?}");
     eventually(&what, || Some(told(server, id)).filter(|told| told.iter().any(|told| told.contains(text))))
         .await
@@ -63,7 +63,7 @@ async fn a_task_waits_for_its_data_and_follows_it() {
         shell("t", "trap 'echo told > local/told' USR1; touch local/ready; while true; do sleep 0.05; done");
     let job = batch("follows", vec![with(task, vec![signal, script, template("noop", KEY, "noop")])]);
     let id = server.place(&job).await;
-    let told = until_told(&server, id, "Missing").await;
+    let told = until_event(&server, id, "Missing").await;
     assert_eq!(told.last().unwrap(), "Template: Missing: nomad.var.block(app@default.global)");
     server.write("app", "key", "one").await;
     server.until(id, ClientStatus::Running).await;
@@ -74,21 +74,23 @@ async fn a_task_waits_for_its_data_and_follows_it() {
     for (name, text) in [("noop", "two"), ("seen", "two"), ("told", "told\n")] {
         until_written(local.join(name), text).await;
     }
-    until_told(&server, id, "Signaling: Template re-rendered").await;
-    until_told(&server, id, "Template successfully ran script /bin/sh").await;
+    until_event(&server, id, "Signaling: Template re-rendered").await;
+    until_event(&server, id, "Template successfully ran script /bin/sh").await;
     assert_eq!(server.task(id, "t").unwrap().restarts, 0);
-    // A session with another server begins with all questions, and goes on telling.
+    // A new session resends all queries and keeps receiving changes.
     server.cut().await;
     eventually("the agent asks again", || {
-        server.look(|inner| (inner.sessions == 2 && !inner.questions.is_empty()).then_some(()))
+        server.inspect(|inner| (inner.sessions == 2 && !inner.questions.is_empty()).then_some(()))
     })
     .await;
     server.write("app", "key", "three").await;
     until_written(local.join("noop"), "three").await;
     server.stop(id);
     server.until(id, ClientStatus::Complete).await;
-    eventually("nothing is asked any more", || server.look(|inner| inner.questions.is_empty().then_some(())))
-        .await;
+    eventually("nothing is asked any more", || {
+        server.inspect(|inner| inner.questions.is_empty().then_some(()))
+    })
+    .await;
     agent.shutdown().await;
 }
 
@@ -104,13 +106,13 @@ async fn a_changed_file_restarts_its_task_with_its_variables() {
     until_written(seen.clone(), "one\n").await;
     server.write("app", "key", "two").await;
     until_written(seen, "one\ntwo\n").await;
-    let told = until_told(&server, id, "Template with change_mode restart re-rendered").await;
+    let told = until_event(&server, id, "Template with change_mode restart re-rendered").await;
     assert!(!told.iter().any(|told| told.contains("Missing")), "{told:?}");
     agent.shutdown().await;
 }
 
 #[tokio::test]
-async fn a_template_that_is_wrong_ends_its_task() {
+async fn invalid_template_fails_its_task() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;
     for (name, text, why) in [
@@ -133,7 +135,7 @@ async fn a_template_that_is_wrong_ends_its_task() {
 }
 
 #[tokio::test]
-async fn an_older_server_is_asked_nothing_and_a_newer_one_everything() {
+async fn queries_wait_for_a_server_that_supports_them() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     server.change(|inner| inner.old = true);
     let agent = home.agent(&server).await;
@@ -141,8 +143,8 @@ async fn an_older_server_is_asked_nothing_and_a_newer_one_everything() {
     let job = batch("waits", vec![with(shell("t", "exit 0"), vec![template("out", KEY, "noop")])]);
     let id = server.place(&job).await;
     server.until(plain, ClientStatus::Complete).await;
-    until_told(&server, id, "Missing").await;
-    assert!(server.look(|inner| inner.questions.is_empty()));
+    until_event(&server, id, "Missing").await;
+    assert!(server.inspect(|inner| inner.questions.is_empty()));
     server.write("app", "key", "one").await;
     server.change(|inner| inner.old = false);
     server.cut().await;

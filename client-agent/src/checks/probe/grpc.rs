@@ -1,4 +1,4 @@
-//! The health protocol of gRPC: one question, `grpc.health.v1.Health/Check`, whose messages have a single field each.
+//! The gRPC health protocol, `grpc.health.v1.Health/Check`. Request and response have one field each.
 
 use bytes::{BufMut, Bytes, BytesMut};
 use http::{HeaderMap, Request};
@@ -13,14 +13,14 @@ use crate::services::CheckSpec;
 /// First byte of a message that is not compressed; its length follows in four bytes.
 const PLAIN: u8 = 0;
 const PREFIX_BYTES: usize = 5;
-/// Tag of the only field: the service's name in the question, its status in the answer.
+/// Tag of the only field: the service name in the request, the status in the response.
 const NAME_TAG: u8 = 0x0a;
 const STATUS_TAG: u8 = 0x08;
-/// Names of the statuses; the second is the good one.
+/// Status names by enum value.
 const STATUSES: [&str; 4] = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 const SERVING: usize = 1;
 
-/// Asks the server whether the service, or all of it, is served.
+/// Checks the named service, or the whole server if the name is empty.
 pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let (authority, service) = (authority(spec), &spec.check.grpc_service);
     let encrypted = spec.check.grpc_use_tls;
@@ -33,7 +33,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let (mut sender, connection) =
         http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.map_err(failed)?;
     let _connection = AbortOnDropHandle::new(tokio::spawn(async move {
-        // What goes wrong with it is told by the request.
+        // Connection errors surface in the request.
         let _ = connection.await;
     }));
     let scheme = if encrypted { "https" } else { "http" };
@@ -57,7 +57,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     }
 }
 
-/// What the server says instead of an answer, as Go's clients spell it.
+/// Converts a gRPC error status into the message of Go's client.
 fn refusal(headers: &HeaderMap) -> Result<(), String> {
     match tonic::Status::from_header_map(headers) {
         Some(status) if status.code() != tonic::Code::Ok => {
@@ -72,7 +72,7 @@ fn question(service: &str) -> Bytes {
     if !service.is_empty() {
         message.put_u8(NAME_TAG);
         let mut length = service.len();
-        // Seven bits a byte, the lowest first.
+        // Encode the length as a varint.
         while length >= 0x80 {
             message.put_u8((length & 0x7f) as u8 | 0x80);
             length >>= 7;
@@ -87,7 +87,7 @@ fn question(service: &str) -> Bytes {
     framed.freeze()
 }
 
-/// The status in an answer. One that is 0 is left out by its sender.
+/// Decodes the status. Protobuf omits the field when it is 0.
 fn status(answer: &[u8]) -> usize {
     match answer.get(PREFIX_BYTES..) {
         Some([STATUS_TAG, status, ..]) => usize::from(*status),

@@ -1,4 +1,4 @@
-//! A request over HTTP, encrypted or not. A redirection is an answer like any other: it is not followed.
+//! HTTP and HTTPS checks. Redirects are not followed.
 
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Method, Request, Uri};
@@ -12,7 +12,7 @@ use super::super::status::Status;
 use super::{Answer, OUTPUT_BYTES, Stream, authority, connect, tls};
 use crate::services::CheckSpec;
 
-/// Sends one request and judges its answer.
+/// Sends one request and maps the response to a status.
 pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let authority = authority(spec);
     let check = &spec.check;
@@ -30,7 +30,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let (mut sender, connection) =
         http1::handshake(TokioIo::new(stream)).await.map_err(|error| fault(&error))?;
     let _connection = AbortOnDropHandle::new(tokio::spawn(async move {
-        // What goes wrong with it is told by the request.
+        // Connection errors surface in the request.
         let _ = connection.await;
     }));
     let request = request(spec, method, path, &authority).map_err(|error| fault(&error))?;
@@ -38,7 +38,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let status_code = response.status().as_u16();
     let status = match status_code {
         ..400 => Status::Success,
-        // Consul's agents take a service that has too much to do for one that is still of use.
+        // Consul treats 429 as a warning.
         429 if spec.of_consul => Status::Warning,
         _ => Status::Failure,
     };
@@ -49,7 +49,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     Ok(Answer { status, status_code, output: String::from_utf8_lossy(&body).into_owned() })
 }
 
-/// As much of an answer as is kept.
+/// Reads the body up to the output limit.
 async fn beginning(mut body: Incoming) -> Vec<u8> {
     let mut kept = Vec::new();
     while kept.len() < OUTPUT_BYTES
@@ -61,7 +61,7 @@ async fn beginning(mut body: Incoming) -> Vec<u8> {
     kept
 }
 
-/// `GET` as Go's errors spell it.
+/// Capitalizes a method as Go's errors do: `Get`.
 fn title(method: &str) -> String {
     let lower = method.to_lowercase();
     let mut chars = lower.chars();
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn answers_are_told_apart() {
+    async fn responses_map_to_check_statuses() {
         let cases = [
             ("200 OK", "well", Status::Success, "nomad: http ok"),
             ("204 No Content", "", Status::Success, ""),

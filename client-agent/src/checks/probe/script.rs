@@ -1,4 +1,4 @@
-//! A command that is run beside a task, as `alloc exec` does it: its exit code is the answer.
+//! Script checks: runs a command inside a task, like `alloc exec`, and uses its exit code.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use model::AllocId;
 
 use super::super::status::Status;
 use super::{Answer, OUTPUT_BYTES};
-use crate::directory::Directory;
+use crate::alloc_registry::AllocRegistry;
 use crate::driver::{Drivers, ExecCommand};
 use crate::exec::finish;
 use crate::host::Host;
@@ -14,17 +14,17 @@ use crate::services::CheckSpec;
 use crate::task::config::{TaskSite, task_config};
 use crate::task::interpolate::Variables;
 
-/// The tasks of one allocation, for commands beside them.
-pub(crate) struct Tasks {
+/// Everything needed to run a command in one allocation's tasks.
+pub(crate) struct ScriptTargets {
     pub(crate) alloc: AllocId,
-    pub(crate) directory: Arc<Directory>,
+    pub(crate) registry: Arc<AllocRegistry>,
     pub(crate) drivers: Drivers,
     pub(crate) host: Arc<Host>,
 }
 
-/// Runs the check's command. 0 is well, 1 a warning, everything else a failure.
-pub(super) async fn ask(spec: &CheckSpec, tasks: &Tasks) -> Result<Answer, String> {
-    let listing = tasks.directory.get(tasks.alloc).ok_or("the allocation is gone")?;
+/// Exit code 0 passes, 1 is a warning, and any other fails.
+pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Result<Answer, String> {
+    let listing = tasks.registry.get(tasks.alloc).ok_or("the allocation is gone")?;
     let site = TaskSite::of(&listing, &spec.task);
     let driver = tasks.drivers.get(&site.task.driver);
     let driver = driver.ok_or_else(|| format!("there is no task {:?} to run the command in", spec.task))?;

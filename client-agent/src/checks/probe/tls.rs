@@ -1,4 +1,4 @@
-//! Encryption for checks: the machine's own authorities decide, unless a check wants no certificate looked at.
+//! TLS for checks. Certificates are verified against the host's trust store unless the check disables that.
 
 use std::sync::{Arc, OnceLock};
 
@@ -14,10 +14,10 @@ use tokio_rustls::client::TlsStream;
 
 use crate::services::CheckSpec;
 
-/// The machine's authorities; they are read once.
+/// The host's trust store, loaded once.
 static AUTHORITIES: OnceLock<Arc<Verifier>> = OnceLock::new();
 
-/// Encrypts a connection. `protocol` is the one that will be spoken, as the handshake names it.
+/// Performs the TLS handshake. `protocol` is the ALPN name.
 pub(super) async fn wrap(
     stream: TcpStream,
     spec: &CheckSpec,
@@ -26,10 +26,10 @@ pub(super) async fn wrap(
     let asked = &spec.check.tls_server_name;
     let name = if asked.is_empty() { &spec.address } else { asked };
     let server = ServerName::try_from(name.clone())
-        .map_err(|_| format!("tls: {name:?} can be no name of a server"))?;
+        .map_err(|_| format!("tls: {name:?} is not a valid server name"))?;
     let mut config = config(spec.check.tls_skip_verify).map_err(|error| format!("tls: {error}"))?;
     config.alpn_protocols = vec![protocol.to_vec()];
-    // A certificate that has run out meanwhile has to be noticed.
+    // Session resumption would hide a certificate that has expired since.
     config.resumption = Resumption::disabled();
     let connected = TlsConnector::from(Arc::new(config)).connect(server, stream).await;
     connected.map_err(|error| format!("tls: {error}"))
@@ -50,7 +50,7 @@ fn config(any_certificate: bool) -> Result<ClientConfig, Error> {
     Ok(config.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth())
 }
 
-/// `tls_skip_verify`: whose certificate it is does not matter, only that the server holds its key.
+/// `tls_skip_verify`: accepts any certificate whose key the server holds.
 #[derive(Debug)]
 struct AnyCertificate(Arc<CryptoProvider>);
 

@@ -1,6 +1,6 @@
-//! What people can do about an image that cannot be downloaded, told behind the engine's own words.
+//! Appends advice to the engine's error for a failed image pull.
 
-/// Parts of what engines say, and what each means. The first that fits is told.
+/// Substrings of engine errors and the advice for each. The first match wins.
 const ADVICE: &[(&[&str], &str)] = &[
     (
         &["docker login"],
@@ -29,7 +29,7 @@ const ADVICE: &[(&[&str], &str)] = &[
     ),
     (
         &["http response to https client"],
-        "the registry speaks no TLS; the engine accepts that from its `insecure-registries`",
+        "the registry does not use TLS; add it to the engine's `insecure-registries`",
     ),
     (
         &[
@@ -45,7 +45,7 @@ const ADVICE: &[(&[&str], &str)] = &[
     (&["no progress for"], "the registry has stopped sending; is it overloaded?"),
 ];
 
-/// The reason with advice behind it, where there is any.
+/// Returns the error with any matching advice appended.
 pub(super) fn advised(why: &str) -> String {
     let lower = why.to_lowercase();
     let found = ADVICE.iter().find(|(parts, _)| parts.iter().any(|part| lower.contains(part)));
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_that_fits_is_told() {
+    fn first_matching_advice_is_appended() {
         let told = advised(
             "Get \"http://127.0.0.1:5000/v2/\": dial tcp 127.0.0.1:5000: connect: connection refused",
         );

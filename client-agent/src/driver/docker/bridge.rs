@@ -1,4 +1,4 @@
-//! The engine's network that groups with a bridge network live in: its usual one, or the one that the operator names.
+//! The Docker network for `mode = "bridge"`: the default one, or the one that the operator configures.
 
 use std::collections::HashMap;
 
@@ -10,14 +10,14 @@ use super::container::some;
 use super::engine::status;
 use crate::options::BridgeNetwork;
 
-/// The engine's usual network.
-const USUAL: &str = "default";
+/// The engine's default network.
+const DEFAULT_NETWORK: &str = "default";
 
-/// Sees that the network is there and gives its name.
+/// Ensures that the network exists and returns its name.
 pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> Result<String, Error> {
     let name = &asked.name;
     if name.is_empty() {
-        return Ok(USUAL.to_owned());
+        return Ok(DEFAULT_NETWORK.to_owned());
     }
     match client.inspect_network(name, None::<InspectNetworkOptions>).await {
         Ok(_) => return Ok(name.clone()),
@@ -32,13 +32,13 @@ pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> 
     let request = NetworkCreateRequest {
         name: name.clone(),
         driver: Some("bridge".to_owned()),
-        // The machine's device has the same name, as operators expect it of Nomad.
+        // Give the host's bridge device the same name, as Nomad does.
         options: Some(HashMap::from([("com.docker.network.bridge.name".to_owned(), name.clone())])),
         ipam,
         ..NetworkCreateRequest::default()
     };
     match client.create_network(request).await {
-        // Another allocation was faster.
+        // 409: another allocation has just created the network.
         Err(error) if status(&error) != Some(409) => Err(error),
         _ => Ok(name.clone()),
     }

@@ -1,20 +1,20 @@
-//! Which capabilities a container has: Docker's own, less what the operator denies and the job drops, and what it adds.
+//! Computes a container's capabilities from Docker's defaults, `allow_caps`, `cap_add` and `cap_drop`.
 
 use super::container::{ContainerError, refused};
 use super::settings::Settings;
-use crate::driver::capabilities::{Asked, USUAL};
+use crate::driver::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
 use crate::driver::config::ConfigReader;
 
-/// As the engine is told.
+/// The capability lists sent to the engine.
 pub(super) struct Capabilities {
     pub(super) add: Vec<String>,
     pub(super) drop: Vec<String>,
 }
 
 pub(super) fn of_task(reader: &ConfigReader, settings: &Settings) -> Result<Capabilities, ContainerError> {
-    // Docker gives this one too, where the operator allows it.
-    let own = [USUAL, &["net_raw"]].concat();
-    match Asked::read(reader)?.granted(&own, &settings.allow_caps) {
+    // Docker's defaults also include `net_raw`, if the operator allows it.
+    let own = [DEFAULT_CAPABILITIES, &["net_raw"]].concat();
+    match CapabilityRequest::read(reader)?.granted(&own, &settings.allow_caps) {
         Ok(granted) => Ok(Capabilities {
             add: granted.iter().map(|name| name.to_ascii_uppercase()).collect(),
             drop: vec!["ALL".to_owned()],
@@ -36,7 +36,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left() {
+    fn capabilities_follow_allow_add_and_drop() {
         let usual = added(json!({})).unwrap();
         assert!(usual.contains("CHOWN") && !usual.contains("NET_RAW"));
         assert_eq!(added(json!({"cap_drop": ["all"], "cap_add": ["CAP_CHOWN"]})).unwrap(), "CHOWN");

@@ -1,4 +1,4 @@
-//! Commands that people run inside a container.
+//! Runs `alloc exec` commands in a container.
 
 use std::io;
 
@@ -17,7 +17,6 @@ use super::engine::{Engine, explain};
 use crate::driver::{ExecCommand, HandleError};
 use crate::exec::{ExecChild, ExecProcess, Inlet, InputLine};
 
-/// Output that waits for its reader, bytes.
 const BUFFER_BYTES: usize = 64 << 10;
 
 struct Command {
@@ -41,7 +40,7 @@ pub(super) async fn start(
     exec: ExecCommand,
 ) -> Result<ExecProcess, HandleError> {
     let failed = |error: bollard::errors::Error| HandleError(explain(&error));
-    let client = engine.patient().map_err(failed)?;
+    let client = engine.long_poll_client().map_err(failed)?;
     let options = CreateExecOptions {
         attach_stdin: Some(true),
         attach_stdout: Some(true),
@@ -55,7 +54,7 @@ pub(super) async fn start(
     let StartExecResults::Attached { output, input } =
         client.start_exec(&id, Some(options)).await.map_err(failed)?
     else {
-        return Err(HandleError("the Docker engine runs the command without its output".to_owned()));
+        return Err(HandleError("the Docker engine did not attach the command's output".to_owned()));
     };
     let (stdout_end, stdout) = duplex(BUFFER_BYTES);
     let (stderr_end, stderr) = duplex(BUFFER_BYTES);
@@ -94,7 +93,7 @@ async fn carry(
 impl ExecChild for Command {
     fn wait(&mut self) -> BoxFuture<'_, i64> {
         async move {
-            // The output ends with the command. An earlier wait may have seen that already.
+            // The output stream closes when the command exits. An earlier call may already have awaited it.
             if !self.carrying.is_finished() {
                 let _ = (&mut self.carrying).await;
             }
@@ -105,13 +104,13 @@ impl ExecChild for Command {
     }
 
     fn kill(&self) {
-        // The engine has no request for that; it tells the command's number on this machine.
+        // The engine cannot kill an exec, but it reports the command's host pid.
         let (client, id) = (self.client.clone(), self.id.clone());
         tokio::spawn(async move {
             let Ok(found) = client.inspect_exec(&id).await else { return };
             let pid = found.pid.and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 1);
             if let Some(pid) = pid.filter(|_| found.running == Some(true)) {
-                // It may have ended meanwhile.
+                // The command may already have exited.
                 let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
             }
         });
@@ -120,7 +119,8 @@ impl ExecChild for Command {
 
 impl Drop for Command {
     fn drop(&mut self) {
-        // The engine lets a command go on that has lost its listener. Outside of the runtime the agent is ending.
+        // The engine keeps a command running after its client disconnects. Without a runtime the agent is exiting
+        // anyway.
         if !self.carrying.is_finished() && tokio::runtime::Handle::try_current().is_ok() {
             self.kill();
         }
@@ -142,7 +142,7 @@ impl Inlet for Input {
         async move {
             let Some(mut to) = self.to.take() else { return };
             if self.tty {
-                // A terminal that is gone needs no end of input.
+                // The terminal may already be closed.
                 let _ = to.write_all(self.line.end_of_input()).await;
                 self.to = Some(to);
             } else {
@@ -155,7 +155,7 @@ impl Inlet for Input {
     fn resize(&mut self, height: u16, width: u16) -> BoxFuture<'_, ()> {
         async move {
             let options = ResizeExecOptions { h: i32::from(height), w: i32::from(width) };
-            // A terminal that refuses its size still works.
+            // A failed resize is harmless.
             let _ = self.client.resize_exec(&self.id, options).await;
         }
         .boxed()

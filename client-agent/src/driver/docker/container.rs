@@ -1,5 +1,5 @@
-//! What the engine is told of a task: the container's whole description, made of the job's options, the operator's
-//! settings and what the task was given. Pure.
+//! Builds the container creation request from the job's options, the operator's settings and the task's resources.
+//! Pure.
 
 use std::collections::HashMap;
 
@@ -18,7 +18,7 @@ const MIB: i64 = 1 << 20;
 /// Period of the hard limit for CPU, µs.
 const CPU_PERIOD_US: i64 = 100_000;
 
-/// Why a container cannot be described; the text is for people.
+/// A user-facing error in a container's configuration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum ContainerError {
     #[error(transparent)]
@@ -31,7 +31,7 @@ pub(super) fn refused<T>(why: impl Into<String>) -> Result<T, ContainerError> {
     Err(ContainerError::Refused(why.into()))
 }
 
-/// Something that is only there when it says something.
+/// Maps a default value to `None`.
 pub(super) fn some<T: Default + PartialEq>(value: T) -> Option<T> {
     Some(value).filter(|value| *value != T::default())
 }
@@ -73,7 +73,7 @@ pub(super) fn describe(
     })
 }
 
-/// Also a single text, as the engine takes it.
+/// Accepts a single string too, as the engine does.
 fn entrypoint(options: &Options) -> Result<Option<Vec<String>>, ConfigError> {
     match options.reader.texts("entrypoint") {
         Ok(words) => Ok(some(words)),
@@ -81,7 +81,7 @@ fn entrypoint(options: &Options) -> Result<Option<Vec<String>>, ConfigError> {
     }
 }
 
-/// What the task says, or else its group.
+/// The task's value, or the group's if the task has none.
 fn or(of_task: Vec<String>, of_group: &[String]) -> Vec<String> {
     if of_task.is_empty() { of_group.to_vec() } else { of_task }
 }
@@ -182,7 +182,7 @@ fn limits(
         if hard_mb > given.memory_mb { (hard_mb, given.memory_mb) } else { (given.memory_mb, 0) };
     if limit_mb > 0 {
         host.memory = Some(limit_mb.saturating_mul(MIB));
-        // The same with swap: none of it is used.
+        // An equal limit for memory plus swap disables swap.
         host.memory_swap = host.memory;
         host.memory_reservation = some(reserved_mb.saturating_mul(MIB));
     }
@@ -202,7 +202,7 @@ fn limits(
         };
         let all = std::thread::available_parallelism().map_or(1, |count| count.get() as i64);
         host.cpu_period = Some(period);
-        // The kernel takes nothing below a millisecond.
+        // The kernel's minimum quota is one millisecond.
         let share = period.saturating_mul(all).saturating_mul(given.cpu_shares) / node_mhz;
         host.cpu_quota = Some(share.max(1_000));
     }
@@ -238,7 +238,7 @@ fn log_config(options: &Options, settings: &Settings) -> HostConfigLogConfig {
     };
     let driver = if driver.is_empty() { "json-file".to_owned() } else { driver };
     if matches!(driver.as_str(), "json-file" | "local") {
-        // What is printed while the agent is away waits in these files; without a limit they fill the disk.
+        // The engine's log files buffer output while the agent is down. Without a limit they would fill the disk.
         config.entry("max-file".to_owned()).or_insert_with(|| "3".to_owned());
         config.entry("max-size".to_owned()).or_insert_with(|| "10m".to_owned());
     }

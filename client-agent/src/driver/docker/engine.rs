@@ -1,4 +1,4 @@
-//! The engine's API over its socket. The engine may come later than the agent and may go away at any time.
+//! A client for the Docker engine, which may start after the agent and may restart at any time.
 
 use std::time::Duration;
 
@@ -13,14 +13,12 @@ use futures::StreamExt;
 
 use super::labels::{ALLOC_ID, NODE_ID};
 
-/// Time for an answer.
-const PATIENCE_SECONDS: u64 = 120;
-/// For answers that come when a container ends.
+const TIMEOUT_SECONDS: u64 = 120;
+/// Timeout for requests that last until a container exits.
 const ENDLESS_SECONDS: u64 = 10 * 365 * 24 * 3600;
-/// Pause before an engine that is away is asked again.
 pub(super) const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// How long an engine may be away, as it is while it is restarted, before what needs it fails.
-const AWAY_PATIENCE: Duration = Duration::from_secs(20);
+/// How long requests are retried while the engine is unreachable, for example during its restart.
+const UNAVAILABLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The engine behind one socket.
 #[derive(Debug, Clone)]
@@ -28,7 +26,7 @@ pub(super) struct Engine {
     socket: String,
 }
 
-/// What an error means to people: the engine's own words where it has said something.
+/// A user-facing message for an error, quoting the engine if it responded.
 pub(super) fn explain(error: &Error) -> String {
     match error {
         Error::DockerResponseServerError { message, .. } => format!("Error response from daemon: {message}"),
@@ -48,7 +46,7 @@ pub(super) fn explain(error: &Error) -> String {
     }
 }
 
-/// The status that the engine answered with; `None` when it has not answered.
+/// The HTTP status; `None` if the engine did not respond.
 pub(super) fn status(error: &Error) -> Option<u16> {
     match error {
         Error::DockerResponseServerError { status_code, .. } => Some(*status_code),
@@ -56,16 +54,16 @@ pub(super) fn status(error: &Error) -> Option<u16> {
     }
 }
 
-/// Asks again for as long as no engine answers, within limits. Whatever an engine answers settles it.
-pub(super) async fn patiently<T, Answer>(ask: impl Fn() -> Answer) -> Result<T, Error>
+/// Retries while the engine is unreachable, up to `UNAVAILABLE_TIMEOUT`. Any response is final.
+pub(super) async fn with_retry<T, Answer>(ask: impl Fn() -> Answer) -> Result<T, Error>
 where
     Answer: Future<Output = Result<T, Error>>,
 {
-    let deadline = tokio::time::Instant::now() + AWAY_PATIENCE;
+    let deadline = tokio::time::Instant::now() + UNAVAILABLE_TIMEOUT;
     loop {
         match ask().await {
             Err(error) if status(&error).is_none() && tokio::time::Instant::now() < deadline => {
-                tracing::debug!(error = explain(&error), "the engine is away");
+                tracing::debug!(error = explain(&error), "the Docker engine is unreachable");
             }
             settled => return settled,
         }
@@ -73,22 +71,22 @@ where
     }
 }
 
-/// What became of a container.
+/// The final state of a container.
 #[derive(Debug, Default)]
 pub(super) struct End {
-    /// Its last description; `None` when it has been removed.
+    /// `None` if the container has been removed.
     pub(super) container: Option<ContainerInspectResponse>,
-    /// It ended while the engine was away.
+    /// The container exited while the engine was unreachable.
     pub(super) unseen: bool,
 }
 
 /// A container of this node.
 #[derive(Debug, Clone)]
-pub(super) struct Found {
+pub(super) struct ListedContainer {
     pub(super) id: String,
-    /// The allocation that its label names.
+    /// The allocation id from the container's label.
     pub(super) alloc: String,
-    /// When it was made, seconds since 1970.
+    /// Creation time, seconds since 1970.
     pub(super) created_s: i64,
 }
 
@@ -97,18 +95,18 @@ impl Engine {
         Engine { socket: socket.to_owned() }
     }
 
-    /// A client for answers that come soon. An error when the socket is not there.
+    /// A client with the normal timeout. Fails if the socket does not exist.
     pub(super) fn client(&self) -> Result<Docker, Error> {
-        Docker::connect_with_unix(&self.socket, PATIENCE_SECONDS, API_DEFAULT_VERSION)
+        Docker::connect_with_unix(&self.socket, TIMEOUT_SECONDS, API_DEFAULT_VERSION)
     }
 
-    /// A client for answers that may take as long as a container runs.
-    pub(super) fn patient(&self) -> Result<Docker, Error> {
+    /// A client for requests that last as long as a container runs.
+    pub(super) fn long_poll_client(&self) -> Result<Docker, Error> {
         Docker::connect_with_unix(&self.socket, ENDLESS_SECONDS, API_DEFAULT_VERSION)
     }
 
     /// Containers that carry this node's label; of one allocation, or of all when `alloc` is empty.
-    pub(super) async fn containers(&self, node: &str, alloc: &str) -> Result<Vec<Found>, Error> {
+    pub(super) async fn containers(&self, node: &str, alloc: &str) -> Result<Vec<ListedContainer>, Error> {
         let mut labels = vec![format!("{NODE_ID}={node}")];
         if !alloc.is_empty() {
             labels.push(format!("{ALLOC_ID}={alloc}"));
@@ -118,25 +116,25 @@ impl Engine {
         let found = self.client()?.list_containers(Some(options)).await?;
         let found = found.into_iter().filter_map(|container| {
             let alloc = container.labels.unwrap_or_default().remove(ALLOC_ID)?;
-            Some(Found { id: container.id?, alloc, created_s: container.created.unwrap_or(0) })
+            Some(ListedContainer { id: container.id?, alloc, created_s: container.created.unwrap_or(0) })
         });
         Ok(found.collect())
     }
 
-    /// Asks a container to end and ends it after `patience_seconds`; one that has ended or is not there is fine.
-    pub(super) async fn stop(&self, container: &str, patience_seconds: i32) -> Result<(), Error> {
-        let options = StopContainerOptions { t: Some(patience_seconds), signal: None };
+    /// Stops a container, killing it after `timeout_seconds`. A stopped or missing container is not an error.
+    pub(super) async fn stop(&self, container: &str, timeout_seconds: i32) -> Result<(), Error> {
+        let options = StopContainerOptions { t: Some(timeout_seconds), signal: None };
         match self.client()?.stop_container(container, Some(options)).await {
             Err(error) if matches!(status(&error), Some(304 | 404)) => Ok(()),
             other => other,
         }
     }
 
-    /// Ends a container if need be and removes it with its nameless volumes; one that is not there is fine.
+    /// Force-removes a container and its anonymous volumes. A missing container is not an error.
     pub(super) async fn remove(&self, container: &str) -> Result<(), Error> {
         let options = RemoveContainerOptions { v: true, force: true, link: false };
         let remove = || async { self.client()?.remove_container(container, Some(options.clone())).await };
-        match patiently(remove).await {
+        match with_retry(remove).await {
             // 409: another request removes it already.
             Err(error) if matches!(status(&error), Some(404 | 409)) => Ok(()),
             other => other,
@@ -147,19 +145,19 @@ impl Engine {
     pub(super) async fn ended(&self, container: &str) -> End {
         let mut unseen = false;
         loop {
-            match self.look(container).await {
+            match self.wait_once(container).await {
                 Ok(Some(found)) => return End { container: Some(found), unseen },
                 Err(error) if status(&error) == Some(404) => return End::default(),
                 Ok(None) => {}
                 Err(error) => {
-                    tracing::debug!(container, error = explain(&error), "the engine is away");
+                    tracing::debug!(container, error = explain(&error), "the Docker engine is unreachable");
                     unseen = !self.runs_again(container).await;
                 }
             }
         }
     }
 
-    /// Waits for an engine that is away; true when the container still runs then.
+    /// Waits until the engine is reachable and returns whether the container is still running.
     async fn runs_again(&self, container: &str) -> bool {
         loop {
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -175,13 +173,13 @@ impl Engine {
         self.client()?.inspect_container(container, None::<InspectContainerOptions>).await
     }
 
-    /// Waits for one end of a connection or of the container; the container's description once it does not run.
-    async fn look(&self, container: &str) -> Result<Option<ContainerInspectResponse>, Error> {
+    /// Waits until the container exits or the connection closes. Returns the container's state if it has stopped.
+    async fn wait_once(&self, container: &str) -> Result<Option<ContainerInspectResponse>, Error> {
         let options = WaitContainerOptions { condition: "not-running".to_owned() };
-        let patient = self.patient()?;
-        let mut waiting = Box::pin(patient.wait_container(container, Some(options)));
+        let long_poll_client = self.long_poll_client()?;
+        let mut waiting = Box::pin(long_poll_client.wait_container(container, Some(options)));
         match waiting.next().await {
-            // An exit code other than 0 is an error to the library; the description has it.
+            // bollard reports a non-zero exit code as an error. The code is read from the container's state instead.
             Some(Ok(_) | Err(Error::DockerContainerWaitError { .. })) => {}
             Some(Err(error)) => return Err(error),
             None => {

@@ -1,4 +1,4 @@
-//! What the engine says of itself, as attributes of the node; asked again while the agent runs.
+//! Derives node attributes from the Docker engine. Called periodically.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,16 +11,15 @@ use super::engine::{Engine, explain};
 use super::settings::Settings;
 use crate::driver::healthy_info;
 
-/// What servers ask of a node before they place a group with a bridge network. Drover does the work of these plugins
-/// itself, so the node has it without them.
+/// The CNI plugins that the scheduler requires for bridge networking. Docker does their work, so the node advertises
+/// them without having them.
 pub(crate) const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
-/// The version of the plugins whose behaviour ours has.
+/// The plugin version that is advertised.
 pub(crate) const PLUGIN_VERSION: &str = "1.0.0";
-/// Time for an engine to answer.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) async fn look(engine: &Engine, settings: &Settings, now_ns: i64) -> DriverInfo {
-    let asked = tokio::time::timeout(PATIENCE, ask(engine, settings)).await;
+    let asked = tokio::time::timeout(TIMEOUT, ask(engine, settings)).await;
     let (detected, why) = match asked {
         Ok(Ok(attributes)) => return DriverInfo { attributes, ..healthy_info(NAME, now_ns) },
         Ok(Err(Error::SocketNotFoundError(_))) => (false, "no Docker engine is installed".to_owned()),

@@ -1,4 +1,4 @@
-//! A started container as the agent holds it.
+//! The task handle of a started container.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,29 +12,36 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::engine::{End, Engine, explain, status};
 use super::output::{self, Output};
-use crate::driver::{ExitResult, HandleError, TaskConfig, TaskHandle};
+use crate::driver::{ExitResult, HandleError, Owner, TaskConfig, TaskHandle};
 use crate::supervisor::wire::LogSpec;
 
-/// How long the last output may come after the container's end.
-const OUTPUT_PATIENCE: Duration = Duration::from_secs(5);
-/// Pause before a signal is sent again that the engine has not taken.
+/// How long to wait for remaining output after the container exits.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Pause before a failed signal is retried.
 const KILL_PAUSE: Duration = Duration::from_secs(1);
 
-/// A container that was started.
 pub(super) struct Container {
+    labels: LogLabels,
     engine: Engine,
     id: String,
     pid: Option<i32>,
     control: std::path::PathBuf,
-    /// The container stays when its end is stored.
+    /// Do not remove the container after its exit is stored.
     keep: bool,
     exit: watch::Receiver<Option<ExitResult>>,
     _attendant: AbortOnDropHandle<()>,
 }
 
+/// Identifies the container's task in log lines.
+#[derive(Clone)]
+struct LogLabels {
+    owner: Owner,
+    task: String,
+}
+
 /// Whether output is collected and whether the container stays after its end.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Habits {
+pub(super) struct ContainerPolicy {
     pub(super) collect_logs: bool,
     pub(super) keep: bool,
 }
@@ -45,18 +52,19 @@ pub(super) fn log_spec(task: &TaskConfig) -> Option<LogSpec> {
 }
 
 impl Container {
-    /// Holds a container and copies its output for as long as it runs.
+    /// Watches a container and copies its output until it exits.
     pub(super) fn attach(
         engine: &Engine,
         task: &TaskConfig,
         id: &str,
         pid: Option<i32>,
-        habits: Habits,
+        policy: ContainerPolicy,
     ) -> Arc<Self> {
         let (sender, exit) = watch::channel(None);
-        let output = log_spec(task).filter(|_| habits.collect_logs).map(|logs| Output {
+        let output = log_spec(task).filter(|_| policy.collect_logs).map(|logs| Output {
             engine: engine.clone(),
             container: id.to_owned(),
+            owner: task.owner.clone(),
             task: task.task.clone(),
             logs,
             control: task.dirs.control.clone(),
@@ -65,18 +73,19 @@ impl Container {
         let copying = output.map(|output| AbortOnDropHandle::new(tokio::spawn(output.copy())));
         let attendant = tokio::spawn(async move {
             let found = waiting.ended(&container).await;
-            // What it printed last is still on its way.
+            // Wait for the remaining output.
             if let Some(copying) = copying {
-                let _ = tokio::time::timeout(OUTPUT_PATIENCE, copying).await;
+                let _ = tokio::time::timeout(OUTPUT_TIMEOUT, copying).await;
             }
             sender.send_replace(Some(result(found)));
         });
         Arc::new(Container {
+            labels: LogLabels { owner: task.owner.clone(), task: task.task.clone() },
             engine: engine.clone(),
             id: id.to_owned(),
             pid,
             control: task.dirs.control.clone(),
-            keep: habits.keep,
+            keep: policy.keep,
             exit,
             _attendant: AbortOnDropHandle::new(attendant),
         })
@@ -91,21 +100,21 @@ async fn kill(engine: &Engine, id: &str, signal: Signal) -> Result<(), HandleErr
     let client = engine.client().map_err(|error| HandleError(explain(&error)))?;
     let options = KillContainerOptions { signal: signal.as_str().to_owned() };
     match client.kill_container(id, Some(options)).await {
-        // It has ended or is gone: there is nothing to signal.
+        // The container has exited or was removed.
         Err(error) if matches!(status(&error), Some(404 | 409)) => Ok(()),
         other => other.map_err(|error| HandleError(explain(&error))),
     }
 }
 
-/// Sends a signal, again and again while the engine is away.
-async fn insist(engine: &Engine, id: &str, signal: Signal) {
+/// Retries until the engine accepts the signal.
+async fn signal_with_retry(labels: &LogLabels, engine: &Engine, id: &str, signal: Signal) {
     while let Err(error) = kill(engine, id, signal).await {
-        tracing::warn!(container = id, %signal, %error, "cannot signal a container yet");
+        log_task!(warn, labels, container = id, %signal, %error, "cannot signal the container; retrying");
         tokio::time::sleep(KILL_PAUSE).await;
     }
 }
 
-/// How a container ended; one that is gone was removed by hand.
+/// A missing container was removed outside of Drover.
 fn result(end: End) -> ExitResult {
     let Some(state) = end.container.and_then(|found| found.state) else {
         let message = "the container was removed from the Docker engine while it ran".to_owned();
@@ -124,7 +133,7 @@ fn result(end: End) -> ExitResult {
     ExitResult { exit_code, signal: 0, oom_killed, message }
 }
 
-/// The signal that the image asks to be ended with.
+/// The image's stop signal, or SIGTERM.
 async fn stop_signal(engine: &Engine, id: &str) -> Signal {
     let asked = async {
         let found = engine.client().ok()?.inspect_container(id, None).await.ok()?;
@@ -154,6 +163,7 @@ impl TaskHandle for Container {
     fn stop(&self, signal: Option<i32>, timeout_ms: u64) -> BoxFuture<'_, Result<(), HandleError>> {
         async move {
             let (engine, id, exit) = (self.engine.clone(), self.id.clone(), self.exit.clone());
+            let labels = self.labels.clone();
             let asked = signal.and_then(|signal| Signal::try_from(signal).ok());
             tokio::spawn(async move {
                 let signal = match asked {
@@ -162,18 +172,18 @@ impl TaskHandle for Container {
                 };
                 let ended = || async { exit.clone().wait_for(Option::is_some).await.is_ok() };
                 let asked = async {
-                    insist(&engine, &id, signal).await;
+                    signal_with_retry(&labels, &engine, &id, signal).await;
                     std::future::pending().await
                 };
-                let patience = Duration::from_millis(timeout_ms);
+                let timeout = Duration::from_millis(timeout_ms);
                 tokio::select! {
                     _ = ended() => return,
                     () = asked => {}
-                    () = tokio::time::sleep(patience) => {}
+                    () = tokio::time::sleep(timeout) => {}
                 }
                 tokio::select! {
                     _ = ended() => {}
-                    () = insist(&engine, &id, Signal::SIGKILL) => {}
+                    () = signal_with_retry(&labels, &engine, &id, Signal::SIGKILL) => {}
                 }
             });
             Ok(())
@@ -204,7 +214,13 @@ impl TaskHandle for Container {
                 return;
             }
             if let Err(error) = self.engine.remove(&self.id).await {
-                tracing::warn!(container = self.id, error = explain(&error), "cannot remove a container");
+                log_task!(
+                    warn,
+                    self.labels,
+                    container = self.id,
+                    error = explain(&error),
+                    "cannot remove a container"
+                );
             }
             output::forget(&self.control);
         }

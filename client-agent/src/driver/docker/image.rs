@@ -1,4 +1,4 @@
-//! Images: one download for all tasks that wait for the same one.
+//! Pulls and loads images. Tasks that need the same image share one pull.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -11,23 +11,22 @@ use tokio::sync::OnceCell;
 
 use super::advice::advised;
 use super::container::some;
-use super::engine::{Engine, explain, patiently, status};
+use super::engine::{Engine, explain, status, with_retry};
 use super::options::Login;
 
 type Outcome = Result<(), String>;
-/// What is downloaded, and with which password.
+/// Image name and credentials.
 type Key = (String, Option<Login>);
 
-/// Downloads under way.
+/// Pulls in progress.
 #[derive(Default)]
 pub(super) struct Images(Mutex<BTreeMap<Key, Weak<OnceCell<Outcome>>>>);
 
-/// How long a download may take.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Patience {
-    /// In all.
+pub(super) struct PullTimeouts {
+    /// Limit for the whole pull.
     pub(super) whole: Duration,
-    /// Between two signs of life.
+    /// Limit between two progress messages.
     pub(super) pause: Duration,
 }
 
@@ -44,13 +43,13 @@ pub(super) fn parts(image: &str) -> (&str, &str) {
 }
 
 impl Images {
-    /// Downloads an image, or waits for a download of the same that is under way.
+    /// Pulls an image, or joins a pull of it that is in progress.
     pub(super) async fn pull(
         &self,
         engine: &Engine,
         image: &str,
         login: Option<Login>,
-        patience: Patience,
+        timeout: PullTimeouts,
     ) -> Outcome {
         let key = (image.to_owned(), login.clone());
         let cell = {
@@ -63,20 +62,20 @@ impl Images {
                 cell
             })
         };
-        cell.get_or_init(|| download(engine, image, login, patience)).await.clone()
+        cell.get_or_init(|| download(engine, image, login, timeout)).await.clone()
     }
 }
 
-async fn download(engine: &Engine, image: &str, login: Option<Login>, patience: Patience) -> Outcome {
+async fn download(engine: &Engine, image: &str, login: Option<Login>, timeout: PullTimeouts) -> Outcome {
     let failed = |why: String| format!("Failed to pull `{image}`: {}", advised(&why));
-    match tokio::time::timeout(patience.whole, stream(engine, image, login, patience.pause)).await {
+    match tokio::time::timeout(timeout.whole, stream(engine, image, login, timeout.pause)).await {
         Ok(done) => done.map_err(failed),
-        Err(_) => Err(failed(format!("the download took longer than {} s", patience.whole.as_secs()))),
+        Err(_) => Err(failed(format!("the download took longer than {} s", timeout.whole.as_secs()))),
     }
 }
 
 async fn stream(engine: &Engine, image: &str, login: Option<Login>, pause: Duration) -> Outcome {
-    let client = engine.patient().map_err(|error| explain(&error))?;
+    let client = engine.long_poll_client().map_err(|error| explain(&error))?;
     let (repository, tag) = parts(image);
     let options = CreateImageOptions {
         from_image: Some(repository.to_owned()),
@@ -105,9 +104,9 @@ async fn stream(engine: &Engine, image: &str, login: Option<Login>, pause: Durat
     }
 }
 
-/// The id of an image that the engine has; `None` when it has not. An engine that is being restarted is waited for.
+/// The id of a local image, if it exists. Waits for a restarting engine.
 pub(super) async fn find(engine: &Engine, image: &str) -> Result<Option<String>, String> {
-    match patiently(|| async { engine.client()?.inspect_image(image).await }).await {
+    match with_retry(|| async { engine.client()?.inspect_image(image).await }).await {
         Ok(found) => Ok(found.id),
         Err(error) if status(&error) == Some(404) => Ok(None),
         Err(error) => Err(explain(&error)),
@@ -116,10 +115,10 @@ pub(super) async fn find(engine: &Engine, image: &str) -> Result<Option<String>,
 
 /// Loads the images of an archive in the task's `local` directory.
 pub(super) async fn load(engine: &Engine, local: &std::path::Path, archive: &str) -> Result<(), String> {
-    use crate::supervisor::beneath::Beneath;
+    use crate::supervisor::open_beneath::Beneath;
     let failed = |error: std::io::Error| format!("cannot read the image archive {archive:?}: {error}");
     let file = Beneath::open(local).and_then(|dir| dir.read(archive)).map_err(failed)?;
-    let client = engine.patient().map_err(|error| explain(&error))?;
+    let client = engine.long_poll_client().map_err(|error| explain(&error))?;
     let chunks = tokio_util::io::ReaderStream::new(tokio::fs::File::from_std(file));
     let options = bollard::query_parameters::ImportImageOptions::default();
     let mut steps = Box::pin(client.import_image(options, bollard::body_try_stream(chunks), None));
@@ -134,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_of_images() {
+    fn image_names_split_into_repository_and_tag() {
         let cases = [
             ("box", ("box", "latest")),
             ("box:1", ("box", "1")),

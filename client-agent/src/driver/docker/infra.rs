@@ -1,4 +1,4 @@
-//! Containers that only hold the network of an allocation: its address, its ports and its names.
+//! Infra containers, which only hold an allocation's network namespace, address and ports.
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -9,9 +9,9 @@ use futures::StreamExt;
 use model::{AllocId, Allocation};
 
 use super::container::some;
-use super::engine::{explain, patiently, status};
+use super::engine::{explain, status, with_retry};
 use super::labels::{ALLOC_ID, NODE_ID};
-use super::ports::Published;
+use super::ports::PortBindings;
 use super::{Docker, bridge, image, pause};
 use crate::driver::TaskNetwork;
 use crate::network::{AllocNetwork, NetworkPlan};
@@ -24,14 +24,14 @@ fn name(alloc: AllocId) -> String {
 }
 
 impl Docker {
-    /// Makes the network of an allocation, or finds the one that an earlier agent made.
+    /// Creates an allocation's network, or finds the existing one.
     pub(crate) async fn provide_network(
         &self,
         alloc: &Allocation,
         plan: &NetworkPlan,
     ) -> Result<AllocNetwork, String> {
-        // An engine that is just being restarted holds a network that is still needed.
-        patiently(|| self.try_network(alloc, plan)).await.map_err(|error| explain(&error))
+        // Retry, because a restarting engine may still hold the network.
+        with_retry(|| self.try_network(alloc, plan)).await.map_err(|error| explain(&error))
     }
 
     async fn try_network(
@@ -44,7 +44,7 @@ impl Docker {
             Ok(found) if found.state.as_ref().and_then(|state| state.running) == Some(true) => {
                 return Ok(network(&found));
             }
-            // One that has stopped has lost its network.
+            // A stopped container has lost its network.
             Ok(_) => self.engine.remove(&name).await?,
             Err(error) if status(&error) == Some(404) => {}
             Err(error) => return Err(error),
@@ -57,17 +57,16 @@ impl Docker {
         let options = CreateContainerOptions { name: Some(name.clone()), ..Default::default() };
         let created = client.create_container(Some(options), self.holder(alloc, plan, image, mode)).await?;
         if let Err(error) = client.start_container(&created.id, None::<StartContainerOptions>).await {
-            // What never ran holds nothing; the next attempt makes another.
+            // The next attempt creates a new container.
             let _ = self.engine.remove(&created.id).await;
             return Err(error);
         }
         Ok(network(&client.inspect_container(&created.id, None).await?))
     }
 
-    /// Removes the network of an allocation.
-    pub(crate) async fn remove_network(&self, alloc: AllocId) {
-        if let Err(error) = self.engine.remove(&name(alloc)).await {
-            tracing::warn!(%alloc, error = explain(&error), "cannot remove the allocation's network");
+    pub(crate) async fn remove_network(&self, alloc: &model::Allocation) {
+        if let Err(error) = self.engine.remove(&name(alloc.id)).await {
+            log_alloc!(warn, alloc, error = explain(&error), "cannot remove the allocation's network");
         }
     }
 
@@ -78,7 +77,7 @@ impl Docker {
         image: String,
         network_mode: String,
     ) -> ContainerCreateBody {
-        let mut published = Published::default();
+        let mut published = PortBindings::default();
         alloc.resources.ports.iter().for_each(|port| published.add(port, None));
         let labels = [
             (ALLOC_ID.to_owned(), alloc.id.to_string()),
@@ -102,11 +101,11 @@ impl Docker {
         }
     }
 
-    /// The operator's image, or one that is made here of a single program that waits.
+    /// The configured infra image, or the built-in pause image.
     async fn infra_image(&self) -> Result<String, bollard::errors::Error> {
         let own = &self.settings.infra_image;
         let name = if own.is_empty() { pause::IMAGE } else { own };
-        let client = self.engine.patient()?;
+        let client = self.engine.long_poll_client()?;
         match client.inspect_image(name).await {
             Ok(_) => return Ok(name.to_owned()),
             Err(error) if status(&error) == Some(404) => {}
@@ -136,7 +135,7 @@ impl Docker {
 fn network(found: &ContainerInspectResponse) -> AllocNetwork {
     let id = found.id.clone().unwrap_or_default();
     let process = format!("/proc/{}", found.state.as_ref().and_then(|state| state.pid).unwrap_or(0));
-    // An agent in a container sees other processes under these numbers, or none.
+    // If the agent runs in a container, this pid is missing or belongs to another process.
     let seen = std::fs::read_to_string(format!("{process}/cgroup")).is_ok_and(|groups| groups.contains(&id));
     let networks = found.network_settings.as_ref().and_then(|settings| settings.networks.as_ref());
     let address = networks.into_iter().flatten().find_map(|(_, network)| network.ip_address.clone());

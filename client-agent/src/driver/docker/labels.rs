@@ -1,4 +1,4 @@
-//! Labels of containers: whose they are, which start they belong to, and what the job adds.
+//! Container labels: ownership, generation and the job's own labels.
 
 use std::collections::HashMap;
 
@@ -11,7 +11,7 @@ use crate::driver::config::ConfigReader;
 pub(super) const ALLOC_ID: &str = "com.hashicorp.nomad.alloc_id";
 /// Label with the node's id: an agent removes only containers of its own node.
 pub(super) const NODE_ID: &str = "com.hashicorp.nomad.node_id";
-/// Label with the number of the task's start.
+/// Label with the task's generation.
 pub(super) const START: &str = "drover.start";
 
 /// Labels of a task's container.
@@ -41,7 +41,7 @@ pub(super) fn of_task(
     Ok(labels)
 }
 
-/// `task*` fits every name that begins so.
+/// Matches a name against a pattern such as `task*`.
 fn fits(name: &str, pattern: &str) -> bool {
     match pattern.strip_suffix('*') {
         Some(start) => name.starts_with(start),

@@ -1,20 +1,20 @@
-//! Starting a container once: its name is the task's, and a label tells which start it belongs to.
+//! Starts a container at most once per generation. The name identifies the task, and a label the generation.
 
 use std::sync::Arc;
 
 use bollard::models::ContainerInspectResponse;
 use bollard::query_parameters::{CreateContainerOptions, InspectContainerOptions, StartContainerOptions};
 
-use super::engine::{explain, patiently, status};
+use super::engine::{explain, status, with_retry};
 use super::handle::{Container, log_spec};
 use super::labels::START;
 use super::{Docker, container_name, image, options, output};
 use crate::driver::{Recovered, StartFailure, TaskConfig};
 
-/// Times that a container of an earlier start is removed before this one counts as failed.
+/// How often a container of an earlier generation is removed before the start fails.
 const ATTEMPTS_MAX: u32 = 5;
 
-/// The start that a container belongs to.
+/// The generation of a container.
 fn start_of(found: &ContainerInspectResponse) -> u64 {
     let labels = found.config.as_ref().and_then(|config| config.labels.as_ref());
     labels.and_then(|labels| labels.get(START)).and_then(|start| start.parse().ok()).unwrap_or(0)
@@ -34,7 +34,7 @@ fn unstarted(found: &ContainerInspectResponse) -> bool {
 impl Docker {
     pub(super) async fn launch(&self, task: &TaskConfig) -> Result<Arc<Container>, StartFailure> {
         let id = self.create(task).await?;
-        tracing::trace!(task = task.label, container = id, "container created");
+        log_task!(trace, task, container = id, "container created");
         let engine = |error: bollard::errors::Error| explain(&error);
         let client = self.engine.client().map_err(|error| StartFailure::recoverable(engine(error)))?;
         if let Some(logs) = log_spec(task) {
@@ -42,15 +42,15 @@ impl Docker {
         }
         if let Err(error) = client.start_container(&id, None::<StartContainerOptions>).await {
             let why = format!("Failed to start container {id}: {}", engine(error));
-            // What never ran tells nothing; the next start makes another.
+            // The next attempt creates a new container.
             let _ = self.engine.remove(&id).await;
             return Err(StartFailure::recoverable(why));
         }
-        tracing::trace!(task = task.label, container = id, "container started");
-        Ok(Container::attach(&self.engine, task, &id, None, self.habits()))
+        log_task!(trace, task, container = id, "container started");
+        Ok(Container::attach(&self.engine, task, &id, None, self.policy()))
     }
 
-    /// Makes the container, or finds the one that an earlier agent made for this very start.
+    /// Creates the container, or finds the one created for this generation before an agent restart.
     async fn create(&self, task: &TaskConfig) -> Result<String, StartFailure> {
         let options = options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
         let image = &options.image;
@@ -85,19 +85,19 @@ impl Docker {
         Err(StartFailure::recoverable(format!("another container has the name {name}")))
     }
 
-    /// What became of a task while no agent was looking.
-    pub(super) async fn find_again(&self, task: &TaskConfig) -> Recovered {
+    /// Finds a task's container after an agent restart.
+    pub(super) async fn recover_container(&self, task: &TaskConfig) -> Recovered {
         let name = container_name(task);
         let inspect = || async {
             self.engine.client()?.inspect_container(&name, None::<InspectContainerOptions>).await
         };
-        // Nothing is known of a task that never started, so nothing is lost by not waiting.
-        let answer = if task.generation == 0 { inspect().await } else { patiently(inspect).await };
+        // Do not wait for the engine if no start was recorded.
+        let answer = if task.generation == 0 { inspect().await } else { with_retry(inspect).await };
         let found = match answer {
             Ok(found) => found,
             Err(error) if status(&error).is_some() || task.generation == 0 => return Recovered::NotStarted,
             Err(error) => {
-                tracing::warn!(task = task.label, error = explain(&error), "the engine is away");
+                log_task!(warn, task, error = explain(&error), "the Docker engine is unreachable");
                 return self.attached(task, &name, None, task.generation, task.started_at_ns);
             }
         };
@@ -106,7 +106,7 @@ impl Docker {
             return Recovered::NotStarted;
         }
         if was_running_at_boot(&found) {
-            // Its end says nothing about the task: it went down with the machine.
+            // The exit code is meaningless: the host went down.
             let _ = self.engine.remove(&name).await;
             return Recovered::Rebooted;
         }
@@ -123,7 +123,7 @@ impl Docker {
         generation: u64,
         started_at_ns: i64,
     ) -> Recovered {
-        let handle = Container::attach(&self.engine, task, id, pid, self.habits());
+        let handle = Container::attach(&self.engine, task, id, pid, self.policy());
         Recovered::Attached { handle, generation, started_at_ns }
     }
 }
@@ -132,7 +132,7 @@ fn time_ns(text: &str) -> Option<i64> {
     i64::try_from(text.parse::<jiff::Timestamp>().ok()?.as_nanosecond()).ok()
 }
 
-/// True for a container that the machine's last start found running: the engine notes its end only then.
+/// True if the container was running when the host went down. The engine records such an exit only after the boot.
 fn was_running_at_boot(found: &ContainerInspectResponse) -> bool {
     let boot_ns = crate::supervisor::process::boot_time_ns();
     let ends = || {

@@ -1,4 +1,4 @@
-//! Passwords of registries: the job's own, or what the operator has given the agent.
+//! Finds registry credentials in the job or in the agent's configuration.
 
 use std::collections::BTreeMap;
 use std::process::Stdio;
@@ -13,10 +13,9 @@ use tokio::process::Command;
 use super::options::Login;
 use super::settings::Settings;
 
-/// Where images without a registry in their name come from, as files name it.
+/// The key of the default registry in credential files.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";
-/// Time for a helper to answer.
-const HELPER_PATIENCE: Duration = Duration::from_secs(30);
+const HELPER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// `config.json` of Docker's own command line.
 #[derive(Debug, Default, Deserialize)]
@@ -37,7 +36,7 @@ struct Entry {
     password: String,
 }
 
-/// What a helper answers.
+/// The output of a credential helper.
 #[derive(Debug, Deserialize)]
 struct Answer {
     #[serde(rename = "Username")]
@@ -54,7 +53,7 @@ fn registry(image: &str) -> &str {
     }
 }
 
-/// The password for an image; `None` when there is none for its registry.
+/// The credentials for an image's registry, if any.
 pub(super) async fn find(
     image: &str,
     own: Option<&Login>,
@@ -101,7 +100,7 @@ async fn from_file(path: &str, registry: &str) -> Result<Option<Login>, String> 
     Ok(Some(Login { username: username.to_owned(), password: password.to_owned(), ..Login::default() }))
 }
 
-/// Asks `docker-credential-<helper>`; one that knows no password ends with an error.
+/// Runs `docker-credential-<helper>`, which exits with an error if it has no credentials.
 async fn from_helper(helper: &str, registry: &str) -> Result<Option<Login>, String> {
     let program = format!("docker-credential-{helper}");
     let failed = |error: std::io::Error| format!("cannot run {program}: {error}");
@@ -111,13 +110,13 @@ async fn from_helper(helper: &str, registry: &str) -> Result<Option<Login>, Stri
     if let Some(mut input) = child.stdin.take() {
         input.write_all(registry.as_bytes()).await.map_err(failed)?;
     }
-    let output = tokio::time::timeout(HELPER_PATIENCE, child.wait_with_output()).await;
+    let output = tokio::time::timeout(HELPER_TIMEOUT, child.wait_with_output()).await;
     let output = output.map_err(|_| format!("{program} does not answer"))?.map_err(failed)?;
     if !output.status.success() {
         return Ok(None);
     }
     let answer: Answer = serde_json::from_slice(&output.stdout)
-        .map_err(|error| format!("{program} gives no answer that can be read: {error}"))?;
+        .map_err(|error| format!("{program} returned an invalid response: {error}"))?;
     Ok(Some(Login { username: answer.username, password: answer.secret, ..Login::default() }))
 }
 
@@ -126,7 +125,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_file_as_docker_login_writes_it() {
+    async fn credentials_are_read_from_docker_config() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("config.json");
         std::fs::write(&path, r#"{"auths": {"https://r.example/v2/": {"auth": "dXNlcjpzZWM6cmV0"}}}"#)

@@ -1,4 +1,4 @@
-//! What a container sees of the machine's files: the task's directories, its volumes, and what the job mounts itself.
+//! A container's mounts: the task directories, group volumes and the job's own mounts.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -49,7 +49,8 @@ fn allowed_name(name: &str, settings: &Settings) -> Result<String, ContainerErro
     }
 }
 
-/// A relative path lies in the task's directory; outside of the allocation's only what the operator allows.
+/// Resolves a path relative to the task directory. Paths outside the allocation directory need the operator's
+/// permission.
 fn path_on_machine(task: &TaskConfig, path: &str, settings: &Settings) -> Result<String, ContainerError> {
     let full = flat(&task.dirs.task.join(path));
     let allocation = task.dirs.task.parent().unwrap_or(&task.dirs.task);
@@ -93,7 +94,7 @@ pub(super) fn mounts(
 
 fn bind_options(propagation: &str) -> Result<MountBindOptions, ContainerError> {
     let propagation = match propagation {
-        // The usual, which the engine sets itself: for what lies in its own directory it needs another.
+        // Leave the default to the engine, which needs another mode for paths in its own data directory.
         "" | "private" => return Ok(MountBindOptions::default()),
         "rprivate" => MountBindOptionsPropagationEnum::RPRIVATE,
         "host-to-task" | "rslave" => MountBindOptionsPropagationEnum::RSLAVE,

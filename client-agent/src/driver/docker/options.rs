@@ -1,4 +1,4 @@
-//! What a job tells the docker driver: the task's `config` block, with Nomad's options.
+//! Parses a docker task's `config` block, which has Nomad's options.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ const OPTIONS: &[&str] = &[
     "work_dir",
 ];
 
-/// A registry's password.
+/// Registry credentials.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Login {
     pub(super) username: String,
@@ -108,7 +108,7 @@ pub(super) struct Logging {
     pub(super) options: BTreeMap<String, String>,
 }
 
-/// The whole `config` block; options that are handed on as they are stay in `reader`.
+/// The whole `config` block. Options that are passed through unchanged stay in `reader`.
 pub(super) struct Options {
     pub(super) reader: ConfigReader,
     pub(super) image: String,
@@ -119,7 +119,7 @@ pub(super) struct Options {
     pub(super) healthchecks_off: bool,
 }
 
-/// Reads a configuration whole: what is wrong anywhere is an error here.
+/// Parses and validates the whole configuration.
 pub(super) fn read(config: &BTreeMap<String, Value>) -> Result<Options, ConfigError> {
     let reader = ConfigReader::open("docker", config, OPTIONS, &[])?;
     check_types(&reader)?;
@@ -135,7 +135,7 @@ pub(super) fn read(config: &BTreeMap<String, Value>) -> Result<Options, ConfigEr
     })
 }
 
-/// Types of the options that are read later.
+/// Checks the types of the options that are read later.
 fn check_types(reader: &ConfigReader) -> Result<(), ConfigError> {
     const TEXTS: &[&str] = &[
         "args",
@@ -188,7 +188,7 @@ fn mounts(reader: &ConfigReader) -> Result<Vec<MountBlock>, ConfigError> {
     const KEYS: &[&str] =
         &["type", "source", "target", "readonly", "bind_options", "volume_options", "tmpfs_options"];
     let mut blocks = reader.blocks("mount", KEYS)?;
-    // The name of older job files.
+    // `mounts` is the deprecated name.
     blocks.extend(reader.blocks("mounts", KEYS)?);
     blocks.iter().map(mount).collect()
 }
@@ -205,7 +205,7 @@ fn mount(block: &ConfigReader) -> Result<MountBlock, ConfigError> {
         mount.kind = "volume".to_owned();
     }
     if !matches!(mount.kind.as_str(), "bind" | "volume" | "tmpfs") {
-        return Err(block.invalid("type", format!("{:?} is none of bind, volume and tmpfs", mount.kind)));
+        return Err(block.invalid("type", format!("{:?} is not bind, volume or tmpfs", mount.kind)));
     }
     if let Some(bind) = block.block("bind_options", &["propagation"])? {
         mount.propagation = bind.text("propagation")?;
@@ -241,7 +241,7 @@ fn devices(reader: &ConfigReader) -> Result<Vec<Device>, ConfigError> {
 
 fn logging(reader: &ConfigReader) -> Result<Option<Logging>, ConfigError> {
     let Some(logging) = reader.block("logging", &["type", "driver", "config"])? else { return Ok(None) };
-    // `driver` is the name of older job files.
+    // `driver` is the deprecated name.
     let driver = match logging.text("driver")? {
         older if older.is_empty() => logging.text("type")?,
         older => older,
@@ -267,7 +267,7 @@ mod tests {
         );
         assert_eq!(
             error(json!({"image": "box:1", "mount": {"type": "nfs", "target": "/a"}})),
-            "docker: mount: option \"type\": \"nfs\" is none of bind, volume and tmpfs"
+            "docker: mount: option \"type\": \"nfs\" is not bind, volume or tmpfs"
         );
     }
 

@@ -1,8 +1,8 @@
-//! A container's output on its way into the task's log files.
+//! Copies a container's output into the task's log files.
 //!
-//! The engine keeps what a container prints, so nothing is lost while no agent reads. Beside the log files stands how
-//! far they go: the stamp of the last line and the size of the files with it. After a cut, whatever a file has beyond
-//! that is cut off, and the engine is asked for the lines after that stamp.
+//! The engine buffers output while the agent is down. A checkpoint holds the timestamp of the last line and the file
+//! sizes at that point. After an interruption the files are truncated to those sizes, and reading resumes after that
+//! timestamp.
 
 use std::fs::{self, File};
 use std::io;
@@ -17,34 +17,36 @@ use futures::StreamExt;
 use serde::{Deserialize, Serialize};
 
 use super::engine::{Engine, explain, status};
-use crate::supervisor::pump::{Place, Rotation};
+use crate::driver::Owner;
+use crate::supervisor::log_writer::{LogPosition, Rotation};
 use crate::supervisor::wire::LogSpec;
 
 /// Lines that are written at once.
 const LINES_MAX: usize = 512;
-/// Pause before a stream that was cut is asked for again.
+/// Pause before an interrupted stream is reopened.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
-/// File beside the task's records that says how far its logs go.
+/// The checkpoint file in the task's control directory.
 const PROGRESS_FILE: &str = "docker.logs";
 
-/// Whose output it is and where it goes.
+/// Source and destination of one container's output.
 pub(super) struct Output {
     pub(super) engine: Engine,
     pub(super) container: String,
+    pub(super) owner: Owner,
     pub(super) task: String,
     pub(super) logs: LogSpec,
-    /// Directory for the note of how far the logs go.
+    /// Directory of the checkpoint file.
     pub(super) control: PathBuf,
 }
 
-/// How far the logs of one container go.
+/// The checkpoint of one container's logs.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 struct Progress {
     container: String,
-    /// Stamp of the last line, as the engine writes it; texts of one length, so that they compare as times do.
+    /// The engine's timestamp of the last line. It has a fixed width, so string order is time order.
     stamp: String,
-    stdout: Place,
-    stderr: Place,
+    stdout: LogPosition,
+    stderr: LogPosition,
 }
 
 /// The files of one container, handed to a blocking thread and back with each batch.
@@ -61,7 +63,7 @@ impl Output {
         let mut files = match self.open() {
             Ok(files) => files,
             Err(error) => {
-                return tracing::warn!(task = self.task, %error, "cannot write the task's logs");
+                return log_task!(warn, self, %error, "cannot write the task's logs");
             }
         };
         loop {
@@ -81,7 +83,7 @@ impl Output {
         let known = known.filter(|known| known.container == self.container);
         let note = File::options().create(true).write(true).truncate(known.is_none()).open(&path)?;
         let stem = |kind: &str| format!("{}.{kind}", self.task);
-        let place = |place: fn(&Progress) -> Place| known.as_ref().map(place);
+        let place = |place: fn(&Progress) -> LogPosition| known.as_ref().map(place);
         let stdout = Rotation::resume(&self.logs, &stem("stdout"), place(|known| known.stdout));
         let stderr = Rotation::resume(&self.logs, &stem("stderr"), place(|known| known.stderr));
         let fresh = || Progress { container: self.container.clone(), ..Progress::default() };
@@ -90,7 +92,7 @@ impl Output {
 
     /// Reads one stream to its end. `Some` when there will be no more.
     async fn stream(&self, mut files: Files) -> Result<(Files, Option<()>), ()> {
-        let Ok(client) = self.engine.patient() else { return Ok((files, None)) };
+        let Ok(client) = self.engine.long_poll_client() else { return Ok((files, None)) };
         let options = LogsOptions {
             follow: true,
             stdout: true,
@@ -121,7 +123,7 @@ impl Output {
                 return self.failed(files, &error);
             }
         }
-        // An engine that goes away ends the stream, too.
+        // The stream also ends when the engine stops.
         let runs = match self.engine.client() {
             Ok(client) => match client.inspect_container(&self.container, None).await {
                 Ok(found) => found.state.and_then(|state| state.running).unwrap_or(false),
@@ -135,9 +137,9 @@ impl Output {
     fn failed(&self, mut files: Files, error: &Error) -> Result<(Files, Option<()>), ()> {
         match status(error) {
             Some(404 | 409) => Ok((files, Some(()))),
-            // A log driver that cannot be read: the one who looks at the logs is told so there.
+            // The log driver does not support reading. Explain that in the task's log.
             Some(_) => {
-                let text = format!("The output of this container is not here. {}\n", explain(error));
+                let text = format!("The output of this container is unavailable. {}\n", explain(error));
                 files.stderr.write(text.as_bytes());
                 Ok((files, Some(())))
             }
@@ -147,7 +149,7 @@ impl Output {
 }
 
 impl Files {
-    /// Writes lines that are later than `after`, then notes how far the files go.
+    /// Writes the lines newer than `after`, then updates the checkpoint.
     fn write(&mut self, lines: &[LogOutput], after: &str) {
         for line in lines {
             let (file, message) = match line {
@@ -167,9 +169,9 @@ impl Files {
         self.progress.stdout = self.stdout.place();
         self.progress.stderr = self.stderr.place();
         if let Ok(mut note) = serde_json::to_vec(&self.progress) {
-            // A shorter text leaves the end of a longer one behind it; the line's end tells them apart.
+            // The file is overwritten in place, so a newline separates the checkpoint from the rest of a longer one.
             note.push(b'\n');
-            // Without the note some lines may be written twice after the agent's next start.
+            // If this fails, some lines may be duplicated after an agent restart.
             let _ = self.note.write_all_at(&note, 0);
         }
     }
@@ -179,7 +181,7 @@ fn read_progress(bytes: &[u8]) -> Option<Progress> {
     serde_json::from_slice(bytes.split(|byte| *byte == b'\n').next()?).ok()
 }
 
-/// A line's stamp and its text; no stamp where the line is the rest of another.
+/// Splits a line into timestamp and text. A continuation line has no timestamp.
 fn split(message: &[u8]) -> (&str, &[u8]) {
     const LENGTH: usize = "2026-12-24T15:00:00.123456789Z".len();
     let stamp = message.get(..LENGTH).and_then(|stamp| std::str::from_utf8(stamp).ok());
@@ -189,22 +191,22 @@ fn split(message: &[u8]) -> (&str, &[u8]) {
     }
 }
 
-/// The second that a stamp lies in, as the engine takes it; 0 for all.
+/// Converts a timestamp to the engine's `since` parameter; 0 means from the start.
 fn seconds(stamp: &str) -> i32 {
     let time = stamp.parse::<jiff::Timestamp>();
     time.ok().and_then(|time| i32::try_from(time.as_second()).ok()).unwrap_or(0)
 }
 
-/// Log files that exist before the first line does, as people expect them.
+/// Creates empty log files, so that they can be read before the first output.
 pub(super) fn touch(logs: &LogSpec, task: &str) {
     for kind in ["stdout", "stderr"] {
         drop(Rotation::resume(logs, &format!("{task}.{kind}"), None));
     }
 }
 
-/// Removes the note when the container is gone.
+/// Removes the checkpoint of a removed container.
 pub(super) fn forget(control: &Path) {
-    // One that stays names a container that will not come again.
+    // A stale checkpoint is harmless, because it names its container.
     let _ = fs::remove_file(control.join(PROGRESS_FILE));
 }
 
@@ -219,10 +221,11 @@ mod tests {
     }
 
     #[test]
-    fn after_a_cut_no_line_is_lost_and_none_comes_twice() {
+    fn resuming_neither_loses_nor_repeats_lines() {
         let dir = tempfile::tempdir().unwrap();
         let logs = LogSpec { dir: dir.path().to_owned(), max_files: 2, max_bytes: 1000 };
         let output = || Output {
+            owner: Owner::default(),
             engine: Engine::at("/nonexistent"),
             container: "c".into(),
             task: "t".into(),
@@ -231,7 +234,7 @@ mod tests {
         };
         let mut files = output().open().unwrap();
         files.write(&[line(1, "one"), line(2, "two")], "");
-        // Written, and the agent died before it could note that.
+        // Simulate a crash between the write and the checkpoint.
         files.stdout.write(b"three\n");
         drop(files);
         let mut files = output().open().unwrap();

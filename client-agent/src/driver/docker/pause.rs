@@ -1,9 +1,7 @@
-//! The smallest image that holds a network: one program that waits for ever. It is made here, because an image for that
-//! cannot be downloaded everywhere.
+//! Builds the pause image, whose only program sleeps forever. It is built locally because not every host can pull one.
 
-/// Its name.
 pub(super) const IMAGE: &str = "drover/pause:1";
-/// The only file in it.
+/// The only file in the image.
 pub(super) const PROGRAM: &str = "pause";
 
 /// Where the program is loaded.
@@ -83,7 +81,7 @@ mod tests {
         std::fs::write(&path, program()).unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
         let mut child = std::process::Command::new(&path).spawn().unwrap();
-        // `pause` or `ppoll`, told by the kernel.
+        // Ask the kernel whether the process is blocked in `pause` or `ppoll`.
         let waits = || {
             let call = std::fs::read_to_string(format!("/proc/{}/syscall", child.id())).unwrap_or_default();
             call.starts_with("34 ") || call.starts_with("73 ")

@@ -1,4 +1,4 @@
-//! Ports of a task that the machine hands on to its container, and the addresses that the container asks for.
+//! A container's published ports and its addresses in Docker networks.
 
 use std::collections::HashMap;
 
@@ -9,12 +9,12 @@ use super::container::{ContainerError, refused, some};
 use crate::driver::config::{ConfigError, ConfigReader};
 use crate::driver::{TaskConfig, TaskNetwork};
 
-/// Ports of the machine by those of a container (`80/tcp`), as the engine is told.
+/// Host ports by container port (`80/tcp`).
 #[derive(Debug, Default)]
-pub(super) struct Published(pub(super) HashMap<String, Option<Vec<PortBinding>>>);
+pub(super) struct PortBindings(pub(super) HashMap<String, Option<Vec<PortBinding>>>);
 
-impl Published {
-    /// Publishes a port of the allocation as `inside`, or else as the job says.
+impl PortBindings {
+    /// Maps an allocated port to the container port `inside`, or else to the one in the job.
     pub(super) fn add(&mut self, port: &AllocatedPort, inside: Option<i64>) {
         let usual = if port.to > 0 { port.to } else { i64::from(port.value) };
         let inside = inside.unwrap_or(usual);
@@ -33,8 +33,8 @@ impl Published {
 }
 
 /// Publishes the ports that `ports` names, or those of `port_map` or of the task's own network in older job files.
-pub(super) fn publish(task: &TaskConfig, reader: &ConfigReader) -> Result<Published, ContainerError> {
-    let mut published = Published::default();
+pub(super) fn publish(task: &TaskConfig, reader: &ConfigReader) -> Result<PortBindings, ContainerError> {
+    let mut published = PortBindings::default();
     if matches!(task.network, TaskNetwork::Shared { .. }) || reader.text("network_mode")? == "host" {
         return Ok(published);
     }

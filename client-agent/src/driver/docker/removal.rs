@@ -1,13 +1,13 @@
-//! Removing what allocations have left in the engine, also when the engine is away at that time.
+//! Removes leftover containers, retrying if the engine is unreachable.
 
 use std::time::Duration;
 
 use bollard::errors::Error;
 use model::NodeId;
 
-use super::engine::{Engine, Found, explain};
+use super::engine::{Engine, ListedContainer, explain};
 
-/// Pause before an engine that was away is looked for again.
+/// Pause between retries.
 const RETURN_PAUSE: Duration = Duration::from_secs(5);
 
 /// The containers of one node.
@@ -22,23 +22,23 @@ impl Removal {
         Removal { engine: engine.clone(), node: node.to_string() }
     }
 
-    /// Removes the chosen containers. An error when no engine answers; then nothing is removed.
-    pub(super) async fn now(&self, chosen: impl Fn(&Found) -> bool) -> Result<(), Error> {
+    /// Removes the chosen containers. Fails without removing any if the engine is unreachable.
+    pub(super) async fn now(&self, chosen: impl Fn(&ListedContainer) -> bool) -> Result<(), Error> {
         let found = self.engine.containers(&self.node, "").await?;
         for container in found.into_iter().filter(chosen) {
             if let Err(error) = self.engine.remove(&container.id).await {
                 let error = explain(&error);
-                tracing::warn!(container = container.id, error, "cannot remove a container");
+                tracing::warn!(alloc = %container.alloc, container = container.id, error, "cannot remove a container");
             }
         }
         Ok(())
     }
 
-    /// Removes them when the engine is back, beside everything else.
-    pub(super) fn later(self, chosen: impl Fn(&Found) -> bool + Send + Sync + 'static) {
+    /// Removes the chosen containers in the background once the engine is reachable.
+    pub(super) fn later(self, chosen: impl Fn(&ListedContainer) -> bool + Send + Sync + 'static) {
         tokio::spawn(async move {
             while let Err(error) = self.now(&chosen).await {
-                tracing::debug!(error = explain(&error), "containers wait for their removal");
+                tracing::debug!(error = explain(&error), "cannot remove containers; retrying");
                 tokio::time::sleep(RETURN_PAUSE).await;
             }
         });

@@ -1,4 +1,4 @@
-//! What an operator allows the docker driver: `plugin "docker" { config { … } }`, with Nomad's keys and defaults.
+//! The operator's `plugin "docker" { config { … } }` block, with Nomad's keys and defaults.
 
 use std::collections::BTreeMap;
 
@@ -30,10 +30,8 @@ const KEYS: &[&str] = &[
 ];
 const NOT_BUILT: &[&str] = &["tls"];
 
-/// Settings of the driver.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// The driver is offered where an engine answers.
     pub enabled: bool,
     /// Path of the engine's socket.
     pub(super) socket: String,
@@ -41,9 +39,9 @@ pub struct Settings {
     /// Lower case, without `cap_`; `all` allows every one.
     pub(super) allow_caps: Vec<String>,
     pub(super) allow_runtimes: Vec<String>,
-    /// A `config.json` with passwords of registries; empty for none.
+    /// Path of a `config.json` with registry credentials; empty for none.
     pub(super) auth_file: String,
-    /// Program `docker-credential-<helper>` that knows passwords; empty for none.
+    /// Suffix of the `docker-credential-<helper>` program; empty for none.
     pub(super) auth_helper: String,
     /// Patterns of further labels for containers.
     pub(super) extra_labels: Vec<String>,
@@ -113,7 +111,7 @@ impl Settings {
         let endpoint = reader.text("endpoint")?;
         if !endpoint.is_empty() {
             let socket = endpoint.strip_prefix("unix://");
-            let why = "only sockets are built, such as unix:///var/run/docker.sock";
+            let why = "only Unix sockets are supported, such as unix:///var/run/docker.sock";
             settings.socket = socket.ok_or_else(|| reader.invalid("endpoint", why))?.to_owned();
         }
         settings.allow_privileged = reader.flag("allow_privileged")?;
@@ -178,7 +176,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn settings_as_operators_write_them() {
+    fn plugin_settings_are_parsed() {
         let config = json!({
             "volumes": [{"enabled": true}], "gc": {"image": false, "image_delay": "1h"},
             "allow_caps": ["CAP_NET_RAW"], "endpoint": "unix:///run/other.sock",
@@ -196,6 +194,6 @@ mod tests {
             error(json!({"volume": {}})),
             "plugin \"docker\": unknown option \"volume\"; did you mean \"volumes\"?"
         );
-        assert!(error(json!({"endpoint": "tcp://10.0.0.1:2375"})).contains("only sockets"));
+        assert!(error(json!({"endpoint": "tcp://10.0.0.1:2375"})).contains("only Unix sockets"));
     }
 }

@@ -1,37 +1,37 @@
-//! What a container uses, in one answer of the engine. The agent may run in a container itself, so that it sees
-//! neither the processes nor the control groups of others.
+//! Reads a container's resource usage from the engine. An agent that runs in a container cannot see other containers'
+//! processes or cgroups.
 
 use bollard::models::{ContainerMemoryStats, ContainerStatsResponse};
 use bollard::query_parameters::StatsOptions;
 use futures::StreamExt;
 
 use super::engine::{Engine, explain};
-use crate::driver::Consumption;
+use crate::driver::ResourceUsage;
 
-/// Asks once; `None` for a container that is not there.
-pub(super) async fn ask(engine: &Engine, container: &str) -> Option<Consumption> {
-    // The engine would otherwise wait a second to compare two looks, which is done here from one answer to the next.
+/// `None` if the container does not exist.
+pub(super) async fn ask(engine: &Engine, container: &str) -> Option<ResourceUsage> {
+    // Without `one_shot` the engine waits a second for another sample. The agent compares successive samples itself.
     let options = StatsOptions { stream: false, one_shot: true };
     let client = engine.client().ok()?;
     let mut answers = Box::pin(client.stats(container, Some(options)));
     match answers.next().await? {
         Ok(stats) => Some(consumption(stats)),
         Err(error) => {
-            tracing::debug!(container, error = explain(&error), "cannot tell what a container uses");
+            tracing::debug!(container, error = explain(&error), "cannot read container statistics");
             None
         }
     }
 }
 
-fn consumption(stats: ContainerStatsResponse) -> Consumption {
+fn consumption(stats: ContainerStatsResponse) -> ResourceUsage {
     let cpu = stats.cpu_stats.unwrap_or_default();
     let (throttled, cpu) = (cpu.throttling_data.unwrap_or_default(), cpu.cpu_usage.unwrap_or_default());
     let us = |ns: Option<u64>| ns.unwrap_or(0) / 1000;
     let ContainerMemoryStats { usage, max_usage, stats: parts, .. } = stats.memory_stats.unwrap_or_default();
     let parts = parts.unwrap_or_default();
-    // Version 1 of control groups, or version 2.
+    // The key differs between cgroups v1 and v2.
     let part = |names: [&str; 2]| names.iter().find_map(|name| parts.get(*name)).copied().unwrap_or(0);
-    Consumption {
+    ResourceUsage {
         user_us: us(cpu.usage_in_usermode),
         system_us: us(cpu.usage_in_kernelmode),
         throttled_periods: throttled.throttled_periods.unwrap_or(0),

@@ -1,4 +1,4 @@
-//! What an operator allows drivers that isolate their tasks: `plugin "exec" { config { … } }` and `client.chroot_env`.
+//! Operator settings for isolating drivers: `plugin "exec" { config { … } }` and `client.chroot_env`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -19,10 +19,9 @@ const KEYS: &[&str] = &[
     "denied_host_uids",
     "denied_host_gids",
 ];
-/// Runs tasks that name no user.
-const USUAL_USER: &str = "nobody";
+const DEFAULT_USER: &str = "nobody";
 
-/// Parts of the machine in the root directory of tasks where the operator says nothing.
+/// The default `chroot_env`.
 const FILL: &[&str] =
     &["/bin", "/etc", "/lib", "/lib32", "/lib64", "/run/resolvconf", "/run/systemd/resolve", "/sbin", "/usr"];
 
@@ -33,7 +32,7 @@ pub struct Settings {
     pub(super) allow_caps: Vec<String>,
     pub(super) own_pids: bool,
     pub(super) own_ipc: bool,
-    /// Paths of the machine, and where tasks see them.
+    /// Maps host paths to paths in the task.
     pub(super) fill: BTreeMap<PathBuf, PathBuf>,
     denied_ids: DeniedIds,
 }
@@ -51,8 +50,7 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Reads the content of a driver's `config` block; an empty one gives the defaults. `fill` replaces the usual
-    /// parts of the machine unless it is empty.
+    /// Parses a driver's `config` block. A non-empty `fill` replaces the default `chroot_env`.
     pub fn read(
         driver: &str,
         config: &BTreeMap<String, Value>,
@@ -63,7 +61,7 @@ impl Settings {
         let mut settings = Settings { allow_caps, denied_ids, ..Settings::default() };
         settings.own_pids = super::mode(&reader, "default_pid_mode")?.unwrap_or(true);
         settings.own_ipc = super::mode(&reader, "default_ipc_mode")?.unwrap_or(true);
-        // Where the root cannot be exchanged, it is covered without being asked to.
+        // Accepted but ignored: the launcher falls back by itself when `pivot_root` fails.
         reader.flag("no_pivot_root")?;
         if !fill.is_empty() {
             settings.fill = fill.iter().map(|(from, to)| (PathBuf::from(from), PathBuf::from(to))).collect();
@@ -71,13 +69,13 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Refuses users by their numbers.
+    /// Rejects denied user and group ids.
     pub(in crate::driver) fn admit(&self, user: &str) -> Result<(), String> {
-        self.denied_ids.admit(user, Some(USUAL_USER))
+        self.denied_ids.admit(user, Some(DEFAULT_USER))
     }
 }
 
-/// Capabilities as the kernel numbers them, one bit for each.
+/// Converts capability names to the kernel's bit mask.
 pub(super) fn bits(names: &BTreeSet<String>) -> u64 {
     let known = |name: &String| Capability::from_str(&format!("CAP_{}", name.to_ascii_uppercase())).ok();
     match names.contains("all") {
@@ -92,7 +90,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn settings_as_operators_write_them() {
+    fn plugin_settings_are_parsed() {
         let config = json!({"allow_caps": ["CAP_NET_RAW"], "default_pid_mode": "host"});
         let fill = BTreeMap::from([("/srv/root".to_owned(), "/".to_owned())]);
         let read = |config: Value| Settings::read("exec", &serde_json::from_value(config).unwrap(), &fill);

@@ -1,4 +1,4 @@
-//! What an operator allows virtual machines: `plugin "qemu" { config { … } }`.
+//! The operator's `plugin "qemu" { config { … } }` block.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -9,7 +9,6 @@ use crate::driver::config::{ConfigError, ConfigReader};
 
 const KEYS: &[&str] = &["image_paths", "args_allowlist", "emulators_allowlist"];
 
-/// Settings of the driver.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
     /// Directories whose images tasks may use besides their own.
@@ -18,13 +17,13 @@ pub struct Settings {
     pub(super) args: Vec<String>,
     /// Architectures, such as `x86_64`, whose emulators tasks may use; all of them when empty.
     pub(super) emulators: Vec<String>,
-    /// Why no task is started: what the operator forbids cannot be read.
+    /// Set when a restriction could not be parsed. All tasks are then refused.
     pub(super) refusal: Option<String>,
 }
 
 impl Settings {
-    /// Reads the content of a `config` block. Whatever is wrong with it is told beside the settings; it keeps no agent
-    /// from starting, because earlier releases have not looked at it.
+    /// Parses the `config` block. Errors are returned with the settings instead of failing startup, because earlier
+    /// releases ignored this block.
     pub fn read(config: &BTreeMap<String, Value>) -> (Self, Vec<ConfigError>) {
         let (reader, mut wrong) = ConfigReader::lenient("plugin \"qemu\"", config, KEYS);
         let settings = Self::of(&reader).unwrap_or_else(|error| {
@@ -44,8 +43,8 @@ impl Settings {
         })
     }
 
-    /// Refuses an emulator, or the first of a task's own arguments that is not allowed. What does not begin with a
-    /// hyphen belongs to the flag before it.
+    /// Checks the emulator and the task's arguments against the allowlists. An argument without a hyphen is the value
+    /// of the preceding flag.
     pub(super) fn admit(&self, architecture: &str, args: &[String]) -> Result<(), String> {
         if !self.emulators.is_empty() && !self.emulators.iter().any(|allowed| allowed == architecture) {
             return Err(format!("{architecture:?} is not in emulators_allowlist"));

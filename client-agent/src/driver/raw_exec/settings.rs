@@ -1,4 +1,4 @@
-//! What an operator allows commands without isolation: `plugin "raw_exec" { config { … } }`.
+//! The operator's `plugin "raw_exec" { config { … } }` block.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,6 @@ use crate::driver::users::DeniedIds;
 
 const KEYS: &[&str] = &["enabled", "no_cgroups", "denied_envvars", "denied_host_uids", "denied_host_gids"];
 
-/// Settings of the driver.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
     /// Patterns of variables that no task gets.
@@ -17,13 +16,13 @@ pub struct Settings {
     pub(super) denied_ids: DeniedIds,
     /// Tasks run without control groups.
     pub(super) no_cgroups: bool,
-    /// Why no task is started: what the operator forbids cannot be read.
+    /// Set when a restriction could not be parsed. All tasks are then refused.
     pub(super) refusal: Option<String>,
 }
 
 impl Settings {
-    /// Reads the content of a `config` block. Whatever is wrong with it is told beside the settings; it keeps no agent
-    /// from starting, because earlier releases have not looked at it.
+    /// Parses the `config` block. Errors are returned with the settings instead of failing startup, because earlier
+    /// releases ignored this block.
     pub fn read(config: &BTreeMap<String, Value>) -> (Self, Vec<ConfigError>) {
         let (reader, mut wrong) = ConfigReader::lenient("plugin \"raw_exec\"", config, KEYS);
         let settings = Self::of(&reader).unwrap_or_else(|error| {

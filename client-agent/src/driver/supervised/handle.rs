@@ -1,4 +1,4 @@
-//! A task in the hands of a supervisor, as the agent holds it: one connection, kept up for as long as anybody asks.
+//! The task handle of a supervised process. It keeps a connection to the supervisor until it is dropped.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,34 +21,33 @@ use crate::supervisor::wire::{LINE_MAX, Request, State};
 const REQUESTS_MAX: usize = 32;
 /// Pause between attempts to reach a supervisor that holds its lock.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(10);
-/// How long a supervisor may take from its lock to its socket.
-const SETTLE_PATIENCE: Duration = Duration::from_secs(15);
-/// How long the state of a fresh start is awaited.
-const STATE_PATIENCE: Duration = Duration::from_secs(15);
-/// Lines read from one connection before it is made anew; bounds what a broken peer can send.
+/// How long a supervisor may take to open its socket after taking the lock.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long to wait for the first state of a new task.
+const STATE_TIMEOUT: Duration = Duration::from_secs(15);
+/// The connection is reopened after this many lines, which bounds the input from a broken peer.
 const LINES_MAX: u64 = 64;
 
-/// A task in the hands of a supervisor.
-pub(super) struct Supervised {
+pub(super) struct SupervisedTask {
     generation: u64,
     pid: Option<i32>,
     exit: watch::Receiver<Option<ExitRecord>>,
     requests: mpsc::Sender<Request>,
 }
 
-impl Supervised {
-    /// Holds a task whose supervisor is alive.
+impl SupervisedTask {
+    /// Creates a handle for a task whose supervisor is alive.
     pub(super) fn attach(task: &TaskConfig, start: StartRecord) -> Arc<Self> {
         let (exit_sender, exit) = watch::channel(None);
         let (requests, waiting) = mpsc::channel(REQUESTS_MAX);
         let generation = start.generation;
         let attendant =
-            Attendant { dir: task.dirs.control.clone(), generation, exit: exit_sender, last: None };
+            SupervisorLink { dir: task.dirs.control.clone(), generation, exit: exit_sender, last: None };
         tokio::spawn(attendant.run(waiting));
-        Arc::new(Supervised { generation, pid: start.task.map(|task| task.pid), exit, requests })
+        Arc::new(SupervisedTask { generation, pid: start.task.map(|task| task.pid), exit, requests })
     }
 
-    /// Holds a task that has ended.
+    /// Creates a handle for a task that has exited.
     pub(super) fn ended(_task: &TaskConfig, exit: &ExitRecord) -> Arc<Self> {
         let mut exit = exit.clone();
         if let Some(error) = exit.start_error.take() {
@@ -56,22 +55,22 @@ impl Supervised {
         }
         let (_, receiver) = watch::channel(Some(exit.clone()));
         let (requests, _) = mpsc::channel(1);
-        Arc::new(Supervised { generation: exit.generation, pid: None, exit: receiver, requests })
+        Arc::new(SupervisedTask { generation: exit.generation, pid: None, exit: receiver, requests })
     }
 
-    /// Holds a task whose supervisor is gone without having said how the task ended.
+    /// Creates a handle for a task whose supervisor died without an exit record.
     pub(super) fn vanished(task: &TaskConfig, generation: u64) -> Arc<Self> {
         Self::ended(task, &lost(generation))
     }
 
-    /// Waits for the first news of a fresh start; the error if it could not be started.
+    /// Waits for the result of a new start and returns its error, if any.
     pub(super) async fn start_error(&self) -> Option<String> {
         // The start record names a process, or the exit record follows at once.
         if self.pid.is_some() {
             return None;
         }
         let mut exit = self.exit.clone();
-        let news = timeout(STATE_PATIENCE, exit.wait_for(Option::is_some)).await;
+        let news = timeout(STATE_TIMEOUT, exit.wait_for(Option::is_some)).await;
         let record = news.ok()?.ok()?.clone()?;
         let error = record.start_error?;
         let _ = self.requests.send(Request::Acknowledge { generation: self.generation }).await;
@@ -96,7 +95,7 @@ fn lost(generation: u64) -> ExitRecord {
     ExitRecord { generation, result, ..ExitRecord::default() }
 }
 
-impl TaskHandle for Supervised {
+impl TaskHandle for SupervisedTask {
     fn wait(&self) -> BoxFuture<'_, ExitResult> {
         let mut exit = self.exit.clone();
         async move {
@@ -129,23 +128,22 @@ impl TaskHandle for Supervised {
 }
 
 /// Keeps up the connection to one supervisor.
-struct Attendant {
+struct SupervisorLink {
     dir: PathBuf,
     generation: u64,
     exit: watch::Sender<Option<ExitRecord>>,
-    /// The last stop or acknowledgement: sent again on a new connection, because the first may have been lost. A supervisor
-    /// that is busy may first hear of a connection when its other end is closed.
+    /// The last stop or acknowledgement, resent after reconnecting. A busy supervisor may not accept a connection until
+    /// it is already closed.
     last: Option<Request>,
 }
 
 enum Ended {
-    /// The connection is gone.
     Disconnected,
-    /// The task's handle is gone, and nothing is left to be said.
+    /// The handle was dropped and no request is pending.
     Finished,
 }
 
-impl Attendant {
+impl SupervisorLink {
     async fn run(mut self, mut requests: mpsc::Receiver<Request>) {
         loop {
             if let Ok((lines, writer)) = connect(&self.dir).await
@@ -158,7 +156,7 @@ impl Attendant {
             }
             sleep(RECONNECT_PAUSE).await;
         }
-        // The lock is free, so the supervisor has said on disk all that it will ever say.
+        // The lock is free, so the supervisor's records are final.
         let record =
             files::read_exit(&self.dir).ok().flatten().filter(|exit| exit.generation == self.generation);
         let record = record.unwrap_or_else(|| {
@@ -202,7 +200,7 @@ impl Attendant {
                     Some(Ok(state)) => {
                         if let Some(exit) = state.exit.filter(|exit| exit.generation == self.generation) {
                             self.tell(exit);
-                            // What was acknowledged before there was an end says nothing to the supervisor.
+                            // The supervisor ignores an acknowledgement that arrives before the exit.
                             if let Some(last) = self.last.as_ref().filter(|_| acknowledged)
                                 && send(&mut writer, last).await.is_err()
                             {
@@ -229,7 +227,7 @@ impl Attendant {
 type Reader = Lines<BufReader<Take<OwnedReadHalf>>>;
 
 async fn connect(dir: &Path) -> std::io::Result<(Reader, OwnedWriteHalf)> {
-    // The directory's path may be longer than a socket's name may be; its descriptor's is not.
+    // Go through the directory's descriptor, because the full path may exceed the socket path limit.
     let opened = std::fs::File::open(dir)?;
     let path = format!("/proc/self/fd/{}/{SOCKET}", std::os::fd::AsRawFd::as_raw_fd(&opened));
     let stream = UnixStream::connect(path).await?;
@@ -243,10 +241,10 @@ async fn send(writer: &mut OwnedWriteHalf, request: &Request) -> std::io::Result
     writer.write_all(&line).await
 }
 
-/// Comes to terms with the supervisor that holds a task: one of this generation or a later one is attached to, one
-/// of an earlier generation has ended and is let go. `None`: the lock is free now, or nobody came to the socket.
+/// Contacts the supervisor that holds the lock. Returns its start record if it has this generation or a later one; an
+/// older supervisor is released. `None` if the lock became free or the socket did not respond.
 pub(super) async fn settle(dir: &Path, generation: u64) -> Option<StartRecord> {
-    let deadline = Instant::now() + SETTLE_PATIENCE;
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
     while Instant::now() < deadline {
         match connect(dir).await {
             Ok((mut lines, mut writer)) => {

@@ -1,15 +1,14 @@
-//! Where tasks get their control groups: one directory below the parent in every hierarchy of the kernel that limits
-//! or tells anything of use. Version 1 has one for each controller, version 2 one for all, and both may be there.
+//! Finds the cgroup hierarchies in which tasks get a directory. v1 has one hierarchy per controller, v2 has one for
+//! all, and a host may have both.
 
 use std::fs;
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::supervisor::groups::Groups;
+use crate::supervisor::cgroups::Cgroups;
 
-/// Controllers that are asked for.
 const CONTROLLERS: &[&str] = &["memory", "cpu", "cpuset"];
-/// Files of version 1's `cpuset` that are empty in a new group, which then takes no process.
+/// v1 `cpuset` files that must be set before a new cgroup accepts processes.
 const CPUSET_FILES: &[&str] = &["cpuset.mems", "cpuset.cpus"];
 
 /// Parent groups that this agent may use.
@@ -18,15 +17,14 @@ pub(crate) struct Hierarchies(Vec<Hierarchy>);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Hierarchy {
-    /// Where it is mounted.
     mount: PathBuf,
-    /// Version 1's `cpuset` alone.
+    /// The hierarchy has only the v1 `cpuset` controller.
     only_cores: bool,
     version_2: bool,
 }
 
 impl Hierarchies {
-    /// Makes the parent in every hierarchy. Says once in the log what this agent may not have.
+    /// Creates the parent cgroup in every hierarchy and logs those that cannot be used.
     pub(crate) fn prepare(parent: &str) -> Self {
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap_or_default();
         let mut usable = Vec::new();
@@ -35,17 +33,17 @@ impl Hierarchies {
                 Ok(dir) => usable.push(Hierarchy { mount: dir, ..hierarchy }),
                 Err(error) => {
                     let at = hierarchy.mount.display();
-                    tracing::warn!(%at, %error, "no control groups here: tasks run without these limits");
+                    tracing::warn!(%at, %error, "cannot use this cgroup hierarchy; tasks run without its limits");
                 }
             }
         }
         Hierarchies(usable)
     }
 
-    /// The groups of one task. With version 1 only tasks that are kept on certain cores need a group for that.
-    pub(crate) fn of_task(&self, name: &str, on_cores: bool) -> Groups {
+    /// The cgroups of one task. On v1, only pinned tasks need a `cpuset` cgroup.
+    pub(crate) fn of_task(&self, name: &str, on_cores: bool) -> Cgroups {
         let wanted = self.0.iter().filter(|hierarchy| on_cores || !hierarchy.only_cores);
-        Groups(wanted.map(|hierarchy| hierarchy.mount.join(name)).collect())
+        Cgroups(wanted.map(|hierarchy| hierarchy.mount.join(name)).collect())
     }
 }
 
@@ -58,7 +56,7 @@ fn hierarchies(mounts: &str) -> Vec<Hierarchy> {
         let version_2 = kind == "cgroup2";
         if version_2 || (kind == "cgroup" && !controls.is_empty()) {
             let hierarchy = Hierarchy { mount: at.into(), only_cores: controls == ["cpuset"], version_2 };
-            // One that is mounted twice is one.
+            // A hierarchy can be mounted more than once.
             if !found.contains(&hierarchy) {
                 found.push(hierarchy);
             }
@@ -74,7 +72,7 @@ fn make_parent(hierarchy: &Hierarchy, parent: &Path) -> io::Result<PathBuf> {
         _ => None,
     }) {
         if hierarchy.version_2 {
-            hand_down(&dir);
+            enable_controllers(&dir);
         }
         let above = std::mem::replace(&mut dir, PathBuf::new());
         dir = above.join(name);
@@ -87,20 +85,20 @@ fn make_parent(hierarchy: &Hierarchy, parent: &Path) -> io::Result<PathBuf> {
         }
     }
     if hierarchy.version_2 {
-        hand_down(&dir);
+        enable_controllers(&dir);
     }
     Ok(dir)
 }
 
-/// Lets the groups below have controllers. One at a time, since one that is missing would take the others with it;
-/// without any the groups still tell which processes are a task's.
-fn hand_down(dir: &Path) {
+/// Enables controllers for child cgroups one at a time, because one missing controller would fail a combined write.
+/// Without controllers, cgroups still track a task's processes.
+fn enable_controllers(dir: &Path) {
     for controller in CONTROLLERS {
         let _ = fs::write(dir.join("cgroup.subtree_control"), format!("+{controller}"));
     }
 }
 
-/// A group of version 1's `cpuset` begins with its parent's cores, and so do those below it.
+/// Makes a v1 `cpuset` cgroup and its future children inherit the parent's cores.
 fn take_over(above: &Path, dir: &Path) -> io::Result<()> {
     for file in CPUSET_FILES {
         if fs::read_to_string(dir.join(file))?.trim().is_empty() {
@@ -115,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_way_of_mounting_them() {
+    fn hierarchies_are_found_in_every_mount_layout() {
         let dirs = |mounts: &str| {
             let found =
                 hierarchies(mounts).into_iter().map(|hierarchy| hierarchy.mount.display().to_string());
@@ -127,7 +125,7 @@ mod tests {
                   cgroup /c/pids cgroup rw,pids 0 0\ntmpfs /c tmpfs rw 0 0\n";
         assert_eq!(dirs(v1), "/c/cpu,cpuacct /c/cpuset");
         let parents = Hierarchies(hierarchies(v1));
-        assert_eq!(parents.of_task("a.t", false), Groups(vec!["/c/cpu,cpuacct/a.t".into()]));
+        assert_eq!(parents.of_task("a.t", false), Cgroups(vec!["/c/cpu,cpuacct/a.t".into()]));
         assert_eq!(parents.of_task("a.t", true).0.len(), 2);
     }
 

@@ -1,29 +1,29 @@
-//! Tasks without a supervisor, and supervisors without an allocation. Both are ended; neither is ever guessed at.
+//! Kills tasks that have lost their supervisor, and supervisors whose allocation is gone.
 
 use std::path::Path;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
-use super::handle::{Supervised, settle};
+use super::handle::{SupervisedTask, settle};
 use crate::alloc::dir::{CONTROL, TaskDirs};
 use crate::driver::{TaskConfig, TaskHandle};
 use crate::supervisor::files::{self, StartRecord};
 use crate::supervisor::process;
 
-/// Rounds of killing: processes may fork while they are looked for.
+/// Killing is repeated because processes may fork during the search.
 const ROUNDS_MAX: u32 = 50;
 
-/// Ends what a vanished supervisor left: its session, and all that its control groups still hold.
+/// Kills the processes in a dead supervisor's session and cgroups.
 pub(super) fn end_remains(start: &StartRecord) {
     end_session(start);
     start.groups.end();
 }
 
-/// Ends what is left of a supervisor's session.
+/// Kills the remaining processes of a supervisor's session.
 ///
-/// The session carries the supervisor's number, which the kernel gives to nobody else while the session has
-/// members. A living process with that number and another start time therefore means that the session is not ours.
+/// The session id is the supervisor's pid, which the kernel does not reuse while the session has members. A live
+/// process with that pid and a different start time therefore means that the session is not ours.
 fn end_session(start: &StartRecord) {
     if start.rebooted().unwrap_or(false) {
         return;
@@ -45,7 +45,7 @@ fn end_session(start: &StartRecord) {
     }
 }
 
-/// Ends every task beneath an allocation's directory that a supervisor still holds, and waits for it.
+/// Stops all supervised tasks of an allocation and waits for them.
 pub(crate) async fn end_all(alloc_dir: &Path) {
     let Ok(entries) = std::fs::read_dir(alloc_dir.join(CONTROL)) else {
         return;
@@ -66,14 +66,14 @@ pub(crate) async fn end_all(alloc_dir: &Path) {
             dirs: TaskDirs { control: control_dir, ..TaskDirs::default() },
             ..TaskConfig::default()
         };
-        let handle = Supervised::attach(&task, start);
+        let handle = SupervisedTask::attach(&task, start);
         let _ = handle.stop(Some(0), 0).await;
         handle.wait().await;
         handle.acknowledge().await;
     }
 }
 
-/// The start of a task whose supervisor is gone without having said how it ended.
+/// The start record of a task whose supervisor died without an exit record.
 fn vanished(control_dir: &Path) -> Option<StartRecord> {
     let start = files::read_start(control_dir).ok().flatten()?;
     let exit = files::read_exit(control_dir).ok().flatten();

@@ -1,4 +1,4 @@
-//! Who a program runs as.
+//! The user and groups that a task runs as.
 
 use std::collections::BTreeMap;
 use std::ffi::CString;
@@ -8,20 +8,20 @@ use nix::unistd::{Gid, User, getgrouplist, setgid, setgroups, setuid};
 use super::capabilities;
 use crate::supervisor::wire::RootSpec;
 
-/// Runs tasks with a root directory of their own that name no user.
-const USUAL: &str = "nobody";
+/// The default user of isolated tasks.
+const DEFAULT_USER: &str = "nobody";
 
-/// A user of the machine with the groups that a program gets; none for the one that runs this.
+/// A user with primary and supplementary groups; `None` keeps the current user.
 pub(super) struct Account(Option<(User, Gid, Vec<Gid>)>);
 
 impl Account {
-    /// Looks a user up. In a root of its own it has no groups but root's, as in Nomad.
+    /// Looks up a user. As in Nomad, an isolated task gets only root's group.
     pub(super) fn find(name: &str, root: &RootSpec) -> Result<Self, String> {
         let on_host = matches!(root, RootSpec::Host);
         if name.is_empty() && on_host {
             return Ok(Account(None));
         }
-        let name = if name.is_empty() { USUAL } else { name };
+        let name = if name.is_empty() { DEFAULT_USER } else { name };
         let user = User::from_name(name).ok().flatten().ok_or_else(|| format!("unknown user {name:?}"))?;
         if !on_host {
             return Ok(Account(Some((user, Gid::from_raw(0), Vec::new()))));
@@ -33,13 +33,12 @@ impl Account {
         Ok(Account(Some((user, gid, groups))))
     }
 
-    /// The user, where there is one.
     pub(super) fn user(&self) -> Option<&User> {
         self.0.as_ref().map(|(user, ..)| user)
     }
 
-    /// Tells the program who it is.
-    pub(super) fn tell(&self, env: &mut BTreeMap<String, String>) {
+    /// Sets the environment variables that describe the user.
+    pub(super) fn set_environment(&self, env: &mut BTreeMap<String, String>) {
         if let Some(user) = self.user() {
             env.insert("HOME".to_owned(), user.dir.display().to_string());
             env.insert("USER".to_owned(), user.name.clone());
@@ -47,8 +46,8 @@ impl Account {
         }
     }
 
-    /// Becomes that user, for good. With `capabilities` these are kept, and no program can win others.
-    pub(super) fn take_on(&self, capabilities: Option<u64>) -> Result<(), String> {
+    /// Switches to the user permanently. If `capabilities` is given, those are kept and no others can be gained.
+    pub(super) fn switch_user(&self, capabilities: Option<u64>) -> Result<(), String> {
         let failed = |what: &'static str| move |error: nix::Error| format!("cannot set {what}: {error}");
         if let Some(bits) = capabilities {
             capabilities::bound(bits)?;

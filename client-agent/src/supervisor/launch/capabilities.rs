@@ -1,4 +1,4 @@
-//! What a program in a root directory of its own may do beyond its user's rights.
+//! Restricts an isolated task's Linux capabilities.
 
 use caps::{CapSet, Capability, CapsHashSet};
 
@@ -10,7 +10,7 @@ fn cannot(error: &dyn std::fmt::Display) -> String {
     format!("cannot set the capabilities: {error}")
 }
 
-/// Gives up the others for good, also for programs that would bring them.
+/// Drops all other capabilities from the bounding set.
 pub(super) fn bound(bits: u64) -> Result<(), String> {
     let known = caps::runtime::thread_all_supported();
     let given_up = |capability: &Capability| capability.bitmask() & bits == 0;
@@ -22,7 +22,7 @@ pub(super) fn bound(bits: u64) -> Result<(), String> {
     Ok(())
 }
 
-/// Holds them after the change of user, and hands them on to the program. What this process lacks itself is left out.
+/// Raises the capabilities after the user switch, so that they survive exec. Those that this process lacks are skipped.
 pub(super) fn hold(bits: u64) -> Result<(), String> {
     let permitted = caps::read(None, CapSet::Permitted).map_err(|error| cannot(&error))?;
     let wanted: CapsHashSet = chosen(bits).intersection(&permitted).copied().collect();

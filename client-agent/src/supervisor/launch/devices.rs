@@ -5,7 +5,7 @@ use std::path::Path;
 use nix::mount::MsFlags;
 
 use super::mounts::{PLAIN, bind, bind_read_only, forbid_writing, fresh};
-use super::place::Place;
+use super::new_root::NewRoot;
 
 /// Devices that every program may use.
 const DEVICES: &[&str] = &["full", "null", "random", "tty", "urandom", "zero"];
@@ -19,17 +19,17 @@ const LINKS: &[(&str, &str)] = &[
 /// Parts of `/proc` that change the whole machine.
 const SETTINGS: &[&str] = &["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
 
-/// Mounts all three. The task's namespaces are there already: each of them shows its own.
-pub(super) fn mount(place: &Place) -> Result<(), String> {
+/// Call this after creating the task's namespaces, which these file systems reflect.
+pub(super) fn mount(place: &NewRoot) -> Result<(), String> {
     let cannot = |error: std::io::Error| format!("cannot make a directory for devices: {error}");
     let dir = |path: &str| place.dir(Path::new(path)).map_err(cannot);
     fresh("proc", &dir("/proc")?, PLAIN, "")?;
     if fresh("sysfs", &dir("/sys")?, PLAIN | MsFlags::MS_RDONLY, "").is_err() {
-        // Inside a container that may not mount one of its own.
+        // A container may not be allowed to mount a new sysfs.
         bind(Path::new("/sys"), &dir("/sys")?)?;
         forbid_writing(place, Path::new("/sys"))?;
     }
-    // The devices themselves are mounts of their own; others that a task makes here do nothing.
+    // Allowed devices are separate mounts, so `nodev` disables only device files that the task creates.
     fresh("tmpfs", &dir("/dev")?, MsFlags::MS_NOSUID | MsFlags::MS_NODEV, "mode=755,size=64k")?;
     for name in DEVICES {
         let target = Path::new("/dev").join(name);
@@ -46,11 +46,11 @@ pub(super) fn mount(place: &Place) -> Result<(), String> {
     protect(place)
 }
 
-/// Tasks may be allowed to override file permissions; that must not reach the machine.
-fn protect(place: &Place) -> Result<(), String> {
+/// Makes host-wide settings read-only, because a task may have the capability to override file permissions.
+fn protect(place: &NewRoot) -> Result<(), String> {
     for path in SETTINGS.iter().map(Path::new).filter(|path| place.find(path).is_ok()) {
         let at = place.find(path).map_err(|error| format!("{}: {error}", path.display()))?;
-        bind_read_only(&super::place::path_of(&at), place, path)?;
+        bind_read_only(&super::new_root::path_of(&at), place, path)?;
     }
     if place.find(Path::new("/proc/kcore")).is_ok() {
         bind_read_only(Path::new("/dev/null"), place, Path::new("/proc/kcore"))?;

@@ -1,4 +1,4 @@
-//! Single mounts in a future root directory, each with the reason in its error.
+//! Mount operations for a task's new root, with descriptive errors.
 
 use std::os::fd::OwnedFd;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use nix::mount::{MsFlags, mount};
 use nix::sys::statvfs::{FsFlags, statvfs};
 
-use super::place::{Place, path_of};
+use super::new_root::{NewRoot, path_of};
 
 /// Flags of file systems that hold no programs and no devices.
 pub(super) const PLAIN: MsFlags = MsFlags::MS_NOSUID.union(MsFlags::MS_NODEV).union(MsFlags::MS_NOEXEC);
@@ -18,31 +18,31 @@ pub(super) fn fresh(kind: &str, at: &OwnedFd, flags: MsFlags, options: &str) -> 
         .map_err(|error| format!("cannot mount {kind}: {error}"))
 }
 
-/// Shows a file or directory a second time, with all that is mounted below it.
+/// Bind-mounts a path recursively.
 pub(super) fn bind(source: &Path, at: &OwnedFd) -> Result<(), String> {
     let flags = MsFlags::MS_BIND | MsFlags::MS_REC;
     mount(Some(source), &path_of(at), NO_TEXT, flags, NO_TEXT)
         .map_err(|error| format!("cannot mount {}: {error}", source.display()))
 }
 
-/// Shows a file or directory a second time, for reading only. What is mounted below it is not there.
-pub(super) fn bind_read_only(source: &Path, place: &Place, target: &Path) -> Result<(), String> {
+/// Bind-mounts a path read-only, without its submounts.
+pub(super) fn bind_read_only(source: &Path, place: &NewRoot, target: &Path) -> Result<(), String> {
     let cannot = |error: &dyn std::fmt::Display| format!("cannot mount {}: {error}", source.display());
     let at = place.find(target).map_err(|error| cannot(&error))?;
     mount(Some(source), &path_of(&at), NO_TEXT, MsFlags::MS_BIND, NO_TEXT).map_err(|error| cannot(&error))?;
     forbid_writing(place, target)
 }
 
-/// Forbids writing to what is mounted at a path.
-pub(super) fn forbid_writing(place: &Place, target: &Path) -> Result<(), String> {
+/// Remounts a path read-only.
+pub(super) fn forbid_writing(place: &NewRoot, target: &Path) -> Result<(), String> {
     restrict(place, target, MsFlags::MS_RDONLY)
         .map_err(|error| format!("cannot protect {}: {error}", target.display()))
 }
 
-/// Keeps devices from being used in what is mounted at a path: tasks may make device files, and one could be the
-/// machine's disk. Adds the other flags, and leaves everything else of the mount as it is.
-pub(super) fn restrict(place: &Place, target: &Path, also: MsFlags) -> std::io::Result<()> {
-    // Looked up once more: the mount lies above what was there before.
+/// Adds `nodev` and `also` to a mount's flags. Tasks may create device files, which could otherwise expose the host's
+/// disks.
+pub(super) fn restrict(place: &NewRoot, target: &Path, also: MsFlags) -> std::io::Result<()> {
+    // Resolve the path again to get the new mount instead of the directory beneath it.
     let found = place.find(target)?;
     let at = path_of(&found);
     let has = statvfs(&at)?.flags();

@@ -1,8 +1,7 @@
-//! Makes the root directory of a task out of its own directory and parts of the machine, and enters it.
+//! Builds a task's root from its task directory and host directories, and enters it.
 //!
-//! Nothing is copied. A part of the machine appears as an overlay whose changes land in the task's directory: the task
-//! may write where its rights allow, and the machine's files stay as they are. All mounts live in a namespace of the
-//! task's own and go with its last process, however that ends.
+//! Nothing is copied. Host directories are overlays whose changes go to the task directory, so the host's files stay
+//! unchanged. All mounts are in the task's mount namespace and vanish with its last process.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -18,34 +17,34 @@ use nix::unistd::{chroot, fchownat, pivot_root};
 use super::account::Account;
 use super::devices;
 use super::mounts::{bind, bind_read_only, fresh, restrict};
-use super::place::{Place, path_of};
+use super::new_root::{NewRoot, path_of};
 use crate::driver::Mount;
 use crate::supervisor::wire::OwnRoot;
 
-/// Directories at the top that are the task's, not the machine's.
+/// Top-level directories that are never taken from the host.
 const TASKS: &[&str] = &["alloc", "dev", "local", "private", "proc", "secrets", "sys", "tmp"];
 
-/// Mount points of the machine, for what is mounted below a directory.
+/// The host's mount points, for finding submounts.
 type Mounted = Vec<PathBuf>;
 
-/// Enters a new root directory. The process has its own process namespace already, if it is to have one.
+/// Enters the new root. Any private PID namespace must already exist.
 pub(super) fn enter(root: &OwnRoot, account: &Account) -> Result<(), String> {
     let mut own = CloneFlags::CLONE_NEWNS;
     own.set(CloneFlags::CLONE_NEWIPC, root.own_ipc);
     unshare(own).map_err(|error| format!("cannot make namespaces: {error}"))?;
     let no_text: Option<&str> = None;
-    // From here on the machine's mounts still arrive, and nothing goes back.
+    // Host mounts still propagate in, but none propagate out.
     mount(no_text, "/", no_text, MsFlags::MS_SLAVE | MsFlags::MS_REC, no_text)
         .map_err(|error| format!("cannot separate the mounts: {error}"))?;
     hand_over(root, account)?;
     let cannot = |error: std::io::Error| format!("cannot open the task's directory: {error}");
-    let below = Place::open(&root.task_dir).map_err(cannot)?;
+    let below = NewRoot::open(&root.task_dir).map_err(cannot)?;
     let at = below.find(Path::new("/")).map_err(cannot)?;
     bind(&root.task_dir, &at)?;
-    let place = Place::open(&root.task_dir).map_err(cannot)?;
+    let place = NewRoot::open(&root.task_dir).map_err(cannot)?;
     restrict(&place, Path::new("/"), MsFlags::empty()).map_err(cannot)?;
     let mounted = crate::mounts::points();
-    Filling { root, below, place: &place, mounted: &mounted, parts: 0 }.fill()?;
+    RootBuilder { root, below, place: &place, mounted: &mounted, parts: 0 }.fill()?;
     let shared = Path::new("/alloc");
     bind(&root.shared, &place.dir(shared).map_err(cannot)?)?;
     restrict(&place, shared, MsFlags::empty()).map_err(cannot)?;
@@ -54,7 +53,7 @@ pub(super) fn enter(root: &OwnRoot, account: &Account) -> Result<(), String> {
     change_root(&root.task_dir).map_err(|error| format!("cannot change the root directory: {error}"))
 }
 
-/// Gives the task's directories to its user. Links that a task has put in their place are not followed.
+/// Changes the owner of the task's directories without following symlinks.
 fn hand_over(root: &OwnRoot, account: &Account) -> Result<(), String> {
     let Some(user) = account.user() else { return Ok(()) };
     let give = |parent: &Path, name: &str| -> std::io::Result<()> {
@@ -67,20 +66,20 @@ fn hand_over(root: &OwnRoot, account: &Account) -> Result<(), String> {
         .map_err(|error| format!("cannot give the task's directories to {:?}: {error}", user.name))
 }
 
-/// Shows parts of the machine in a task's root.
-struct Filling<'a> {
+/// Mounts host paths into a task's root.
+struct RootBuilder<'a> {
     root: &'a OwnRoot,
     /// The task's directory beneath all mounts, where changes land.
-    below: Place,
-    place: &'a Place,
+    below: NewRoot,
+    place: &'a NewRoot,
     mounted: &'a Mounted,
     /// Overlays so far; each needs a scratch directory.
     parts: usize,
 }
 
-impl Filling<'_> {
+impl RootBuilder<'_> {
     fn fill(mut self) -> Result<(), String> {
-        // What an earlier start has left of its overlays.
+        // Remove the overlay work directories of an earlier start.
         let _ = fs::remove_dir_all(&self.root.scratch);
         for (source, target) in &self.root.fill {
             if target != Path::new("/") {
@@ -102,24 +101,24 @@ impl Filling<'_> {
         Ok(())
     }
 
-    /// One file or directory. What this machine does not have is left out, as the usual list is for all kinds of them.
+    /// Mounts one file or directory. Missing paths are skipped, because the default list covers many distributions.
     fn part(&mut self, source: &Path, target: &Path) -> Result<(), String> {
         let Ok(source) = source.canonicalize() else { return Ok(()) };
         if source.is_file() {
             let (_, made) = self.place.file(target).map_err(|error| told(target, &error))?;
-            // One that the task has, out of a template for example, is meant to replace the machine's.
+            // A file that the task already has, such as a rendered template, overrides the host's.
             return if made { bind_read_only(&source, self.place, target) } else { Ok(()) };
         }
         self.place.dir(target).map_err(|error| told(target, &error))?;
         if self.overlay(&source, target).is_err() {
-            // Not every file system can take the changes of an overlay.
+            // Not every file system can be an overlay's upper layer.
             bind_read_only(&source, self.place, target)?;
         }
         let inner: Vec<&PathBuf> =
             self.mounted.iter().filter(|at| **at != source && at.starts_with(&source)).collect();
         for at in inner {
             let inside = target.join(at.strip_prefix(&source).unwrap_or(at));
-            // A mount below that cannot be shown leaves what lies beneath it.
+            // If a submount fails, the task sees the directory beneath it.
             let _ = bind_read_only(at, self.place, &inside);
         }
         Ok(())
@@ -130,10 +129,10 @@ impl Filling<'_> {
         let work_dir = self.root.scratch.join(self.parts.to_string());
         self.parts += 1;
         fs::create_dir_all(&work_dir).map_err(cannot)?;
-        let open = |dir: &Path| Place::open(dir).and_then(|place| place.find(Path::new("/")));
+        let open = |dir: &Path| NewRoot::open(dir).and_then(|place| place.find(Path::new("/")));
         let (lower, work) = (open(source).map_err(cannot)?, open(&work_dir).map_err(cannot)?);
         let upper = self.below.dir(target).map_err(cannot)?;
-        // As in Nomad: a directory that the machine has too is as open as there.
+        // As in Nomad, use the permissions of the host's directory.
         let like = fs::metadata(target).or_else(|_| fs::metadata(source)).map_err(cannot)?;
         let upper_path = path_of(&upper);
         fs::set_permissions(&upper_path, fs::Permissions::from_mode(like.mode())).map_err(cannot)?;
@@ -141,7 +140,7 @@ impl Filling<'_> {
         let (lower, upper, work) = (path_of(&lower), upper_path, path_of(&work));
         let (lower, upper, work) = (lower.display(), upper.display(), work.display());
         let at = self.place.find(target).map_err(cannot)?;
-        // `volatile`: the end of a task waits for no disk.
+        // `volatile` skips the sync on unmount.
         let options = format!("lowerdir={lower},upperdir={upper},workdir={work},volatile");
         fresh("overlay", &at, MsFlags::MS_NODEV, &options)
     }
@@ -151,7 +150,7 @@ fn told(target: &Path, error: &dyn std::fmt::Display) -> String {
     format!("cannot make {} in the task's root directory: {error}", target.display())
 }
 
-fn mount_volume(place: &Place, volume: &Mount, mounted: &Mounted) -> Result<(), String> {
+fn mount_volume(place: &NewRoot, volume: &Mount, mounted: &Mounted) -> Result<(), String> {
     let target = Path::new("/").join(&volume.target);
     let at = match volume.source.is_file() {
         true => place.file(&target).map(|(at, _)| at),
@@ -176,7 +175,7 @@ fn change_root(dir: &Path) -> nix::Result<()> {
     match pivot_root(".", ".") {
         Ok(()) => umount2(".", MntFlags::MNT_DETACH)?,
         Err(_) => {
-            // The first file system of all cannot be exchanged, only covered.
+            // `pivot_root` does not work on the initial rootfs, so mount over it instead.
             let no_text: Option<&str> = None;
             mount(Some("."), "/", no_text, MsFlags::MS_MOVE, no_text)?;
             chroot(".")?;

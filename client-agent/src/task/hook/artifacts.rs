@@ -21,9 +21,8 @@ use crate::templates::Site;
 
 /// Artifacts of one task that are fetched at a time.
 const AT_ONCE: usize = 3;
-/// What a source may be without a destination of its own.
 const DESTINATION_DEFAULT: &str = "local/";
-/// Variables of the agent that a fetching process gets: how to reach the network, and whom to trust there.
+/// The search path, proxy and certificate variables that the fetch process inherits from the agent.
 const INHERITED: &[&str] = &[
     "PATH",
     "HTTP_PROXY",
@@ -41,8 +40,8 @@ pub(super) async fn fetch(preparation: &Preparation, driver: &dyn Driver) -> Res
     if artifacts.is_empty() {
         return Ok(());
     }
-    preparation.tell(event::downloading_artifacts(now_ns()));
-    let (host, site) = (&preparation.means.host, &preparation.site);
+    preparation.emit(event::downloading_artifacts(now_ns()));
+    let (host, site) = (&preparation.context.host, &preparation.site);
     let env = environment(host, site, driver.abilities().root);
     let place = Site::of(site, env, host.node.now(), &host.region);
     let fetching: Vec<BoxFuture<'_, Result<(), HookFailure>>> = artifacts
@@ -95,18 +94,18 @@ fn request(
             "" | "any" => Mode::Any,
             "file" => Mode::File,
             "dir" => Mode::Dir,
-            other => return Err(format!("the mode {other:?} is none of any, file and dir")),
+            other => return Err(format!("the mode {other:?} is not any, file or dir")),
         },
         insecure: artifact.getter_insecure,
         destination: place.root.join(place.locate(destination)?),
         scratch: preparation.site.dirs.control.join(format!("artifact.{number}")),
         root: place.root.clone(),
         owner,
-        limits: preparation.means.artifacts.limits,
+        limits: preparation.context.artifacts.limits,
     })
 }
 
-/// The task's user, whom the files are given to; the agent's where the job names none.
+/// The owner of fetched files: the task's user, or else the agent's.
 fn owner(user: &str) -> Result<(u32, u32), String> {
     if user.is_empty() {
         return Ok((nix::unistd::geteuid().as_raw(), nix::unistd::getegid().as_raw()));
@@ -118,8 +117,8 @@ fn owner(user: &str) -> Result<(u32, u32), String> {
 
 /// How artifacts are fetched on this node.
 #[derive(Debug, Clone)]
-pub(crate) struct Fetching {
-    /// This very program.
+pub(crate) struct ArtifactFetcher {
+    /// Path of the Drover executable.
     pub(crate) program: PathBuf,
     pub(crate) limits: artifact::Limits,
     /// Further variables of the agent's environment that the process gets.
@@ -127,7 +126,7 @@ pub(crate) struct Fetching {
 }
 
 async fn run(preparation: &Preparation, request: &Request) -> Result<(), String> {
-    let fetching = &preparation.means.artifacts;
+    let fetching = &preparation.context.artifacts;
     let failed = |error: std::io::Error| format!("cannot fetch it: {error}");
     let mut command = Command::new(&fetching.program);
     command.args(["supervisor", "fetch"]).env_clear().current_dir(Path::new("/")).kill_on_drop(true);

@@ -1,4 +1,4 @@
-//! Makes the task's directories; `secrets` lies in memory.
+//! Creates the task's directories and mounts a tmpfs on `secrets`.
 
 use super::{HookFailure, Preparation};
 use crate::alloc::secrets;
@@ -9,7 +9,7 @@ pub(super) fn make(preparation: &Preparation) -> Result<(), HookFailure> {
     let site = &preparation.site;
     let failed = |error: std::io::Error| {
         let why = format!("failed to build task directory: {error}");
-        HookFailure::lasting(event::setup_failure(now_ns(), &why))
+        HookFailure::permanent(event::setup_failure(now_ns(), &why))
     };
     site.dirs.make().map_err(failed)?;
     secrets::mount(&site.dirs.secrets, site.task.resources.secrets_mb).map_err(failed)

@@ -7,6 +7,6 @@ pub(super) async fn provide(preparation: &Preparation) -> Result<(), HookFailure
     if !identities::needed(&preparation.site.task) {
         return Ok(());
     }
-    let provided = identities::provide(&preparation.means, &preparation.site).await;
+    let provided = identities::provide(&preparation.context, &preparation.site).await;
     provided.map_err(|why| HookFailure::of_step("identity", &why))
 }

@@ -1,4 +1,4 @@
-//! Puts what a job was dispatched with where its task looks for it.
+//! Writes the dispatch payload into the task directory.
 
 use super::{HookFailure, Preparation};
 use crate::clock::now_ns;
@@ -15,6 +15,6 @@ pub(super) fn write(preparation: &Preparation) -> Result<(), HookFailure> {
     }
     site.dirs.write_local(&asked.file, payload).map_err(|error| {
         let why = format!("failed to write the dispatch payload: {error}");
-        HookFailure::lasting(event::setup_failure(now_ns(), &why))
+        HookFailure::permanent(event::setup_failure(now_ns(), &why))
     })
 }

@@ -1,4 +1,4 @@
-//! Sees that the task's volumes can be mounted. What is mounted where, `volumes.rs` beside `task` says.
+//! Checks that the task's volumes can be mounted. `task/volumes.rs` computes the mounts.
 
 use super::{HookFailure, Preparation};
 use crate::driver::Driver;
@@ -15,7 +15,7 @@ pub(super) fn check(preparation: &Preparation, driver: &dyn Driver) -> Result<()
         return Err(failed(format!("task driver {driver:?} for {task:?} does not support host volumes")));
     }
     let mounts =
-        volumes::mounts(&site.alloc, &site.task, &preparation.means.host.node.now()).map_err(failed)?;
+        volumes::mounts(&site.alloc, &site.task, &preparation.context.host.node.now()).map_err(failed)?;
     match mounts.iter().find(|mount| !mount.source.exists()) {
         Some(mount) => {
             Err(failed(format!("the volume's directory {} does not exist", mount.source.display())))

@@ -1,10 +1,10 @@
-//! What a running task is made to do without being ended for good: restarts, signals, changes of its templates.
+//! Handles restarts, signals, template changes and identity renewals of a running task.
 
 use model::TaskEvent;
 use model::job::WorkloadIdentity;
 use nix::sys::signal::Signal;
 
-use super::{Abandoned, TaskRunner, parse_signal};
+use super::{RunnerCancelled, TaskRunner, parse_signal};
 use crate::clock::now_ns;
 use crate::driver::TaskHandle;
 use crate::task::event;
@@ -15,9 +15,9 @@ impl TaskRunner {
         &mut self,
         why: &str,
         handle: &dyn TaskHandle,
-    ) -> Result<(), Abandoned> {
+    ) -> Result<(), RunnerCancelled> {
         self.row.state.push(event::restart_signaled(now_ns(), why));
-        self.keep().await?;
+        self.save().await?;
         self.stop(handle).await;
         Ok(())
     }
@@ -27,7 +27,7 @@ impl TaskRunner {
         event: TaskEvent,
         signal: Option<Signal>,
         handle: &dyn TaskHandle,
-    ) -> Result<(), Abandoned> {
+    ) -> Result<(), RunnerCancelled> {
         self.row.state.push(event);
         let sent = match signal {
             Some(signal) => handle.signal(signal as i32).await.map_err(|error| error.to_string()),
@@ -36,11 +36,15 @@ impl TaskRunner {
         if let Err(error) = sent {
             log!(warn, self, error, "cannot signal the task");
         }
-        self.keep().await
+        self.save().await
     }
 
-    /// Does what a change of the task's templates asks for.
-    pub(super) async fn change(&mut self, change: Change, handle: &dyn TaskHandle) -> Result<(), Abandoned> {
+    /// Applies a template's `change_mode`.
+    pub(super) async fn change(
+        &mut self,
+        change: Change,
+        handle: &dyn TaskHandle,
+    ) -> Result<(), RunnerCancelled> {
         match change {
             Change::Restart => {
                 self.row.restart_asked = true;
@@ -53,19 +57,19 @@ impl TaskRunner {
             Change::Note(event) => self.note(*event).await,
             Change::Fail(why) => {
                 self.row.end_as_failed(templates::event::killing(now_ns(), &why));
-                self.keep().await?;
+                self.save().await?;
                 self.stop(handle).await;
                 Ok(())
             }
         }
     }
 
-    /// Does what the job wants when an identity of its task was renewed.
+    /// Applies a renewed identity's `change_mode`.
     pub(super) async fn renewed(
         &mut self,
         identity: &WorkloadIdentity,
         handle: &dyn TaskHandle,
-    ) -> Result<(), Abandoned> {
+    ) -> Result<(), RunnerCancelled> {
         let why = format!("Identity[{}]: new Identity token acquired", identity.name);
         match identity.change_mode.as_str() {
             "restart" => {

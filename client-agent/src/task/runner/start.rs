@@ -1,4 +1,4 @@
-//! Starting a task: the preparation, the intent on disk, the driver's start.
+//! Starts a task: runs the hooks, stores the intent, then calls the driver.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -6,17 +6,17 @@ use std::sync::Arc;
 use tokio::sync::mpsc;
 use tracing::{Instrument, info_span};
 
-use super::{Abandoned, Control, TaskRunner};
+use super::{Control, RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::task::hook::{HookFailure, Preparation};
 use crate::task::{api, event};
 
 impl TaskRunner {
-    /// Prepares a start, and intends it once all is there. Ends early when the task is told to end.
-    pub(super) async fn set_up(&mut self) -> Result<(), Abandoned> {
+    /// Runs the hooks and records the intent to start. Returns early if the task is killed.
+    pub(super) async fn set_up(&mut self) -> Result<(), RunnerCancelled> {
         let (progress, mut steps) = mpsc::unbounded_channel();
         let preparation = Preparation {
-            means: Arc::clone(&self.means),
+            context: Arc::clone(&self.context),
             site: self.site(self.row.generation + 1),
             first: self.row.generation == 0 && self.row.state.restarts == 0,
             furnished: self.row.furnished,
@@ -32,10 +32,10 @@ impl TaskRunner {
                     self.row.state.push(event);
                     // The first step is quick: its event reaches the disk with the intent.
                     if later {
-                        self.keep().await?;
+                        self.save().await?;
                     }
                 }
-                control = self.control.recv() => match control.ok_or(Abandoned)? {
+                control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
                     Control::Kill(reason) => return self.killed_early(&reason).await,
                     Control::Note(event) => self.note(event).await?,
                     Control::Start | Control::Signal(_) | Control::Restart { .. } => {}
@@ -60,26 +60,26 @@ impl TaskRunner {
     /// Gives the task its socket for the agent's API, unless it has one.
     pub(super) fn serve_api(&mut self) {
         if self.api.is_none() {
-            match api::serve(&self.dirs.secrets, &self.means.http_address) {
+            match api::serve(&self.dirs.secrets, &self.context.http_address) {
                 Ok(serving) => self.api = Some(serving),
                 Err(error) => {
-                    log!(warn, self, %error, "the task has no socket for the API")
+                    log!(warn, self, %error, "cannot create the task's API socket")
                 }
             }
         }
     }
 
-    async fn intend(&mut self) -> Result<(), Abandoned> {
+    async fn intend(&mut self) -> Result<(), RunnerCancelled> {
         self.row.intend();
-        self.keep().await
+        self.save().await
     }
 
-    /// Carries out the intended start. The intent is on disk.
+    /// Starts the task whose intent is stored.
     ///
-    /// Also when the task has been told to end meanwhile: a supervisor that an earlier agent sent for may yet take the
-    /// task, and only its holder can end it.
-    pub(super) async fn launch(&mut self) -> Result<(), Abandoned> {
-        let span = info_span!("client.task.start", task = self.place.name, generation = self.row.generation);
+    /// This runs even if the task has been killed meanwhile: a supervisor spawned before an agent restart may still
+    /// start it, and stopping it requires a handle.
+    pub(super) async fn launch(&mut self) -> Result<(), RunnerCancelled> {
+        let span = info_span!("client.task.start", task = self.role.name, generation = self.row.generation);
         let Some(driver) = self.driver() else {
             let gone = crate::driver::StartFailure::fatal("the task's driver is gone");
             return self.not_started(gone.into()).await;
@@ -93,13 +93,13 @@ impl TaskRunner {
         match started {
             Ok(handle) => {
                 span.in_scope(|| log!(info, self, pid = handle.pid(), "task started"));
-                self.means
+                self.context
                     .host
                     .tallies
-                    .count(self.alloc.borrow().id, &self.place.name, |tally| tally.starts += 1);
+                    .count(self.alloc.borrow().id, &self.role.name, |tally| tally.starts += 1);
                 self.handle = Some(handle);
                 self.row.started(now_ns());
-                self.keep().instrument(span).await
+                self.save().instrument(span).await
             }
             Err(failure) => {
                 span.in_scope(|| log!(warn, self, error = %failure, "task not started"));
@@ -108,15 +108,15 @@ impl TaskRunner {
         }
     }
 
-    async fn not_started(&mut self, failure: HookFailure) -> Result<(), Abandoned> {
+    async fn not_started(&mut self, failure: HookFailure) -> Result<(), RunnerCancelled> {
         self.hold = None;
         if failure.ends {
             self.row.fail(*failure.event, now_ns());
-            return self.keep().await;
+            return self.save().await;
         }
         let task = self.task();
         let policy = self.policy(&task);
         self.row.not_started(*failure.event, failure.recoverable, &policy, now_ns());
-        self.keep().await
+        self.save().await
     }
 }

@@ -1,5 +1,4 @@
-//! What checks ask in these tests: a web server with a certificate of its own, and servers that speak gRPC's health
-//! protocol, with and without encryption.
+//! Targets for checks: an HTTPS server with a self-signed certificate, and gRPC health servers with and without TLS.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -18,7 +17,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-/// Made for this test alone: no authority has signed it. It is for `checked.test`.
+/// A self-signed test certificate for `checked.test`.
 const CERTIFICATE: &str = "MIIBpTCCAUqgAwIBAgIUdvu6M/wNFdCkImxAK/6t89qpa4EwCgYIKoZIzj0EAwIwFzEVMBMGA1UEAwwMY2hlY2tlZC50ZXN0MCAX\
     DTI2MTIyNDE4NDEzNVoYDzIxMjYxMTMwMTg0MTM1WjAXMRUwEwYDVQQDDAxjaGVja2VkLnRlc3QwWTATBgcqhkjOPQIBBggqhkjO\
     PQMBBwNCAATkvqjkLWmxkKpija9uMm1az+PTcAwSnK2eX7ZIfWevmDdhJklDV/WKgc+Yp+9Om8Lam8AXYT+W2UESQD5c59DLo3Iw\
@@ -37,7 +36,7 @@ async fn encrypt(stream: TcpStream, protocol: &[u8]) -> Option<TlsStream<TcpStre
     let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let mut config = config.with_single_cert(vec![certificate], key.into()).unwrap();
     config.alpn_protocols = vec![protocol.to_vec()];
-    // A check that does not trust the certificate goes away.
+    // The handshake fails if the check does not trust the certificate.
     TlsAcceptor::from(Arc::new(config)).accept(stream).await.ok()
 }
 
@@ -77,7 +76,7 @@ pub(super) async fn grpc() -> u16 {
     .await
 }
 
-/// The same, encrypted.
+/// The health protocol over TLS.
 pub(super) async fn encrypted_grpc() -> u16 {
     listen(|stream| async move {
         let Some(stream) = encrypt(stream, b"h2").await else { return };

@@ -1,16 +1,16 @@
-//! A full disk below the allocations: a task that wants to start is told so and starts once there is room; others run on.
+//! With a full allocation disk, a new task reports the error and starts once space is free. Running tasks continue.
 
 use std::path::{Path, PathBuf};
 
 use model::ClientStatus;
 use nix::mount::{MntFlags, MsFlags, mount, umount2};
 
-use super::{DOCKER, EXEC, Kit, RAW_EXEC, image, isolates, output, until_ready, until_says};
+use super::{DOCKER, EXEC, RAW_EXEC, TestDriver, image, isolates, output, until_ready, until_says};
 use crate::agent::Home;
 use crate::eventually;
 use crate::fake_server::FakeServer;
 
-/// A small disk; it goes with the test.
+/// A small file system, unmounted on drop.
 struct Disk(PathBuf);
 
 impl Disk {
@@ -30,7 +30,7 @@ impl Drop for Disk {
     }
 }
 
-async fn waits_for_room(kit: Kit) {
+async fn waits_for_room(kit: TestDriver) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let Some(_disk) = Disk::at(&home.allocs()) else {
         return println!("skipped: this system permits no mounts");
@@ -51,7 +51,7 @@ async fn waits_for_room(kit: Kit) {
     late.restart_policy.delay_ns = 100_000_000;
     let late = kit.place(&server, "late", late).await;
     if kit.driver == DOCKER.driver {
-        // The engine has what a container needs to start. Only its output is lost until there is room.
+        // A container can start anyway. Only its output is lost while the disk is full.
         server.until(late, ClientStatus::Running).await;
     } else {
         let told = eventually("it is told why it does not start", || {
@@ -69,7 +69,7 @@ async fn waits_for_room(kit: Kit) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_full_disk_is_told_of_and_waited_for() {
+async fn full_disk_is_reported_and_start_is_retried() {
     if !isolates() {
         return;
     }

@@ -42,7 +42,7 @@ impl Engine {
     }
 
     async fn resume(&mut self) {
-        // In a network of its own: an engine that is to have no bridge removes the one of the machine's engine.
+        // Use a separate network namespace: an engine configured without a bridge would delete the host engine's.
         let mut command = Command::new("unshare");
         command.args(["--net", "dockerd"]);
         for (option, name) in [
@@ -77,7 +77,7 @@ impl Engine {
 impl Drop for Engine {
     fn drop(&mut self) {
         if let Some(mut process) = self.process.take() {
-            // Those of a test that failed, which would outlive the engine.
+            // Remove containers left by a failed test, which would outlive the engine.
             let mut command = Command::new("sh");
             command.env("DOCKER_HOST", self.socket()).args(["-c", "docker rm -f $(docker ps -aq)"]);
             let _ = command.stdout(Stdio::null()).stderr(Stdio::null()).status();
@@ -113,7 +113,7 @@ fn installed() -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn containers_that_an_engine_keeps_are_found_again() {
+async fn live_restored_containers_are_reattached() {
     if !installed() {
         return;
     }
@@ -128,7 +128,7 @@ async fn containers_that_an_engine_keeps_are_found_again() {
     until_ready(&home, &server, lasting).await;
     until_ready(&home, &server, ending).await;
     engine.pause().await;
-    // The engine is not there to be asked; the task ends when it is.
+    // The stop takes effect when the engine is back.
     server.stop(ending);
     let killing =
         || server.task(ending, "t")?.events.iter().any(|event| event.kind == "Killing").then_some(());
@@ -149,7 +149,7 @@ async fn containers_that_an_engine_keeps_are_found_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn containers_that_end_with_their_engine_start_anew() {
+async fn containers_that_die_with_the_engine_restart() {
     if !installed() {
         return;
     }

@@ -4,7 +4,7 @@
 use model::ClientStatus;
 
 use super::remains::Remains;
-use super::{DOCKER, EXEC, Kit, RAW_EXEC, image, isolates, output};
+use super::{DOCKER, EXEC, RAW_EXEC, TestDriver, image, isolates, output};
 use crate::agent::{Home, memory_peak_mb, processes};
 use crate::fake_server::FakeServer;
 
@@ -15,11 +15,11 @@ const FLOOD: &str =
 const NEIGHBOUR: &str = "for number in $(seq 30); do echo line $number; sleep 0.05; done";
 /// Log files of a task, each of them 1 MiB at most; see `jobs::task`.
 const FILES: usize = 3;
-/// More memory than either may need in a program that is not optimized, MiB.
+/// Memory ceilings for debug builds of agent and supervisor.
 const AGENT_MAX_MB: u64 = 150;
 const SUPERVISOR_MAX_MB: u64 = 40;
 
-async fn keep_limits(kit: Kit) {
+async fn keep_limits(kit: TestDriver) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.process(&server);
     let neighbour = kit.place(&server, "neighbour", kit.task(NEIGHBOUR)).await;

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Its name. The image stays, so that the next run finds it.
+/// The image is kept for later runs.
 pub(crate) const NAME: &str = "drover-conformance:1";
 
 const SCRIPT: &str = include_str!("../../../../tests/fixtures/busybox-image");
@@ -13,7 +13,7 @@ pub(crate) fn made() -> bool {
     made_in(None)
 }
 
-/// The same with an engine at another socket than the usual.
+/// Like `made`, for the engine at `host`.
 pub(super) fn made_in(host: Option<&str>) -> bool {
     if !["/bin/busybox", "/usr/bin/busybox"].iter().any(|path| Path::new(path).is_file()) {
         return false;

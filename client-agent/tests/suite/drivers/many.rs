@@ -1,7 +1,6 @@
-//! Many allocations through one agent, ending in every way: afterwards nothing of them is on this machine, and the agent
-//! holds nothing of them.
+//! Runs many allocations that end in different ways, and checks that the host and the agent leak nothing.
 //!
-//! `DROVER_ALLOCS` says how many, for a longer run.
+//! Set `DROVER_ALLOCS` for a longer run.
 
 use std::sync::Arc;
 
@@ -10,7 +9,7 @@ use model::{AllocId, ClientStatus, Job};
 use serde_json::{Value, json};
 
 use super::remains::Remains;
-use super::{DOCKER, EXEC, Kit, RAW_EXEC, image, isolates};
+use super::{DOCKER, EXEC, RAW_EXEC, TestDriver, image, isolates};
 use crate::agent::{AgentProcess, Home, children};
 use crate::fake_server::FakeServer;
 use crate::jobs::{batch, task};
@@ -18,7 +17,7 @@ use crate::{eventually, until_none};
 
 /// Allocations of a driver that starts quickly.
 const ALLOCS: usize = 50;
-/// Those of one that takes its time.
+/// Allocations of a driver that starts slowly.
 const ALLOCS_SLOW: usize = 4;
 /// Allocations at a time.
 const WAVE: usize = 25;
@@ -26,7 +25,7 @@ const WAVE: usize = 25;
 /// How an allocation comes to its end.
 #[derive(Clone, Copy, PartialEq)]
 enum End {
-    /// By itself.
+    /// The task exits successfully.
     Done,
     /// It fails, is started again, and fails.
     Failed,
@@ -42,7 +41,7 @@ const ENDS: [End; 4] = [End::Done, End::Failed, End::Stopped, End::Forgotten];
 const STAYS: &str = "trap 'exit 0' INT TERM; setsid sleep 600 & sleep 600 & wait";
 
 impl End {
-    fn job(self, kit: Kit, number: usize) -> Arc<Job> {
+    fn job(self, kit: TestDriver, number: usize) -> Arc<Job> {
         let script = match self {
             End::Done => "echo done",
             End::Failed => "echo wrong >&2; exit 3",
@@ -76,14 +75,14 @@ fn asked() -> usize {
     std::env::var("DROVER_ALLOCS").map_or(ALLOCS, |text| text.parse().unwrap())
 }
 
-/// What the agent holds beyond `before`: descriptors, counted by what they lead to, and children.
+/// Descriptors (counted by target) and children that the agent has in addition to `before`.
 fn beyond(agent: &AgentProcess, before: &[String]) -> Vec<String> {
     let open = agent.descriptors();
     let more = if open.len() > before.len() { open } else { Vec::new() };
     more.into_iter().chain(children(agent.pid())).collect()
 }
 
-async fn leave_nothing(kit: Kit, ends: &[End]) {
+async fn leave_nothing(kit: TestDriver, ends: &[End]) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.process(&server);
     let (mut before, count) = (None, asked());
@@ -100,7 +99,7 @@ async fn leave_nothing(kit: Kit, ends: &[End]) {
         server.change(|inner| inner.allocs.clear());
         let ids: Vec<AllocId> = begun.into_iter().map(|(_, id)| id).collect();
         Remains::of(&home, &ids).until_none().await;
-        // What the first ones have opened may stay open: the store, connections, the runtime's own.
+        // The first wave sets the baseline: the store, connections and runtime descriptors stay open.
         before.get_or_insert_with(|| agent.descriptors());
     }
     let before = before.unwrap();
@@ -130,12 +129,12 @@ async fn many_containers_leave_nothing() {
     }
 }
 
-/// Tasks that start slowly and know no scripts: half of them are stopped as soon as they run.
+/// For slow drivers that cannot run scripts. Half of the tasks are stopped as soon as they run.
 async fn few_leave_nothing(driver: &str, config: &Value, settings: &Value) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.process_with(&server, settings);
     let node = server.node_id().await;
-    if !server.look(|inner| inner.nodes[&node].driver_healthy(driver)) {
+    if !server.inspect(|inner| inner.nodes[&node].driver_healthy(driver)) {
         return println!("skipped: {driver} is not installed");
     }
     let mut ids = Vec::new();

@@ -41,7 +41,7 @@ async fn a_node_removes_only_its_own_containers() {
     let since = runs_since(id);
     assert!(!since.is_empty());
 
-    // Its successor has lost the state, but not who it is, and finds a container that no server knows.
+    // The restarted agent has its identity but no state, and finds a container that the servers do not know.
     other_agent.kill();
     std::fs::remove_dir_all(other_home.allocs()).unwrap_or_default();
     for entry in std::fs::read_dir(other_home.state()).unwrap().flatten() {
@@ -54,7 +54,7 @@ async fn a_node_removes_only_its_own_containers() {
     eventually("the unknown container is gone", || runs_since(other_id).is_empty().then_some(())).await;
     assert_eq!(runs_since(id), since);
 
-    // Ending what a node runs is refused while its agent lives, and does not touch the neighbour either.
+    // `end_tasks` fails while the agent runs, and never touches the other node.
     let end = |home: &Home| {
         let (state, allocs) = (home.state(), home.allocs());
         async move { end_tasks(&state, &allocs, DockerSettings::default()).await }

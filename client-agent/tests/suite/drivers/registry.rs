@@ -1,5 +1,4 @@
-//! Image registries that are away, slow, broken or lying: the task's events say so and what to do, and its neighbours do not
-//! notice.
+//! Failing image registries: the task's events explain the failure with advice, and other tasks are unaffected.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
@@ -19,20 +18,20 @@ use crate::fake_server::FakeServer;
 enum Registry {
     /// Nothing listens there.
     Away,
-    /// It takes requests and answers none.
+    /// Accepts requests but never responds.
     Slow,
-    /// It answers every request with a web page.
+    /// Responds with a web page.
     Broken,
-    /// It sends something else than it has announced.
+    /// Sends content that differs from what it announced.
     Lying,
-    /// It has no images.
+    /// Has no images.
     Empty,
 }
 
 const MANIFEST: &str = "application/vnd.docker.distribution.manifest.v2+json";
 
 impl Registry {
-    /// Its address. It answers for as long as the test's process lives.
+    /// Starts the registry for the rest of the process and returns its address.
     fn open(self) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap().to_string();
@@ -82,14 +81,14 @@ impl Registry {
     }
 }
 
-/// Why the task could not be started, as its events tell.
+/// The start failure in the task's events.
 fn failure(server: &FakeServer, id: AllocId) -> Option<String> {
     let events = server.task(id, "t")?.events;
     events.into_iter().find(|event| event.kind == "Driver Failure").map(|event| event.display_message)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn events_tell_of_registries_that_fail() {
+async fn events_explain_registry_failures() {
     if !image::made() {
         return println!("skipped: no Docker engine answers, or there is no static busybox for an image");
     }
@@ -118,7 +117,7 @@ async fn events_tell_of_registries_that_fail() {
         ids.push(id);
     }
     let node = server.node_id().await;
-    assert!(server.look(|inner| inner.nodes[&node].driver_healthy("docker")));
+    assert!(server.inspect(|inner| inner.nodes[&node].driver_healthy("docker")));
     assert_eq!(server.status(neighbour), Some(ClientStatus::Running));
     server.change(|inner| inner.allocs.clear());
     Remains::of(&home, &ids).until_none().await;

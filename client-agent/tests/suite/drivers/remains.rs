@@ -8,7 +8,7 @@ use model::AllocId;
 use crate::agent::Home;
 use crate::until_none;
 
-/// Allocations that are over.
+/// A set of terminal allocations to check for leaks.
 pub(super) struct Remains<'a> {
     home: &'a Home,
     ids: Vec<String>,
@@ -29,7 +29,7 @@ impl<'a> Remains<'a> {
         until_none("still there of allocations that have ended", || self.still_there()).await;
     }
 
-    /// What of them runs, or could.
+    /// Lists leftovers other than files.
     pub(super) fn still_there(&self) -> Vec<String> {
         [self.processes(), self.groups(), self.containers()].concat()
     }

@@ -1,20 +1,20 @@
-//! The agent is killed after its first step of a start, of a stop and of a removal, then after its second, and so on to the
-//! last: every task runs once, ends as it was told to, and leaves nothing.
+//! Kills the agent after each step of a start, a stop and a removal in turn. Every task must run once, stop as
+//! requested and leave nothing behind.
 
 use model::{AllocId, ClientStatus};
 
 use super::remains::Remains;
-use super::{DOCKER, EXEC, Kit, RAW_EXEC, exits, image, isolates};
+use super::{DOCKER, EXEC, RAW_EXEC, TestDriver, exits, image, isolates};
 use crate::agent::{AgentProcess, Home};
 use crate::eventually;
 use crate::fake_server::FakeServer;
 
-/// It notes its start and ends when it is asked to.
+/// Records its start and exits on a signal.
 const SCRIPT: &str = "trap 'exit 0' INT TERM; echo x >> $NOMAD_ALLOC_DIR/data/starts; sleep 600 & wait";
 /// Fewer steps than a start, a stop or a removal takes.
 const STEPS_MIN: u64 = 5;
 
-/// One agent after the other, for one allocation after the other.
+/// A sequence of agents and allocations that share one directory.
 struct Trial {
     home: Home,
     server: FakeServer,
@@ -43,15 +43,14 @@ impl Trial {
         told && Remains::of(&self.home, &[id]).still_there().is_empty()
     }
 
-    /// The agent says so when all is done.
+    /// Checks the agent's log for the removal.
     fn is_removed(&self, id: AllocId) -> bool {
         let log = std::fs::read_to_string(self.home.0.path().join("agent.log")).unwrap();
         let id = id.to_string();
         log.lines().any(|line| line.contains("allocation removed") && line.contains(&id))
     }
 
-    /// Waits until the agent is dead or done, and gives a dead one a successor. True when it was done: what it did has
-    /// fewer steps than it was allowed to take.
+    /// Waits until the agent finishes or dies, restarting it if it died. True if it finished within its step budget.
     async fn is_done(&mut self, id: AllocId, done: fn(&Self, AllocId) -> bool) -> bool {
         eventually("the agent is dead or done", || (self.agent.dead() || done(self, id)).then_some(())).await;
         let lives = self.agent.let_take(0).is_some();
@@ -62,7 +61,7 @@ impl Trial {
     }
 }
 
-async fn survive_every_step(kit: Kit) {
+async fn survive_every_step(kit: TestDriver) {
     let mut trial = Trial::begin().await;
     // Whether an agent has lived through a whole start, a whole stop, a whole removal.
     let (mut started, mut stopped, mut removed) = (false, false, false);

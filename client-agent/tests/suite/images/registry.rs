@@ -1,4 +1,4 @@
-//! A registry with one image, as far as an engine asks for it.
+//! A minimal registry that serves one image.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -70,7 +70,7 @@ fn answer(image: &[Blob; 3], path: &str) -> Response<Full<Bytes>> {
         .unwrap()
 }
 
-/// Serves it for as long as the test runs; answers the registry's name.
+/// Starts the registry and returns its address.
 pub(super) async fn serve() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let name = listener.local_addr().unwrap().to_string();
@@ -83,7 +83,7 @@ pub(super) async fn serve() -> String {
                 async move { Ok::<_, Infallible>(response) }
             });
             tokio::spawn(async move {
-                // The engine goes away when it has what it wants.
+                // The engine may close the connection at any time.
                 let _ = hyper::server::conn::http1::Builder::new()
                     .serve_connection(TokioIo::new(stream), service)
                     .await;

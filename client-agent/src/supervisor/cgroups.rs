@@ -1,7 +1,7 @@
-//! The control groups of one task: its limits, its processes, and what they use.
+//! One task's cgroups: limits, processes and usage.
 //!
-//! With version 2 there is one directory, with version 1 one for each controller. Nothing here asks which it is: a
-//! setting goes to every directory that has a file of its name.
+//! v2 has one directory, v1 has one per controller. The code does not distinguish them: it writes a setting to every
+//! directory that has the file.
 
 use std::fs;
 use std::io;
@@ -13,38 +13,37 @@ use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
 /// How long the processes of a group may take to end once they are killed.
-const END_PATIENCE: Duration = Duration::from_secs(5);
-/// Pause between two looks at a group that ends.
+const END_TIMEOUT: Duration = Duration::from_secs(5);
+/// Poll interval while waiting for a cgroup to empty.
 const END_PAUSE: Duration = Duration::from_millis(1);
 /// The kernel's smallest and largest share of version 1, and the largest weight of version 2.
 const SHARES: std::ops::RangeInclusive<u64> = 2..=262_144;
 const WEIGHT_MAX: u64 = 10_000;
 
-/// Directories of a task's groups; none when the agent may not make them.
+/// A task's cgroup directories; empty if the agent cannot create any.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Groups(pub(crate) Vec<PathBuf>);
+pub(crate) struct Cgroups(pub(crate) Vec<PathBuf>);
 
-/// What a task may use.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Limits {
-    /// Memory beyond which the kernel ends it, bytes; 0 for no limit.
+    /// Hard memory limit; 0 for none.
     pub(crate) memory_bytes: u64,
-    /// Memory that is left to it when others want some, bytes; 0 for none.
+    /// Memory protected under pressure; 0 for none.
     pub(crate) memory_low_bytes: u64,
-    /// Its weight among tasks that want the processor at the same time, MHz; 0 for the usual.
+    /// CPU weight, MHz; 0 for the default.
     pub(crate) cpu_shares: u64,
 }
 
 impl Limits {
-    /// As files of control groups and what is written to them, in this order.
+    /// The cgroup files and values to write, in order.
     fn settings(&self) -> Vec<(&'static str, String)> {
         let mut settings = Vec::new();
         if self.memory_bytes > 0 {
             let bytes = self.memory_bytes.to_string();
             settings.push(("memory.limit_in_bytes", bytes.clone()));
             settings.push(("memory.max", bytes));
-            // Otherwise a task beyond its limit slows the machine down instead of ending.
+            // Disable swap, or a task over its limit would slow the host down instead of being killed.
             settings.push(("memory.swap.max", "0".to_owned()));
         }
         if self.memory_low_bytes > 0 {
@@ -61,8 +60,8 @@ impl Limits {
     }
 }
 
-impl Groups {
-    /// Makes them, empty and with their limits.
+impl Cgroups {
+    /// Creates empty cgroups with these limits.
     pub(crate) fn make(&self, limits: &Limits) -> io::Result<()> {
         for dir in &self.0 {
             match fs::create_dir(dir) {
@@ -79,7 +78,7 @@ impl Groups {
         files.into_iter().try_for_each(|path| fs::write(path, value))
     }
 
-    /// What a file says, in the first directory that has one.
+    /// Reads a file from the first directory that has it.
     pub(crate) fn read(&self, file: &str) -> Option<String> {
         self.0.iter().find_map(|dir| fs::read_to_string(dir.join(file)).ok())
     }
@@ -91,20 +90,20 @@ impl Groups {
         self.0.iter().find_map(|dir| number(&fs::read_to_string(dir.join(file)).ok()?))
     }
 
-    /// Brings the calling process in, and with it all that it will start.
+    /// Moves the calling process into the cgroups.
     pub(crate) fn join(&self) -> io::Result<()> {
         self.0.iter().try_for_each(|dir| fs::write(dir.join("cgroup.procs"), "0"))
     }
 
-    /// True when the kernel has ended a process in them for want of memory.
+    /// True if the OOM killer has killed a process in the cgroups.
     pub(crate) fn out_of_memory(&self) -> bool {
         let killed = |file: &str| self.number(file, "oom_kill ").is_some_and(|count| count > 0);
         killed("memory.events") || killed("memory.oom_control")
     }
 
-    /// Ends every process in them and removes them. Groups that are gone are fine.
+    /// Kills all processes and removes the cgroups, if they exist.
     pub(crate) fn end(&self) {
-        let deadline = Instant::now() + END_PATIENCE;
+        let deadline = Instant::now() + END_TIMEOUT;
         for dir in &self.0 {
             while fs::remove_dir(dir).is_err_and(|error| error.kind() == io::ErrorKind::ResourceBusy) {
                 if Instant::now() >= deadline {
@@ -123,7 +122,7 @@ fn kill_members(dir: &Path) {
     }
     let members = fs::read_to_string(dir.join("cgroup.procs")).unwrap_or_default();
     for pid in members.lines().filter_map(|line| line.parse::<i32>().ok()).filter(|pid| *pid > 0) {
-        // It may have ended by itself.
+        // The process may already have exited.
         let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
     }
 }
@@ -136,7 +135,7 @@ mod tests {
     fn settings_go_where_there_is_a_file_for_them() {
         let dir = tempfile::tempdir().unwrap();
         let group = dir.path().join("a.t");
-        let groups = Groups(vec![group.clone()]);
+        let groups = Cgroups(vec![group.clone()]);
         groups.make(&Limits::default()).unwrap();
         fs::write(group.join("memory.max"), "max").unwrap();
         fs::write(group.join("cpu.weight"), "100").unwrap();

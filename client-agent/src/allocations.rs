@@ -1,6 +1,6 @@
-//! The allocations of this node: takes the servers' desired sets and bodies, owns the runners. One task, no locks.
+//! Owns the allocation runners and applies the servers' desired sets to them. One tokio task, no locks.
 //!
-//! What a set means is decided by `reconcile.rs`; this room only carries it out.
+//! `reconcile.rs` decides the actions; this module carries them out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,24 +13,22 @@ use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 
 use crate::alloc::command::AllocCommand;
+use crate::alloc::context::AllocContext;
 use crate::alloc::dir;
-use crate::alloc::means::AllocMeans;
-use crate::alloc::runner::{self, Past};
+use crate::alloc::runner::{self, SavedState};
 use crate::clock::now_ns;
 use crate::reconcile::{Action, DesiredAlloc, KnownAlloc, acceptable, reconcile};
 use crate::store::rows::{JobId, Restored};
 
 /// Ids asked for in one message.
 const WANT_MAX: usize = 256;
-/// Messages that wait for the roster.
 const QUEUE_MAX: usize = 64;
 /// How long tasks may take to end with the agent, on top of their kill timeout.
-const SHUTDOWN_PATIENCE: Duration = Duration::from_secs(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Where answers to the server go: the session that the question came from.
+/// The outgoing channel of the session on which a message arrived.
 pub(crate) type Session = mpsc::Sender<v1::AgentMessage>;
 
-/// What the roster is told.
 pub(crate) enum Message {
     /// The epoch of a session that begins.
     Epoch(String),
@@ -38,7 +36,7 @@ pub(crate) enum Message {
     Desired(v1::DesiredSet, Session),
     /// Bodies and jobs that were asked for.
     Bodies(v1::Bodies, Session),
-    /// End: with `kill` the tasks too. Answered when it is done.
+    /// Shut down, killing the tasks if `kill` is set.
     Shutdown { kill: bool, done: oneshot::Sender<()> },
 }
 
@@ -47,17 +45,17 @@ struct Entry {
     stopping: bool,
     forgetting: bool,
     job: JobId,
-    /// `None` for one that never runs here: it ended before this agent knew of it.
+    /// `None` if the allocation was already stopped or terminal when it arrived.
     commands: Option<mpsc::Sender<AllocCommand>>,
 }
 
 /// The allocations of this node.
-pub(crate) struct Roster {
-    means: Arc<AllocMeans>,
+pub(crate) struct Allocations {
+    context: Arc<AllocContext>,
     tracker: TaskTracker,
     node_id: NodeId,
     last_index: u64,
-    /// Of the last session. Not stored: taking it for new once more after a restart does no harm.
+    /// The last session's epoch. It is not stored, because treating it as new after a restart is harmless.
     epoch: String,
     desired: BTreeMap<AllocId, DesiredAlloc>,
     jobs: BTreeMap<JobId, Arc<Job>>,
@@ -68,18 +66,18 @@ pub(crate) struct Roster {
     gone: mpsc::Sender<AllocId>,
 }
 
-/// Starts the roster with what a restart found: those allocations run on before any server is heard.
+/// Starts the loop. Restored allocations resume before any server is contacted.
 pub(crate) fn begin(
-    means: &Arc<AllocMeans>,
+    context: &Arc<AllocContext>,
     tracker: &TaskTracker,
     restored: Restored,
 ) -> mpsc::Sender<Message> {
     let (messages, inbox) = mpsc::channel(QUEUE_MAX);
     let (gone, gone_inbox) = mpsc::channel(QUEUE_MAX);
-    let mut roster = Roster {
-        means: Arc::clone(means),
+    let mut allocations = Allocations {
+        context: Arc::clone(context),
         tracker: tracker.clone(),
-        node_id: means.tasks.host.node.id(),
+        node_id: context.tasks.host.node.id(),
         last_index: restored.last_index,
         epoch: String::new(),
         desired: BTreeMap::new(),
@@ -90,30 +88,30 @@ pub(crate) fn begin(
         gone,
     };
     let mut allocs: Vec<_> = restored.allocs.into_iter().collect();
-    // Predecessors first: their successors look for them.
+    // Restore predecessors first, because their successors look them up.
     allocs.sort_by_key(|(_, found)| found.row.as_ref().map_or(0, |row| row.alloc.create_index));
     for (id, found) in allocs {
-        roster.restore(id, found);
+        allocations.restore(id, found);
     }
-    tracker.spawn(roster.run(inbox, gone_inbox));
+    tracker.spawn(allocations.run(inbox, gone_inbox));
     messages
 }
 
-impl Roster {
+impl Allocations {
     fn restore(&mut self, id: AllocId, found: crate::store::rows::RestoredAlloc) {
         let job = found.row.as_ref().and_then(|row| self.jobs.get(&JobId::of_alloc(&row.alloc))).cloned();
         let (Some(mut row), Some(job)) = (found.row, job) else {
-            tracing::warn!(alloc = %id, "client state holds half an allocation; it is asked for again");
+            tracing::warn!(alloc = %id, "incomplete allocation in the client state; fetching it from the servers");
             return;
         };
         let mut alloc = std::mem::take(&mut row.alloc);
         alloc.job = job;
         let forgetting = row.forget;
-        self.means.outbox.acknowledged_before(found.acknowledged.clone());
-        let past = Past { row, tasks: found.tasks, acknowledged: found.acknowledged };
+        self.context.outbox.acknowledged_before(found.acknowledged.clone());
+        let saved = SavedState { row, tasks: found.tasks, acknowledged: found.acknowledged };
         let mut entry = self.entry(&alloc);
         entry.forgetting = forgetting;
-        entry.commands = Some(runner::begin(&self.means, &self.tracker, alloc, past, self.gone.clone()));
+        entry.commands = Some(runner::begin(&self.context, &self.tracker, alloc, saved, self.gone.clone()));
         self.entries.insert(id, entry);
     }
 
@@ -130,7 +128,7 @@ impl Roster {
     async fn run(mut self, mut inbox: mpsc::Receiver<Message>, mut gone: mpsc::Receiver<AllocId>) {
         loop {
             tokio::select! {
-                () = self.means.tasks.cancel.cancelled() => return,
+                () = self.context.tasks.cancel.cancelled() => return,
                 message = inbox.recv() => match message {
                     Some(Message::Epoch(epoch)) => self.enter_epoch(epoch),
                     Some(Message::Desired(set, session)) => self.desired(set, &session).await,
@@ -153,7 +151,7 @@ impl Roster {
         }
     }
 
-    /// In a new epoch the servers may have lost what they were told, and their indexes may be lower than before.
+    /// In a new epoch the servers may have lost status updates, and their indexes may be lower than before.
     fn enter_epoch(&mut self, epoch: String) {
         if epoch == self.epoch {
             return;
@@ -161,12 +159,12 @@ impl Roster {
         self.epoch = epoch;
         self.last_index = 0;
         self.entries.values_mut().for_each(|entry| entry.alloc_modify_index = 0);
-        self.means.outbox.repeat_all();
+        self.context.outbox.repeat_all();
     }
 
     async fn desired(&mut self, set: v1::DesiredSet, session: &Session) {
         if !acceptable(set.index, self.last_index) {
-            tracing::debug!(index = set.index, last = self.last_index, "an older desired set is dropped");
+            tracing::debug!(index = set.index, last = self.last_index, "ignoring outdated desired set");
             return;
         }
         let refs = set.allocs.iter().filter_map(|alloc| {
@@ -179,13 +177,13 @@ impl Roster {
         });
         let desired: BTreeMap<AllocId, DesiredAlloc> = refs.collect();
         if desired.len() != set.allocs.len() {
-            // Acting on it would stop what its unreadable entries stand for.
-            tracing::error!(index = set.index, "a desired set holds ids that are none; it is dropped");
+            // Applying the set would stop the allocations whose ids could not be parsed.
+            tracing::error!(index = set.index, "ignoring desired set: invalid allocation id");
             return;
         }
         self.last_index = set.index;
-        if let Err(error) = self.means.tasks.store.put_last_index(set.index) {
-            tracing::error!(%error, "cannot keep the index of the desired set");
+        if let Err(error) = self.context.tasks.store.put_last_index(set.index) {
+            tracing::error!(%error, "cannot save the index of the desired set");
         }
         self.desired = desired;
         self.waiting.retain(|id, _| self.desired.contains_key(id));
@@ -200,7 +198,7 @@ impl Roster {
                 Action::Stop => {
                     let wanted = self.desired.get(&id);
                     let no_shutdown_delay = wanted.is_some_and(|wanted| wanted.no_shutdown_delay);
-                    self.tell(id, AllocCommand::Stop { no_shutdown_delay }).await;
+                    self.send_command(id, AllocCommand::Stop { no_shutdown_delay }).await;
                 }
                 Action::Forget => self.forget(id).await,
             }
@@ -213,7 +211,7 @@ impl Roster {
         self.sweep();
     }
 
-    async fn tell(&mut self, id: AllocId, command: AllocCommand) {
+    async fn send_command(&mut self, id: AllocId, command: AllocCommand) {
         let Some(entry) = self.entries.get_mut(&id) else {
             return;
         };
@@ -221,7 +219,7 @@ impl Roster {
             entry.stopping = true;
         }
         if let Some(commands) = &entry.commands {
-            // A runner that does not listen has removed its allocation.
+            // A closed channel means that the runner has removed its allocation.
             let _ = commands.send(command).await;
         }
     }
@@ -232,19 +230,20 @@ impl Roster {
         };
         entry.forgetting = true;
         if entry.commands.is_some() {
-            return self.tell(id, AllocCommand::Forget).await;
+            return self.send_command(id, AllocCommand::Forget).await;
         }
         self.entries.remove(&id);
-        self.means.outbox.remove(id);
+        self.context.outbox.remove(id);
         self.remove_leftovers(id, None);
         self.drop_jobs();
     }
 
-    /// Ends what still runs of an allocation that has no runner; then reports it, or removes its directory.
+    /// Stops the leftovers of an allocation without a runner. Then sends `report`, or removes the directory if there is
+    /// none.
     fn remove_leftovers(&self, id: AllocId, report: Option<AllocUpdate>) {
-        let (drivers, outbox) = (self.means.tasks.drivers.clone(), Arc::clone(&self.means.outbox));
-        let networks = self.means.networks.clone();
-        let root = dir::alloc_root(&self.means.alloc_dir, id);
+        let (drivers, outbox) = (self.context.tasks.drivers.clone(), Arc::clone(&self.context.outbox));
+        let networks = self.context.networks.clone();
+        let root = dir::alloc_root(&self.context.alloc_dir, id);
         self.tracker.spawn(async move {
             drivers.end_all(id, &root).await;
             networks.clear(id, &root).await;
@@ -253,27 +252,27 @@ impl Roster {
                 None => {
                     let removed = tokio::task::spawn_blocking(move || dir::remove(&root)).await;
                     if let Ok(Err(error)) = removed {
-                        tracing::warn!(alloc = %id, %error, "cannot remove what is left of an allocation");
+                        tracing::warn!(alloc = %id, %error, "cannot remove a leftover allocation directory");
                     }
                 }
             }
         });
     }
 
-    /// Once, after the first complete set: directories of allocations that nobody knows are removed, tasks and all.
+    /// Removes unknown allocations' tasks and directories, once, after the first complete set.
     fn sweep(&mut self) {
         if std::mem::replace(&mut self.swept, true) {
             return;
         }
         let known = self.desired.keys().chain(self.entries.keys()).copied().collect();
-        let drivers = self.means.tasks.drivers.clone();
+        let drivers = self.context.tasks.drivers.clone();
         self.tracker.spawn(async move { drivers.sweep(&known).await });
-        let Ok(found) = std::fs::read_dir(&self.means.alloc_dir) else {
+        let Ok(found) = std::fs::read_dir(&self.context.alloc_dir) else {
             return;
         };
         let ids = found.flatten().filter_map(|entry| entry.file_name().to_str()?.parse::<AllocId>().ok());
         for id in ids.filter(|id| !self.desired.contains_key(id) && !self.entries.contains_key(id)) {
-            tracing::warn!(alloc = %id, "an allocation that nobody knows is removed");
+            tracing::warn!(alloc = %id, "removing allocation unknown to the servers");
             self.remove_leftovers(id, None);
         }
     }
@@ -282,13 +281,13 @@ impl Roster {
         for bytes in &bodies.jobs {
             match decode::<Job>(bytes) {
                 Ok(job) => self.add_job(job),
-                Err(error) => tracing::error!(%error, "a job cannot be read"),
+                Err(error) => tracing::error!(%error, "cannot decode a job from the server"),
             }
         }
         for bytes in &bodies.allocs {
             match decode::<Allocation>(bytes) {
                 Ok(alloc) => drop(self.waiting.insert(alloc.id, alloc)),
-                Err(error) => tracing::error!(%error, "an allocation cannot be read"),
+                Err(error) => tracing::error!(%error, "cannot decode an allocation from the server"),
             }
         }
         let mut missing = BTreeSet::new();
@@ -304,7 +303,7 @@ impl Roster {
                 }
             }
         }
-        // Only bodies that came without their job ask for it, and only once per message.
+        // Request missing jobs only in response to allocations, so that requests cannot loop.
         if !missing.is_empty() && !bodies.allocs.is_empty() {
             let jobs = missing.into_iter().map(|id| v1::JobRef {
                 namespace: id.namespace,
@@ -318,20 +317,20 @@ impl Roster {
 
     fn add_job(&mut self, job: Job) {
         let id = JobId::of_job(&job);
-        if let Err(error) = self.means.tasks.store.put_job(&id, &job) {
-            tracing::error!(job = id.job_id, %error, "cannot keep a job");
+        if let Err(error) = self.context.tasks.store.put_job(&id, &job) {
+            tracing::error!(job = id.job_id, %error, "cannot save the job");
         }
         self.jobs.insert(id, Arc::new(job));
     }
 
     async fn place(&mut self, mut alloc: Allocation) {
         let id = alloc.id;
-        // A body may be older than the last set, which alone says what is to be here.
+        // The body may be older than the last desired set, which is authoritative.
         let Some(wanted) = self.desired.get(&id) else {
             return;
         };
         if alloc.node_id != self.node_id {
-            tracing::error!(alloc = %id, node = %alloc.node_id, "an allocation of another node is refused");
+            log_alloc!(error, alloc, node = %alloc.node_id, "ignoring allocation placed on another node");
             return;
         }
         if !wanted.run && alloc.desired_status == DesiredStatus::Run {
@@ -345,12 +344,17 @@ impl Roster {
             entry.commands = known.commands.take();
             entry.stopping |= known.stopping;
             self.entries.insert(id, entry);
-            return self.tell(id, AllocCommand::Update(Arc::new(alloc))).await;
+            return self.send_command(id, AllocCommand::Update(Arc::new(alloc))).await;
         }
         let ended = alloc.client_status.terminal();
         if !ended && alloc.desired_status == DesiredStatus::Run {
-            entry.commands =
-                Some(runner::begin(&self.means, &self.tracker, alloc, Past::default(), self.gone.clone()));
+            entry.commands = Some(runner::begin(
+                &self.context,
+                &self.tracker,
+                alloc,
+                SavedState::default(),
+                self.gone.clone(),
+            ));
         } else if !ended {
             let update = AllocUpdate {
                 id,
@@ -367,11 +371,11 @@ impl Roster {
     fn drop_jobs(&mut self) {
         let used: BTreeSet<JobId> = self.entries.values().map(|entry| entry.job.clone()).collect();
         let waiting: BTreeSet<JobId> = self.waiting.values().map(JobId::of_alloc).collect();
-        let store = &self.means.tasks.store;
+        let store = &self.context.tasks.store;
         self.jobs.retain(|id, _| {
             let keep = used.contains(id) || waiting.contains(id);
             if !keep && let Err(error) = store.remove_job(id) {
-                tracing::warn!(job = id.job_id, %error, "cannot forget a job");
+                tracing::warn!(job = id.job_id, %error, "cannot delete the job from the client state");
             }
             keep
         });
@@ -385,10 +389,10 @@ impl Roster {
                 waiting.push(ended);
             }
         }
-        let kill = Duration::from_nanos(self.means.tasks.max_kill_timeout_ns.max(0).unsigned_abs());
+        let kill = Duration::from_nanos(self.context.tasks.max_kill_timeout_ns.max(0).unsigned_abs());
         let all = futures::future::join_all(waiting);
-        if tokio::time::timeout(kill + SHUTDOWN_PATIENCE, all).await.is_err() {
-            tracing::error!("not every task has ended in time");
+        if tokio::time::timeout(kill + SHUTDOWN_TIMEOUT, all).await.is_err() {
+            tracing::error!("timed out waiting for tasks to stop");
         }
     }
 }
@@ -396,6 +400,6 @@ impl Roster {
 async fn want(session: &Session, want: v1::Want) {
     let message =
         v1::AgentMessage { traceparent: String::new(), body: Some(v1::agent_message::Body::Want(want)) };
-    // A session that has ended asks again with the first set of the next one.
+    // If the session has ended, the next session's first set triggers the request again.
     let _ = session.send(message).await;
 }

@@ -1,5 +1,5 @@
-//! Tells tasks when their allocation takes more of the disk than its `ephemeral_disk.size`. Nothing is ended for that: the
-//! size is what the scheduler reckons with.
+//! Adds a task event when an allocation exceeds its `ephemeral_disk.size`. The size is only a scheduling input, so no
+//! task is killed.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,33 +12,33 @@ use model::AllocId;
 
 use super::command::AllocCommand;
 use super::dir::CONTROL;
+use crate::alloc_registry::{AllocRegistry, Listing};
 use crate::clock::now_ns;
-use crate::directory::{Directory, Listing};
 use crate::task::event;
 
-/// Files of one allocation that are looked at; one that has more is judged by these.
+/// The scan of one allocation stops after this many files.
 const FILES_MAX: usize = 1_000_000;
-/// After a look that took a second, this many seconds pass before the next.
-const REST: u32 = 20;
+/// After a scan, the watcher sleeps this many times the scan's duration.
+const IDLE_FACTOR: u32 = 20;
 const MIB: u64 = 1 << 20;
 
-/// Looks at all allocations that run, one after the other, for as long as the agent runs.
-pub(crate) async fn watch(directory: Arc<Directory>, pause: Duration) {
-    let mut told = BTreeSet::new();
+/// Scans the running allocations one at a time, forever.
+pub(crate) async fn watch(registry: Arc<AllocRegistry>, pause: Duration) {
+    let mut warned = BTreeSet::new();
     loop {
         tokio::time::sleep(pause).await;
-        let listings = directory.all();
-        told.retain(|id| listings.iter().any(|(known, _)| known == id));
+        let listings = registry.all();
+        warned.retain(|id| listings.iter().any(|(known, _)| known == id));
         for (id, listing) in listings {
             let begun = Instant::now();
-            look(id, &listing, &mut told).await;
-            tokio::time::sleep(begun.elapsed() * REST).await;
+            check(id, &listing, &mut warned).await;
+            tokio::time::sleep(begun.elapsed() * IDLE_FACTOR).await;
         }
     }
 }
 
-/// Tells the tasks once for each time that the limit is passed.
-async fn look(id: AllocId, listing: &Listing, told: &mut BTreeSet<AllocId>) {
+/// Warns once each time the usage rises above the limit.
+async fn check(id: AllocId, listing: &Listing, warned: &mut BTreeSet<AllocId>) {
     let limit_mb = listing.alloc.borrow().group().map_or(0, |group| group.ephemeral_disk.size_mb);
     let limit_mb = u64::try_from(limit_mb).unwrap_or(0);
     if limit_mb == 0 || listing.update.borrow().client_status.terminal() {
@@ -47,17 +47,17 @@ async fn look(id: AllocId, listing: &Listing, told: &mut BTreeSet<AllocId>) {
     let root = listing.root.clone();
     let used_mb = tokio::task::spawn_blocking(move || used_bytes(&root)).await.unwrap_or(0) / MIB;
     if used_mb <= limit_mb {
-        told.remove(&id);
-    } else if told.insert(id) {
+        warned.remove(&id);
+    } else if warned.insert(id) {
         let why =
             format!("The group has written {used_mb} MB, more than its ephemeral_disk.size of {limit_mb} MB");
-        tracing::warn!(alloc = %id, why, "an allocation takes more of the disk than it has asked for");
-        // One that is being removed frees its disk.
+        log_alloc!(warn, listing.alloc.borrow().clone(), why, "allocation exceeds its ephemeral disk size");
+        // The send fails only if the allocation is being removed.
         let _ = listing.commands.send(AllocCommand::Note(event::disk(now_ns(), &why))).await;
     }
 }
 
-/// What the files below an allocation's directory take, without other file systems that are mounted there.
+/// Disk usage below a directory, excluding other mounted file systems.
 fn used_bytes(root: &Path) -> u64 {
     let Ok(top) = fs::symlink_metadata(root) else { return 0 };
     let (mut waiting, mut used, mut files) = (vec![root.to_owned()], 0_u64, 0);
@@ -68,7 +68,7 @@ fn used_bytes(root: &Path) -> u64 {
             if metadata.dev() != top.dev() || (dir == root && entry.file_name() == CONTROL) {
                 continue;
             }
-            // Blocks of 512 bytes, whatever the file system: holes in files take nothing.
+            // `blocks` always counts 512 bytes, and excludes holes in sparse files.
             used = used.saturating_add(metadata.blocks().saturating_mul(512));
             files += 1;
             if metadata.is_dir() {
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_and_holes_take_nothing() {
+    fn links_and_sparse_holes_are_not_counted() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().join("a");
         fs::create_dir_all(root.join("t/local")).unwrap();

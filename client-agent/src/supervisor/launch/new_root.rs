@@ -1,4 +1,4 @@
-//! A directory that is about to become a root: names in it are looked up as the task would, so no link leads outside.
+//! A directory that will become a task's root. Paths resolve as they would inside it, so symlinks cannot escape.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -11,20 +11,19 @@ use nix::sys::stat::{Mode, mkdirat};
 
 use crate::supervisor::open_dir;
 
-/// A future root directory.
-pub(super) struct Place(OwnedFd);
+pub(super) struct NewRoot(OwnedFd);
 
 /// A path that leads to an open file, for calls that take paths only.
 pub(super) fn path_of(file: &OwnedFd) -> PathBuf {
     PathBuf::from(format!("/proc/self/fd/{}", file.as_raw_fd()))
 }
 
-impl Place {
+impl NewRoot {
     pub(super) fn open(dir: &Path) -> io::Result<Self> {
-        Ok(Place(open_dir(dir)?))
+        Ok(NewRoot(open_dir(dir)?))
     }
 
-    /// What lies at a path, whatever it is.
+    /// Opens a path of any file type.
     pub(super) fn find(&self, path: &Path) -> io::Result<OwnedFd> {
         let relative = path.strip_prefix("/").unwrap_or(path);
         if relative.as_os_str().is_empty() {
@@ -34,7 +33,7 @@ impl Place {
         Ok(crate::resolve::open(self.0.as_fd(), relative, flags, Mode::empty(), rules)?)
     }
 
-    /// A directory; what is missing of it is made.
+    /// Opens a directory, creating missing components.
     pub(super) fn dir(&self, path: &Path) -> io::Result<OwnedFd> {
         let (mut at, mut found) = (PathBuf::from("/"), self.0.try_clone()?);
         for name in names(path) {
@@ -50,13 +49,13 @@ impl Place {
         Ok(found)
     }
 
-    /// A file; an empty one is made where there is none. The flag says so.
+    /// Opens or creates a file. The flag is true if it was created.
     pub(super) fn file(&self, path: &Path) -> io::Result<(OwnedFd, bool)> {
         match self.find(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             other => return Ok((other?, false)),
         }
-        // A link that leads nowhere, such as one to a directory that only the machine has: the file is made there.
+        // For a dangling symlink, such as one into a host-only directory, create its target.
         if let Some(target) = self.leads_to(path) {
             return self.file(&target);
         }
@@ -67,7 +66,7 @@ impl Place {
         Ok((self.find(path)?, true))
     }
 
-    /// Where a link leads that is no link to another one.
+    /// The target of a symlink, unless that is a symlink too.
     fn leads_to(&self, path: &Path) -> Option<PathBuf> {
         let (above, name) = (path.parent()?, path.file_name()?);
         let link = PathBuf::from(readlinkat(self.find(above).ok()?.as_fd(), name).ok()?);
@@ -84,7 +83,7 @@ impl Place {
         (!again).then_some(target)
     }
 
-    /// A symbolic link, unless something lies there.
+    /// Creates a symlink unless the path exists.
     pub(super) fn link(&self, path: &Path, leads_to: &Path) -> io::Result<()> {
         let parent = self.dir(path.parent().unwrap_or(Path::new("/")))?;
         let name = path.file_name().ok_or_else(|| io::Error::other("a link needs a name"))?;
@@ -111,7 +110,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink("/inner", dir.path().join("link")).unwrap();
         std::fs::create_dir(dir.path().join("inner")).unwrap();
-        let place = Place::open(dir.path()).unwrap();
+        let place = NewRoot::open(dir.path()).unwrap();
         place.dir(Path::new("/link/a/b")).unwrap();
         assert!(dir.path().join("inner/a/b").is_dir());
         assert!(place.file(Path::new("link/a/c")).unwrap().1);

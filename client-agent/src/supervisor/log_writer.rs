@@ -1,6 +1,6 @@
-//! Carries a task's output into its log files and rotates them: `<task>.stdout.N`, the highest N is the newest.
+//! Writes a task's output to rotating log files: `<task>.stdout.N`, where the highest N is the newest.
 //!
-//! Output is never held back: when the disk refuses it, it is thrown away, because a task must not hang on its logs.
+//! Output that cannot be written is dropped, so that a task never blocks on its logs.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -12,24 +12,24 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::beneath::Beneath;
+use super::open_beneath::Beneath;
 use super::wire::LogSpec;
 
 /// Bytes read from the task at a time.
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// One stream of a task on its way to disk.
-pub(super) struct Pump {
+/// Copies one output stream to disk.
+pub(super) struct LogWriter {
     done: mpsc::Receiver<()>,
 }
 
-impl Pump {
-    /// Pumps from a thread until every holder of the other end has closed it.
+impl LogWriter {
+    /// Starts a thread that copies until the pipe's write end is closed.
     pub(super) fn begin(source: OwnedFd, logs: &LogSpec, stem: &str) -> Self {
         let (finished, done) = mpsc::channel();
         let mut files = Rotation::open(logs, stem);
         let mut source = File::from(source);
-        // Without a thread the output has no reader and the task is told so by SIGPIPE; nothing better is left.
+        // If the thread cannot start, the pipe closes and the task gets SIGPIPE.
         let _ = thread::Builder::new().name(stem.to_owned()).spawn(move || {
             let mut chunk = vec![0; CHUNK_BYTES];
             loop {
@@ -42,21 +42,21 @@ impl Pump {
             }
             let _ = finished.send(());
         });
-        Pump { done }
+        LogWriter { done }
     }
 
     /// Waits for the last of the output.
-    pub(super) fn finish(self, patience: Duration) {
-        let _ = self.done.recv_timeout(patience);
+    pub(super) fn finish(self, timeout: Duration) {
+        let _ = self.done.recv_timeout(timeout);
     }
 }
 
 /// How far a stream has been written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Place {
+pub(crate) struct LogPosition {
     /// Number of the newest file.
     pub(crate) number: u64,
-    /// Bytes in it.
+    /// Size of that file, bytes.
     pub(crate) size: u64,
 }
 
@@ -72,11 +72,11 @@ pub(crate) struct Rotation {
 }
 
 impl Rotation {
-    /// Goes on behind `place`: what lies beyond it is cut off. Without one, goes on at the end.
-    pub(crate) fn resume(logs: &LogSpec, stem: &str, place: Option<Place>) -> Self {
+    /// Truncates the logs to `place` and continues there, or at the end if it is `None`.
+    pub(crate) fn resume(logs: &LogSpec, stem: &str, place: Option<LogPosition>) -> Self {
         if let Some(place) = place {
             for number in numbers(&logs.dir, stem).into_iter().filter(|number| *number > place.number) {
-                // A file that stays is written to later.
+                // If removal fails, a later rotation reuses the file.
                 let _ = std::fs::remove_file(logs.dir.join(format!("{stem}.{number}")));
             }
             let name = format!("{stem}.{}", place.number);
@@ -92,8 +92,8 @@ impl Rotation {
     }
 
     /// How far the stream has been written.
-    pub(crate) fn place(&self) -> Place {
-        Place { number: self.number, size: self.written }
+    pub(crate) fn place(&self) -> LogPosition {
+        LogPosition { number: self.number, size: self.written }
     }
 
     fn open(logs: &LogSpec, stem: &str) -> Self {
@@ -134,7 +134,7 @@ impl Rotation {
             let Some(file) = &mut self.file else { return };
             match file.write_all(now) {
                 Ok(()) => self.written += now.len() as u64,
-                // Disk full, most likely: the file is opened anew with the next output.
+                // The disk is probably full. Reopen the file on the next write.
                 Err(_) => {
                     self.file = None;
                     return;

@@ -1,4 +1,4 @@
-//! Opening files beneath a directory without following a link out of it: tasks own parts of these trees.
+//! Opens files beneath a directory without following symlinks, which tasks could plant.
 
 use std::fs::File;
 use std::io;
@@ -19,7 +19,7 @@ impl Beneath {
 
     fn open_with(&self, path: &str, flags: OFlag, mode: Mode) -> io::Result<File> {
         let resolve = ResolveFlag::RESOLVE_BENEATH | ResolveFlag::RESOLVE_NO_SYMLINKS;
-        // A FIFO that a task made must not block whoever opens it.
+        // `O_NONBLOCK` keeps a planted FIFO from blocking the open.
         let flags = flags | OFlag::O_CLOEXEC | OFlag::O_NONBLOCK;
         Ok(File::from(crate::resolve::open(self.0.as_fd(), path.as_ref(), flags, mode, resolve)?))
     }
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn links_and_dots_lead_nowhere() {
+    fn symlinks_and_parent_paths_are_rejected() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("outside"), "secret").unwrap();
         let inner = dir.path().join("inner");

@@ -1,7 +1,7 @@
-//! Removes images that no task needs any more: only those that this agent has downloaded for tasks.
+//! Removes unused images, but only those that this agent pulled.
 //!
-//! Which ones these are is kept in a file, for the next agent. Who uses them is not counted here: the engine knows all
-//! containers, also those that people have started themselves.
+//! The list of pulled images is saved across restarts. The engine is asked which are in use, because it also knows
+//! containers that were started by hand.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,30 +15,30 @@ use super::engine::{Engine, explain, status};
 use super::{image, nanos};
 use crate::clock::now_ns;
 
-/// In the agent's state directory: names of images by their ids.
+/// A file in the state directory that maps image ids to names.
 const FILE: &str = "docker-images.json";
-/// Shortest and longest pause between two looks.
+/// Bounds of the collection interval.
 const PAUSE: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(60);
 
 /// An image that was downloaded for a task.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Downloaded {
-    /// As the job calls it.
+    /// The name used in the job.
     name: String,
     /// When a task was last known to need it, ns since 1970.
     needed_at_ns: i64,
 }
 
-/// What was downloaded, by the engine's id.
-pub(super) struct Collection {
+/// The pulled images, by id.
+pub(super) struct ImageGc {
     file: PathBuf,
     images: Mutex<BTreeMap<String, Downloaded>>,
     /// Held while an image is removed.
     removing: tokio::sync::Mutex<()>,
 }
 
-impl Collection {
-    /// What earlier agents have downloaded. It counts as needed until now.
+impl ImageGc {
+    /// Loads the saved list and treats every image as just used.
     pub(super) fn open(state_dir: &Path) -> Self {
         let file = state_dir.join(FILE);
         let names: BTreeMap<String, String> = std::fs::read(&file)
@@ -47,14 +47,14 @@ impl Collection {
             .unwrap_or_default();
         let needed_at_ns = now_ns();
         let images = names.into_iter().map(|(id, name)| (id, Downloaded { name, needed_at_ns }));
-        Collection { file, images: Mutex::new(images.collect()), removing: Default::default() }
+        ImageGc { file, images: Mutex::new(images.collect()), removing: Default::default() }
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Downloaded>> {
         self.images.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A task is about to be started with an image: from now on it is not removed, and no removal is under way.
+    /// Marks an image as used before a task starts, waiting for any removal in progress.
     pub(super) async fn need(&self, name: &str) {
         let now = now_ns();
         self.lock()
@@ -64,12 +64,12 @@ impl Collection {
         drop(self.removing.lock().await);
     }
 
-    /// True for an image that was downloaded here. Others are not this agent's to remove, whatever replaces them.
+    /// True if this agent pulled the image. Other images are never removed.
     pub(super) fn has(&self, id: &str) -> bool {
         self.lock().contains_key(id)
     }
 
-    /// Notes an image that was downloaded just now.
+    /// Records a pulled image.
     pub(super) fn add(&self, id: String, name: &str) {
         let image = Downloaded { name: name.to_owned(), needed_at_ns: now_ns() };
         if self.lock().insert(id, image).is_none() {
@@ -86,12 +86,12 @@ impl Collection {
             .and_then(|bytes| std::fs::write(&new, bytes))
             .and_then(|()| std::fs::rename(&new, &self.file));
         if let Err(error) = written {
-            tracing::warn!(%error, "cannot note which images were downloaded; the next agent will not remove them");
+            tracing::warn!(%error, "cannot save the list of pulled images; they will not be removed after a restart");
         }
     }
 
-    /// Removes what no container has used for `delay_ns`, for as long as the agent runs.
-    pub(super) async fn tend(&self, engine: &Engine, delay_ns: i64) {
+    /// Removes images that no container has used for `delay_ns`. Never returns.
+    pub(super) async fn collect_periodically(&self, engine: &Engine, delay_ns: i64) {
         let pause = (nanos(delay_ns) / 3).clamp(*PAUSE.start(), *PAUSE.end());
         loop {
             tokio::time::sleep(pause).await;
@@ -99,7 +99,7 @@ impl Collection {
                 continue;
             }
             if let Err(error) = self.look(engine, delay_ns).await {
-                tracing::debug!(error = explain(&error), "cannot look for images that no task needs");
+                tracing::debug!(error = explain(&error), "cannot check for unused images");
             }
         }
     }
@@ -120,13 +120,13 @@ impl Collection {
         };
         for id in unused {
             let _held = self.removing.lock().await;
-            // A task may have asked for it meanwhile.
+            // A task may have requested the image meanwhile.
             let unchanged = |image: &&Downloaded| now.saturating_sub(image.needed_at_ns) >= delay_ns;
             let Some(name) = self.lock().get(&id).filter(unchanged).map(|image| image.name.clone()) else {
                 continue;
             };
             if remove(engine, &id, &name).await? {
-                tracing::info!(image = name, id, "an image that no task needs any more is removed");
+                tracing::info!(image = name, id, "removed unused image");
                 self.lock().remove(&id);
                 self.keep();
             }
@@ -135,8 +135,8 @@ impl Collection {
     }
 }
 
-/// Removes an image under the name that it was downloaded by. One that people have named otherwise since stays, and is
-/// theirs from then on. False when a container uses it after all.
+/// Removes an image by the name under which it was pulled. An image that has been tagged otherwise stays and is no
+/// longer tracked. Returns false if a container uses it.
 async fn remove(engine: &Engine, id: &str, name: &str) -> Result<bool, Error> {
     let client = engine.client()?;
     let named = image::find(engine, name).await.ok().flatten().is_some_and(|found| found == id);

@@ -1,8 +1,8 @@
-//! What of a task this agent cannot do yet. A task that asks for it is not started without it.
+//! Rejects tasks that use blocks which Drover does not support, instead of starting them without those features.
 
 use model::Task;
 
-/// Why a task is refused; `None` when all that it asks for can be done.
+/// The error for a task with unsupported blocks, if it has any.
 pub(crate) fn refusal(task: &Task) -> Option<String> {
     let asked = [
         ("csi_plugin", task.csi_plugin_config.is_some()),
@@ -13,10 +13,10 @@ pub(crate) fn refusal(task: &Task) -> Option<String> {
     let names: Vec<&str> = asked.into_iter().filter_map(|(name, used)| used.then_some(name)).collect();
     match names.as_slice() {
         [] => None,
-        [name] => Some(format!("the {name} block is not built yet, and the task is not started without it")),
+        [name] => Some(format!("the {name} block is not supported, and the task is not started without it")),
         names => {
             let names = names.join(", ");
-            Some(format!("the blocks {names} are not built yet, and the task is not started without them"))
+            Some(format!("the blocks {names} are not supported, and the task is not started without them"))
         }
     }
 }
@@ -27,10 +27,10 @@ mod tests {
     use model::job::{Schedule, Vault};
 
     #[test]
-    fn what_is_not_built_is_named() {
+    fn error_names_the_unsupported_blocks() {
         assert_eq!(refusal(&Task::default()), None);
         let mut task = Task { schedule: Some(Schedule::default()), ..Task::default() };
-        let one = "the schedule block is not built yet, and the task is not started without it";
+        let one = "the schedule block is not supported, and the task is not started without it";
         assert_eq!(refusal(&task).as_deref(), Some(one));
         task.vault = Some(Vault::default());
         assert!(refusal(&task).unwrap().contains("vault, schedule"));

@@ -1,4 +1,4 @@
-//! The allocations of this node, for requests from outside.
+//! An index of this node's allocations for HTTP handlers, metrics and garbage collection.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -11,30 +11,25 @@ use crate::alloc::command::AllocCommand;
 use crate::checks;
 use crate::network::AllocNetwork;
 
-/// What a request from outside may look up of an allocation.
+/// A live view of one allocation, with the command channel of its runner.
 #[derive(Clone)]
 pub(crate) struct Listing {
-    /// Its directory.
+    /// The allocation directory.
     pub(crate) root: PathBuf,
-    /// Names of its tasks.
     pub(crate) tasks: Vec<String>,
-    /// As the servers last sent it.
+    /// The allocation as the servers last sent it.
     pub(crate) alloc: watch::Receiver<Arc<Allocation>>,
-    /// Its network.
     pub(crate) network: watch::Receiver<Option<AllocNetwork>>,
-    /// Its latest state.
+    /// The latest client status.
     pub(crate) update: watch::Receiver<AllocUpdate>,
-    /// What its checks came to.
     pub(crate) checks: Arc<checks::Results>,
-    /// Takes requests to its tasks.
     pub(crate) commands: mpsc::Sender<AllocCommand>,
 }
 
-/// The allocations of this node.
 #[derive(Default)]
-pub(crate) struct Directory(RwLock<BTreeMap<AllocId, Arc<Listing>>>);
+pub(crate) struct AllocRegistry(RwLock<BTreeMap<AllocId, Arc<Listing>>>);
 
-impl Directory {
+impl AllocRegistry {
     pub(crate) fn get(&self, id: AllocId) -> Option<Arc<Listing>> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).get(&id).cloned()
     }
@@ -47,7 +42,6 @@ impl Directory {
         self.0.write().unwrap_or_else(PoisonError::into_inner).remove(&id);
     }
 
-    /// All of them.
     pub(crate) fn all(&self) -> Vec<(AllocId, Arc<Listing>)> {
         let listings = self.0.read().unwrap_or_else(PoisonError::into_inner);
         listings.iter().map(|(id, listing)| (*id, Arc::clone(listing))).collect()

@@ -1,7 +1,7 @@
-//! What servers tell of variables and services, for the templates of this node's tasks.
+//! Caches the variables and services that this node's templates read from the servers.
 //!
-//! Followers say which questions they have; the session asks each question once, however many have it, and asks all of
-//! them anew when it goes on with another server. An answer stays until its last follower is gone, also while there is no session.
+//! Tasks subscribe to queries. The session sends each distinct query once, and sends all of them again after it
+//! reconnects. A result stays cached until its last subscriber is gone, even without a session.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,13 +11,13 @@ use proto::v1::{Ask, DataQuestion, Told};
 use template::Query;
 use tokio::sync::{Notify, watch};
 
-/// Questions in one message.
+/// Maximum queries per message.
 const QUESTIONS_AT_ONCE: usize = 1_000;
 
-/// All questions of this node.
-pub(crate) struct Answers {
+/// All template queries of this node, with their results.
+pub(crate) struct TemplateData {
     inner: Mutex<Inner>,
-    /// Changes with the questions.
+    /// Incremented when the set of queries changes.
     questions: watch::Sender<u64>,
 }
 
@@ -31,28 +31,28 @@ struct Inner {
 struct Followed {
     number: u64,
     told: Option<Arc<Told>>,
-    followers: BTreeMap<u64, Arc<Notify>>,
+    subscriptions: BTreeMap<u64, Arc<Notify>>,
 }
 
-impl Default for Answers {
+impl Default for TemplateData {
     fn default() -> Self {
-        Answers { inner: Mutex::default(), questions: watch::Sender::new(0) }
+        TemplateData { inner: Mutex::default(), questions: watch::Sender::new(0) }
     }
 }
 
-impl Answers {
+impl TemplateData {
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Word of new and of forgotten questions, for the session.
+    /// Notifies the session of added and removed queries.
     pub(crate) fn questions(&self) -> watch::Receiver<u64> {
         let mut questions = self.questions.subscribe();
         questions.mark_changed();
         questions
     }
 
-    /// What a server has still to be told, if it has been told `known`; `None` when it knows everything.
+    /// The next message for a server that has the queries in `known`; `None` if it is up to date.
     pub(crate) fn ask(&self, known: &mut BTreeSet<u64>) -> Option<Ask> {
         let inner = self.lock();
         let enough: Vec<u64> =
@@ -64,20 +64,20 @@ impl Answers {
         (!questions.is_empty() || !enough.is_empty()).then_some(Ask { questions, enough })
     }
 
-    /// A server has answered.
+    /// Stores a server's result and wakes the subscribers if it changed.
     pub(crate) fn take(&self, told: Told) {
         let mut inner = self.lock();
         let Some(query) = inner.numbers.get(&told.number).cloned() else { return };
         let Some(followed) = inner.by_query.get_mut(&query) else { return };
         if !told.error.is_empty() {
-            tracing::warn!(?query, error = told.error, "the servers cannot tell what a template needs");
+            tracing::warn!(?query, error = told.error, "template query failed on the server");
             return;
         }
         if followed.told.as_deref() == Some(&told) {
             return;
         }
         followed.told = Some(Arc::new(told));
-        followed.followers.values().for_each(|follower| follower.notify_one());
+        followed.subscriptions.values().for_each(|subscription| subscription.notify_one());
     }
 }
 
@@ -91,26 +91,25 @@ fn question(number: u64, query: &Query) -> DataQuestion {
     DataQuestion { number, namespace, about: Some(about) }
 }
 
-/// One task's questions and their answers. Dropping it ends them.
-pub(crate) struct Follower {
-    answers: Arc<Answers>,
+/// One task's queries. Dropping it unsubscribes.
+pub(crate) struct Subscription {
+    answers: Arc<TemplateData>,
     number: u64,
     queries: BTreeSet<Query>,
     woken: Arc<Notify>,
 }
 
-impl Follower {
-    /// A follower without questions.
-    pub(crate) fn new(answers: &Arc<Answers>) -> Self {
+impl Subscription {
+    pub(crate) fn new(answers: &Arc<TemplateData>) -> Self {
         let number = {
             let mut inner = answers.lock();
             inner.next += 1;
             inner.next
         };
-        Follower { answers: Arc::clone(answers), number, queries: BTreeSet::new(), woken: Arc::default() }
+        Subscription { answers: Arc::clone(answers), number, queries: BTreeSet::new(), woken: Arc::default() }
     }
 
-    /// Has exactly these questions from now on.
+    /// Replaces the set of queries.
     pub(crate) fn follow(&mut self, queries: BTreeSet<Query>) {
         if queries == self.queries {
             return;
@@ -118,9 +117,9 @@ impl Follower {
         let mut inner = self.answers.lock();
         for query in queries.difference(&self.queries) {
             let number = inner.next + 1;
-            let fresh = || Followed { number, told: None, followers: BTreeMap::new() };
+            let fresh = || Followed { number, told: None, subscriptions: BTreeMap::new() };
             let followed = inner.by_query.entry(query.clone()).or_insert_with(fresh);
-            followed.followers.insert(self.number, Arc::clone(&self.woken));
+            followed.subscriptions.insert(self.number, Arc::clone(&self.woken));
             if followed.number == number {
                 inner.next = number;
                 inner.numbers.insert(number, query.clone());
@@ -128,8 +127,8 @@ impl Follower {
         }
         for query in self.queries.difference(&queries) {
             let Some(followed) = inner.by_query.get_mut(query) else { continue };
-            followed.followers.remove(&self.number);
-            if followed.followers.is_empty() {
+            followed.subscriptions.remove(&self.number);
+            if followed.subscriptions.is_empty() {
                 let number = followed.number;
                 inner.by_query.remove(query);
                 inner.numbers.remove(&number);
@@ -140,20 +139,20 @@ impl Follower {
         self.answers.questions.send_modify(|changes| *changes += 1);
     }
 
-    /// What the servers said last, for all of the questions that they have answered.
+    /// The latest result of each query that has one.
     pub(crate) fn told(&self) -> BTreeMap<Query, Arc<Told>> {
         let inner = self.answers.lock();
         let told = |query: &Query| Some((query.clone(), inner.by_query.get(query)?.told.clone()?));
         self.queries.iter().filter_map(told).collect()
     }
 
-    /// Waits until an answer is another than before.
+    /// Waits until a result changes.
     pub(crate) async fn changed(&self) {
         self.woken.notified().await;
     }
 }
 
-impl Drop for Follower {
+impl Drop for Subscription {
     fn drop(&mut self) {
         self.follow(BTreeSet::new());
     }
@@ -168,9 +167,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn questions_are_asked_once_and_answers_reach_all_who_asked() {
-        let answers = Arc::new(Answers::default());
-        let (mut one, mut two) = (Follower::new(&answers), Follower::new(&answers));
+    async fn queries_are_deduplicated_and_results_reach_all_subscribers() {
+        let answers = Arc::new(TemplateData::default());
+        let (mut one, mut two) = (Subscription::new(&answers), Subscription::new(&answers));
         one.follow([variable("a"), variable("b")].into());
         two.follow([variable("a")].into());
         let mut known = BTreeSet::new();
@@ -184,11 +183,11 @@ mod tests {
         one.changed().await;
         two.changed().await;
         assert_eq!(two.told().len(), 1);
-        // The same once more wakes no one, and an unknown number is of no account.
+        // A repeated result wakes no subscriber, and an unknown query number is ignored.
         answers.take(Told { number, ..Told::default() });
         answers.take(Told { number: 99, ..Told::default() });
         assert!(futures::FutureExt::now_or_never(one.changed()).is_none());
-        // Another server is asked everything.
+        // A new server gets all queries.
         assert_eq!(answers.ask(&mut BTreeSet::new()).unwrap().questions.len(), 2);
         drop(one);
         assert_eq!(answers.ask(&mut known).unwrap().enough.len(), 1);

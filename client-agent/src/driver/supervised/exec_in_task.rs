@@ -1,4 +1,4 @@
-//! A command next to a running task: in its root directory, namespaces and control groups.
+//! Runs a command in the root directory, namespaces and cgroups of a running task.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,10 +10,10 @@ use crate::supervisor::launch::{BESIDE, finds};
 use crate::supervisor::start::find_program;
 use crate::supervisor::wire::{Launch, RootSpec};
 
-/// Tells apart the files of commands that begin at the same time.
+/// Gives concurrent commands distinct specification files.
 static COMMANDS: AtomicU64 = AtomicU64::new(0);
 
-/// Starts it. The launch is the task's own, with another program in it.
+/// Starts the command with the task's launch specification.
 pub(super) fn run(
     exe: &Path,
     task: &TaskConfig,
@@ -34,7 +34,7 @@ pub(super) fn run(
         launch.root = RootSpec::Shared { pid, capabilities: own.capabilities };
     } else {
         let program = find_program(name, &launch.work_dir, &launch.env).map_err(missing)?;
-        // A path is taken as it is. The launcher could report a missing one only as the command's own exit status.
+        // Check the path here: the launcher could report a missing file only as an exit status.
         if !program.exists() {
             return Err(missing(format!("fork/exec {}: no such file or directory", program.display())));
         }
@@ -47,7 +47,7 @@ pub(super) fn run(
     let args = vec!["supervisor".to_owned(), BESIDE.to_owned(), control.join(&file).display().to_string()];
     let spec = ExecSpec { program: exe.to_owned(), args, processes_of, tty: exec.tty };
     crate::exec::spawn(spec).inspect_err(|_| {
-        // The command would have removed it.
+        // The launcher did not start, so it cannot remove the file.
         let _ = std::fs::remove_file(control.join(&file));
     })
 }

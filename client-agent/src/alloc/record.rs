@@ -1,0 +1,118 @@
+//! The stored state of one allocation. Every async method returns only after its change is flushed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::{Allocation, DesiredStatus};
+use tokio::sync::watch;
+
+use crate::clock::now_ns;
+use crate::store::rows::{AllocRow, HealthRow};
+use crate::task::context::TaskContext;
+use crate::task::lifecycle::KillReason;
+
+/// Pause before a failed write is retried.
+const STORE_PAUSE: Duration = Duration::from_secs(1);
+
+pub(super) struct AllocRecord {
+    context: Arc<TaskContext>,
+    row: AllocRow,
+    /// The allocation as the servers last sent it, shared with task runners and HTTP handlers.
+    latest: watch::Sender<Arc<Allocation>>,
+}
+
+impl AllocRecord {
+    /// Writes the row without flushing. Call this before any task runs: a restarted agent must never find a task's row
+    /// without its allocation's.
+    pub(super) fn new(context: &Arc<TaskContext>, alloc: Allocation, restored: AllocRow) -> Self {
+        let mut row = AllocRow { alloc: alloc.clone(), ..restored };
+        if row.began_ns == 0 {
+            row.began_ns = now_ns();
+        }
+        if let Err(error) = context.store.put_alloc(&row) {
+            log_alloc!(error, alloc, %error, "cannot save the allocation");
+        }
+        AllocRecord { context: Arc::clone(context), row, latest: watch::Sender::new(Arc::new(alloc)) }
+    }
+
+    pub(super) fn row(&self) -> &AllocRow {
+        &self.row
+    }
+
+    pub(super) fn alloc(&self) -> Arc<Allocation> {
+        self.latest.borrow().clone()
+    }
+
+    pub(super) fn subscribe(&self) -> watch::Receiver<Arc<Allocation>> {
+        self.latest.subscribe()
+    }
+
+    pub(super) fn stopping(&self) -> bool {
+        self.row.forget || self.row.alloc.desired_status != DesiredStatus::Run
+    }
+
+    /// Why all tasks must be killed, regardless of their own states.
+    pub(super) fn kill_reason(&self) -> Option<KillReason> {
+        if self.stopping() {
+            return Some(KillReason::Stopped);
+        }
+        self.row.overtime.then_some(KillReason::Overtime)
+    }
+
+    pub(super) async fn update(&mut self, alloc: Arc<Allocation>) {
+        let stopped = self.row.alloc.desired_status != DesiredStatus::Run;
+        self.row.alloc = (*alloc).clone();
+        if stopped && self.row.alloc.desired_status == DesiredStatus::Run {
+            // A stop is final: the tasks are already being killed.
+            self.row.alloc.desired_status = DesiredStatus::Stop;
+        }
+        self.latest.send_replace(alloc);
+        self.save().await;
+    }
+
+    pub(super) async fn stop(&mut self, no_shutdown_delay: bool) {
+        self.row.alloc.desired_status = DesiredStatus::Stop;
+        if no_shutdown_delay {
+            self.row.alloc.desired_transition.no_shutdown_delay = Some(true);
+            self.latest
+                .send_modify(|alloc| Arc::make_mut(alloc).desired_transition.no_shutdown_delay = Some(true));
+        }
+        self.save().await;
+    }
+
+    pub(super) async fn mark_for_removal(&mut self) {
+        self.row.forget = true;
+        self.save().await;
+    }
+
+    pub(super) async fn mark_collected(&mut self) {
+        self.row.collected = true;
+        self.save().await;
+    }
+
+    pub(super) async fn mark_max_run_duration_exceeded(&mut self) {
+        self.row.overtime = true;
+        self.save().await;
+    }
+
+    pub(super) async fn set_health(&mut self, health: HealthRow) {
+        self.row.health = health;
+        self.save().await;
+    }
+
+    /// Writes and flushes the row, retrying until that succeeds or the agent shuts down.
+    pub(super) async fn save(&self) {
+        loop {
+            let saved = match self.context.store.put_alloc(&self.row) {
+                Ok(()) => self.context.store.flush().await,
+                Err(error) => Err(error),
+            };
+            let Err(error) = saved else { return };
+            log_alloc!(error, self.row.alloc, %error, "cannot save the allocation; retrying");
+            tokio::select! {
+                () = tokio::time::sleep(STORE_PAUSE) => {}
+                () = self.context.cancel.cancelled() => return,
+            }
+        }
+    }
+}

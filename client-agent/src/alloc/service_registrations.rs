@@ -1,0 +1,67 @@
+//! Services and checks of a running allocation, kept in step with the states of its tasks.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use model::{Allocation, ServiceRegistration};
+
+use super::network_lease::NetworkLease;
+use super::order::Hook;
+use super::task_set::TaskSet;
+use crate::checks::{Checks, Results};
+use crate::host::Host;
+use crate::services::{ActiveServices, Up, active_services};
+
+pub(super) struct ServiceRegistrations {
+    host: Arc<Host>,
+    root: PathBuf,
+    checks: Checks,
+}
+
+impl ServiceRegistrations {
+    pub(super) fn new(host: Arc<Host>, root: PathBuf, checks: Checks) -> Self {
+        ServiceRegistrations { host, root, checks }
+    }
+
+    pub(super) fn check_results(&self) -> Arc<Results> {
+        self.checks.results()
+    }
+
+    /// Starts and stops checks, and returns the services to register; `None` for an allocation without services.
+    ///
+    /// As in Nomad, group services are registered before the main tasks run and stay registered across restarts.
+    /// Otherwise a template that uses them would change on every restart and trigger the next one.
+    pub(super) fn update(
+        &mut self,
+        alloc: &Allocation,
+        tasks: &TaskSet,
+        network: &NetworkLease,
+        stopping: bool,
+    ) -> Option<Vec<ServiceRegistration>> {
+        let group = alloc.group()?;
+        if group.services.is_empty() && group.tasks.iter().all(|task| task.services.is_empty()) {
+            return None;
+        }
+        if stopping {
+            self.checks.keep(BTreeMap::new());
+            return Some(Vec::new());
+        }
+        let (host, network) = (&self.host, network.current());
+        let names = tasks.roles().iter().map(|role| role.name.clone());
+        let up: BTreeSet<String> = names.filter(|task| tasks.is_up(task)).collect();
+        let services = |group: bool| {
+            let up = Up { group, tasks: up.clone() };
+            active_services(alloc, &host.node.now(), &host.region, &self.root, &network, &up)
+        };
+        // A poststart task may be the one that provides the group's services.
+        let mains = || tasks.roles().iter().filter(|role| matches!(role.hook, Hook::Main | Hook::Poststart));
+        let running = mains().any(|role| tasks.is_up(&role.name));
+        let registered = mains().any(|role| tasks.is_up_or_starting(&role.name));
+        let ActiveServices { registrations, checks } = services(registered);
+        // Group checks start only when a main task runs.
+        let checks = if running == registered { checks } else { services(running).checks };
+        self.checks.keep(checks);
+        Some(registrations)
+    }
+}

@@ -1,0 +1,94 @@
+//! Publishes an allocation's status within the agent, and queues it for the servers when it changes.
+
+use std::sync::Arc;
+
+use model::{AllocUpdate, Allocation, ClientStatus, ServiceRegistration};
+use tokio::sync::watch;
+use tracing::{Span, info_span};
+
+use super::task_set::TaskSet;
+use super::{max_run_duration, rollup};
+use crate::clock::now_ns;
+use crate::outbox::Outbox;
+use crate::store::rows::AllocRow;
+
+pub(super) struct StatusReporter {
+    outbox: Arc<Outbox>,
+    published: watch::Sender<AllocUpdate>,
+    last_sent: Option<AllocUpdate>,
+    traceparent: String,
+    /// Open while the allocation is pending.
+    span: Option<Span>,
+}
+
+impl StatusReporter {
+    /// `acknowledged` is the last update that the servers accepted before the agent restarted.
+    pub(super) fn new(outbox: Arc<Outbox>, alloc: &Allocation, acknowledged: Option<AllocUpdate>) -> Self {
+        let span =
+            info_span!("client.alloc", alloc = %alloc.id, job = alloc.job_id, group = alloc.task_group);
+        runtime::trace::set_parent(&span, &alloc.trace);
+        StatusReporter {
+            outbox,
+            published: watch::Sender::new(AllocUpdate { id: alloc.id, ..AllocUpdate::default() }),
+            last_sent: acknowledged,
+            traceparent: span.in_scope(runtime::trace::current_traceparent),
+            span: Some(span),
+        }
+    }
+
+    pub(super) fn subscribe(&self) -> watch::Receiver<AllocUpdate> {
+        self.published.subscribe()
+    }
+
+    /// The W3C traceparent of the allocation's span; `None` when tracing is off.
+    pub(super) fn traceparent(&self) -> Option<&str> {
+        (!self.traceparent.is_empty()).then_some(self.traceparent.as_str())
+    }
+
+    /// Makes the next report reach the servers even if nothing has changed.
+    pub(super) fn force_resend(&mut self) {
+        self.last_sent = None;
+    }
+
+    /// Reports the current status. The row and the task states must already be flushed.
+    pub(super) fn report(
+        &mut self,
+        row: &AllocRow,
+        tasks: &TaskSet,
+        services: Option<Vec<ServiceRegistration>>,
+    ) {
+        let (client_status, description) = match tasks.roles().is_empty() {
+            true => (ClientStatus::Failed, "The job holds no task for this allocation"),
+            false if row.overtime && tasks.all_dead() => {
+                (ClientStatus::Complete, max_run_duration::DESCRIPTION)
+            }
+            false => rollup::rollup(tasks.states()),
+        };
+        let update = AllocUpdate {
+            id: row.alloc.id,
+            services,
+            client_status,
+            client_description: description.to_owned(),
+            task_states: tasks.states().clone(),
+            healthy: row.health.healthy,
+            deployment_id: row.health.deployment_id,
+            health_timestamp_ns: row.health.decided_at_ns,
+            modify_time_ns: now_ns(),
+        };
+        if client_status != ClientStatus::Pending {
+            self.span = None;
+        }
+        self.published.send_replace(update.clone());
+        let same = |last: &AllocUpdate| {
+            update == AllocUpdate { modify_time_ns: update.modify_time_ns, ..last.clone() }
+        };
+        if self.last_sent.as_ref().is_some_and(same) {
+            return;
+        }
+        self.last_sent = Some(update.clone());
+        // The servers need no updates for an allocation that they no longer list.
+        if !row.forget {
+            self.outbox.put(update, self.traceparent.clone());
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! The tasks of one allocation: their last reported states and the channels that control their runners.
+
+use std::collections::BTreeMap;
+
+use model::{TaskEvent, TaskRunState, TaskState};
+use nix::sys::signal::Signal;
+use tokio::sync::mpsc;
+
+use super::order::{Hook, Order, TaskRole};
+use crate::task::runner::{Control, Report};
+
+const NOT_RUNNING: &str = "Task not running";
+
+pub(super) struct TaskSet {
+    roles: Vec<TaskRole>,
+    states: BTreeMap<String, TaskState>,
+    controls: BTreeMap<String, mpsc::Sender<Control>>,
+    /// The last start or kill order delivered to each task.
+    orders: BTreeMap<String, Order>,
+    reports: mpsc::Receiver<Report>,
+}
+
+impl TaskSet {
+    pub(super) fn new(reports: mpsc::Receiver<Report>) -> Self {
+        TaskSet {
+            roles: Vec::new(),
+            states: BTreeMap::new(),
+            controls: BTreeMap::new(),
+            orders: BTreeMap::new(),
+            reports,
+        }
+    }
+
+    pub(super) fn add(&mut self, role: TaskRole, state: TaskState, control: mpsc::Sender<Control>) {
+        self.states.insert(role.name.clone(), state);
+        self.controls.insert(role.name.clone(), control);
+        self.roles.push(role);
+    }
+
+    pub(super) fn roles(&self) -> &[TaskRole] {
+        &self.roles
+    }
+
+    pub(super) fn states(&self) -> &BTreeMap<String, TaskState> {
+        &self.states
+    }
+
+    pub(super) fn all_dead(&self) -> bool {
+        self.states.values().all(|state| state.state == TaskRunState::Dead)
+    }
+
+    pub(super) fn any_started(&self) -> bool {
+        self.states.values().any(|state| state.started_at_ns != 0)
+    }
+
+    /// True for a running task that is not being killed.
+    pub(super) fn is_up(&self, task: &str) -> bool {
+        self.is_running(task) && !matches!(self.orders.get(task), Some(Order::Kill(_)))
+    }
+
+    pub(super) fn is_up_or_starting(&self, task: &str) -> bool {
+        let dead = self.states.get(task).is_some_and(|state| state.state == TaskRunState::Dead);
+        self.is_up(task) || (self.orders.get(task) == Some(&Order::Start) && !dead)
+    }
+
+    /// Waits for reports and applies all that are queued. Returns false if the task runners have exited because the
+    /// agent is shutting down. Cancel-safe.
+    pub(super) async fn receive_reports(&mut self) -> bool {
+        if self.controls.is_empty() {
+            return std::future::pending().await;
+        }
+        let Some(first) = self.reports.recv().await else { return false };
+        self.states.insert(first.task, first.state);
+        while let Ok(report) = self.reports.try_recv() {
+            self.states.insert(report.task, report.state);
+        }
+        true
+    }
+
+    /// Closes the control channels, which makes the task runners exit.
+    pub(super) fn release_runners(&mut self) {
+        self.controls.clear();
+    }
+
+    /// Sends a start or kill order unless the task already has it. A kill is never followed by a start.
+    pub(super) fn order(&mut self, task: &str, order: Order) {
+        let control = match (&order, self.orders.get(task)) {
+            (Order::Start, Some(_)) | (Order::Kill(_), Some(Order::Kill(_))) => return,
+            (Order::Start, None) => Control::Start,
+            (Order::Kill(reason), _) => Control::Kill(reason.clone()),
+        };
+        if self.controls.get(task).is_some_and(|sender| sender.try_send(control).is_ok()) {
+            self.orders.insert(task.to_owned(), order);
+        }
+    }
+
+    /// Sends a message to every task, skipping those whose queue is full or closed.
+    pub(super) fn broadcast(&self, control: &Control) {
+        for sender in self.controls.values() {
+            let _ = sender.try_send(control.clone());
+        }
+    }
+
+    /// Adds an event to a task. The event is dropped if the task's queue is full.
+    pub(super) fn add_event(&self, task: &str, event: TaskEvent) {
+        if let Some(sender) = self.controls.get(task) {
+            let _ = sender.try_send(Control::Note(event));
+        }
+    }
+
+    /// Sends a signal to one task, or to all of them.
+    pub(super) fn signal(&self, task: Option<&str>, signal: Signal) -> Result<(), String> {
+        let control = Control::Signal(signal);
+        if let Some(task) = task {
+            let known = self.states.contains_key(task);
+            return if known {
+                self.send_to_running(task, &control)
+            } else {
+                Err("Task not found".to_owned())
+            };
+        }
+        let send = |task: &String| {
+            let sent = self.send_to_running(task, &control);
+            sent.err().map(|error| format!("Failed to signal task: {task}, err: {error}"))
+        };
+        let errors: Vec<String> = self.states.keys().filter_map(send).collect();
+        match errors.len() {
+            0 => Ok(()),
+            1 => Err(format!("1 error occurred:\n\t* {}\n\n", errors.concat())),
+            count => Err(format!("{count} errors occurred:\n\t* {}\n\n", errors.join("\n\t* "))),
+        }
+    }
+
+    /// Restarts one task, or all running tasks.
+    pub(super) fn restart(&self, task: Option<&str>, control: &Control) -> Result<(), String> {
+        if let Some(task) = task {
+            let unknown = || format!("Could not find task runner for task: {task}");
+            let known = self.states.contains_key(task);
+            return if known { self.send_to_running(task, control) } else { Err(unknown()) };
+        }
+        let mut running = self.states.keys().filter(|task| self.is_running(task));
+        running.try_for_each(|task| self.send_to_running(task, control))
+    }
+
+    /// Restarts all tasks except `poststop` ones, in lifecycle order. Fails if the allocation is `stopping`.
+    pub(super) fn restart_all(&mut self, why: &str, stopping: bool) -> Result<(), String> {
+        if self.all_dead() || stopping {
+            return Err(NOT_RUNNING.to_owned());
+        }
+        // If all of them are running, none has to wait for another.
+        let in_order =
+            self.roles.iter().any(|role| role.hook != Hook::Poststop && !self.is_running(&role.name));
+        for role in self.roles.iter().filter(|role| role.hook != Hook::Poststop) {
+            let control = Control::Restart { why: why.to_owned(), failure: false, in_order };
+            let Some(sender) = self.controls.get(&role.name) else { continue };
+            sender.try_send(control).map_err(|_| format!("task {:?} is not responding", role.name))?;
+            self.orders.remove(&role.name);
+        }
+        Ok(())
+    }
+
+    fn is_running(&self, task: &str) -> bool {
+        self.states.get(task).is_some_and(|state| state.state == TaskRunState::Running)
+    }
+
+    fn send_to_running(&self, task: &str, control: &Control) -> Result<(), String> {
+        let sender = self.controls.get(task).filter(|_| self.is_running(task)).ok_or(NOT_RUNNING)?;
+        sender.try_send(control.clone()).map_err(|_| format!("task {task:?} is not responding"))
+    }
+}

@@ -1,0 +1,56 @@
+//! Connects a task runner to its templates, so that a changed file restarts or signals the task.
+
+use std::future;
+use std::sync::Arc;
+
+use super::config::{TaskSite, environment, task_config};
+use super::context::TaskContext;
+use crate::driver::Driver;
+use crate::services::{Up, active_services};
+use crate::templates::{Change, Scripts, Site, TemplateWatch, Templates, WrittenDigests};
+
+/// The task's templates, if it has any.
+pub(crate) fn templates(
+    context: &TaskContext,
+    site: &TaskSite,
+    driver: &dyn Driver,
+    written: &WrittenDigests,
+) -> Option<Templates> {
+    if site.task.templates.is_empty() {
+        return None;
+    }
+    let env = environment(&context.host, site, driver.abilities().root);
+    let mut place = Site::of(site, env, context.host.node.now(), &context.host.region);
+    let group = Up { group: true, ..Up::default() };
+    let registered =
+        active_services(&site.alloc, &place.node, &context.host.region, &place.root, &site.network, &group)
+            .registrations;
+    place.services = registered.into_iter().map(|service| service.service_name).collect();
+    place.settings = Arc::clone(&context.templates);
+    Some(Templates::new(place, site.task.templates.0.clone(), &context.answers, written))
+}
+
+/// Watches a running task's templates. After an agent restart they are rendered again first.
+pub(super) fn follow(
+    context: &Arc<TaskContext>,
+    site: &TaskSite,
+    driver: Arc<dyn Driver>,
+    rendered: Option<Templates>,
+    written: &WrittenDigests,
+) -> Option<TemplateWatch> {
+    let templates = rendered.or_else(|| templates(context, site, driver.as_ref(), written))?;
+    let task = task_config(&context.host, site, driver.abilities());
+    let context = Arc::clone(context);
+    Some(templates.follow(Scripts { driver, task }, move || context.jitter()))
+}
+
+/// Waits for the next change; never returns if nothing is watched.
+pub(super) async fn next(following: &mut Option<TemplateWatch>) -> Change {
+    match following {
+        Some(following) => match following.changes.recv().await {
+            Some(change) => change,
+            None => future::pending().await,
+        },
+        None => future::pending().await,
+    }
+}
