@@ -1,5 +1,5 @@
-//! Compares a download with the checksum that the job names: `sha256:…`, digits alone, or `file:` and an address where a
-//! list of checksums lies.
+//! Verifies a download against the job's checksum: `sha256:…`, bare hex digits, or `file:` with the URL of a checksum
+//! list.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -29,7 +29,7 @@ pub(crate) fn check(file: &Path, source: &Source, request: &Request) -> Result<(
         "sha1" => digest::<sha1::Sha1>(file)?,
         "sha256" => digest::<sha2::Sha256>(file)?,
         "sha512" => digest::<sha2::Sha512>(file)?,
-        other => return Err(FetchError::new(format!("checksums of the kind {other:?} are not built"))),
+        other => return Err(FetchError::new(format!("checksums of the kind {other:?} are not supported"))),
     };
     if found.eq_ignore_ascii_case(expected.trim()) {
         return Ok(());
@@ -57,7 +57,7 @@ fn digest<D: Digest + io::Write>(path: &Path) -> io::Result<String> {
     Ok(hasher.finalize().iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
-/// The line of a list that names the file; the only one where there is but one.
+/// Finds the file's entry in a checksum list. A list with a single entry always matches.
 fn from_list(address: &str, source: &Source, request: &Request) -> Result<String, FetchError> {
     let list = source::read(address, &Default::default())?;
     let path = request.scratch.join("checksums");

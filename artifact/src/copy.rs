@@ -1,4 +1,4 @@
-//! Copies from this machine: only what every user may read, also when this process is root.
+//! Copies local files. Only world-readable files are copied, even when this process runs as root.
 
 use std::fs::{self, File};
 use std::io;
@@ -11,33 +11,36 @@ use crate::fetch::Fetched;
 use crate::request::Request;
 use crate::source::Source;
 
-/// The user without rights of its own.
-const NOBODY: u32 = 65_534;
+/// The id of the conventional unprivileged user.
+const UNPRIVILEGED_ID: u32 = 65_534;
 /// Deepest directory that is copied.
 const DEPTH_MAX: u32 = 64;
 
-/// What reading a file means while this process has no more rights than any user.
-struct AsAnyone {
+/// Guard that holds this process at the file permissions of an unprivileged user.
+struct Unprivileged {
     user: Uid,
     group: Gid,
 }
 
-impl AsAnyone {
+impl Unprivileged {
     fn begin() -> Self {
-        AsAnyone { group: setfsgid(Gid::from_raw(NOBODY)), user: setfsuid(Uid::from_raw(NOBODY)) }
+        Unprivileged {
+            group: setfsgid(Gid::from_raw(UNPRIVILEGED_ID)),
+            user: setfsuid(Uid::from_raw(UNPRIVILEGED_ID)),
+        }
     }
 }
 
-impl Drop for AsAnyone {
+impl Drop for Unprivileged {
     fn drop(&mut self) {
         setfsuid(self.user);
         setfsgid(self.group);
     }
 }
 
-/// Does something with the rights of any user.
-fn as_anyone<T>(what: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
-    let _rights = AsAnyone::begin();
+/// Runs `what` with the permissions of an unprivileged user.
+fn unprivileged<T>(what: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+    let _rights = Unprivileged::begin();
     what()
 }
 
@@ -46,8 +49,8 @@ fn cannot_read(path: &Path) -> impl FnOnce(io::Error) -> FetchError {
 }
 
 pub(crate) fn from_machine(request: &Request, source: &Source) -> Result<Fetched, FetchError> {
-    let path = source.url.to_file_path().map_err(|()| FetchError::new("a file's address needs a path"))?;
-    let found = as_anyone(|| fs::metadata(&path)).map_err(cannot_read(&path))?;
+    let path = source.url.to_file_path().map_err(|()| FetchError::new("a file URL needs a path"))?;
+    let found = unprivileged(|| fs::metadata(&path)).map_err(cannot_read(&path))?;
     let mut left = request.limits;
     if found.is_dir() {
         let tree = request.scratch.join("tree");
@@ -60,11 +63,11 @@ pub(crate) fn from_machine(request: &Request, source: &Source) -> Result<Fetched
 }
 
 fn copy_file(from: &Path, to: &Path, left: &mut crate::Limits) -> Result<(), FetchError> {
-    let mut source = as_anyone(|| File::open(from)).map_err(cannot_read(from))?;
+    let mut source = unprivileged(|| File::open(from)).map_err(cannot_read(from))?;
     let found = source.metadata()?;
     let fits = left.download_bytes.checked_sub(found.len()).zip(left.unpacked_files.checked_sub(1));
     let Some((bytes, files)) = fits.filter(|_| found.is_file()) else {
-        return Err(FetchError::new(format!("{} is too much, or no file", from.display())));
+        return Err(FetchError::new(format!("{} is too large or not a regular file", from.display())));
     };
     (left.download_bytes, left.unpacked_files) = (bytes, files);
     io::copy(&mut source, &mut File::create(to)?)?;
@@ -76,13 +79,13 @@ fn copy_dir(from: &Path, to: &Path, left: &mut crate::Limits, depth: u32) -> Res
         return Err(FetchError::new(format!("{} is too deep", from.display())));
     }
     fs::create_dir(to)?;
-    let entries = as_anyone(|| fs::read_dir(from)?.collect::<io::Result<Vec<_>>>());
+    let entries = unprivileged(|| fs::read_dir(from)?.collect::<io::Result<Vec<_>>>());
     for entry in entries.map_err(cannot_read(from))? {
         let (source, target) = (entry.path(), to.join(entry.file_name()));
-        match as_anyone(|| fs::metadata(&source)) {
+        match unprivileged(|| fs::metadata(&source)) {
             Ok(found) if found.is_dir() => copy_dir(&source, &target, left, depth + 1)?,
             Ok(found) if found.is_file() => copy_file(&source, &target, left)?,
-            // Sockets, devices and links that lead nowhere are no artifacts.
+            // Skip sockets, devices and dangling links.
             _ => {}
         }
     }

@@ -8,25 +8,23 @@ use crate::source::{Kind, Source, read};
 use crate::unpack::{Packing, unpack};
 use crate::{FetchError, checksum, copy, git, http, place, s3};
 
-/// What a download left in the private directory.
+/// The result of a download, in the scratch directory.
 pub(crate) enum Fetched {
-    /// One file.
     File(PathBuf),
-    /// A directory with everything in it.
     Tree(PathBuf),
-    /// Nothing, which is no error.
+    /// The source was empty, which is not an error.
     Nothing,
 }
 
 pub(crate) fn fetch(request: &Request) -> Result<(), FetchError> {
     let source = read(&request.source, &request.options)?;
-    // What an earlier attempt left would be taken for this one's.
+    // Remove leftovers of an earlier attempt, which would be mistaken for this download.
     match fs::remove_dir_all(&request.scratch) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => fs::create_dir_all(&request.scratch)?,
     }
     let outcome = carry_out(request, &source);
-    // Confined to the root by now, where the same directory has another name.
+    // The process may be chrooted by now, which changes the directory's path.
     for name in [request.scratch.clone(), Path::new("/").join(beneath(request, &request.scratch))] {
         let _ = fs::remove_dir_all(name);
     }
@@ -61,7 +59,7 @@ fn carry_out(request: &Request, source: &Source) -> Result<(), FetchError> {
         Fetched::File(file) => put_file(request, source, &inside(&file), &destination)?,
     }
     match request.owner {
-        Some(owner) => place::give(&destination, owner),
+        Some(owner) => place::chown_tree(&destination, owner),
         None => Ok(()),
     }
 }

@@ -1,4 +1,4 @@
-//! Repositories, through the machine's own `git`.
+//! Fetches repositories with the host's `git`.
 
 use std::fs;
 use std::io::Write;
@@ -15,8 +15,7 @@ use crate::fetch::Fetched;
 use crate::request::Request;
 use crate::source::Source;
 
-/// How often a running command is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 struct Git<'a> {
     tree: PathBuf,
@@ -41,7 +40,7 @@ pub(crate) fn clone(request: &Request, source: &Source) -> Result<Fetched, Fetch
     Ok(Fetched::Tree(git.tree))
 }
 
-/// The key that the job gives, in a file that only this process's user reads.
+/// Writes the job's SSH key to a file that only this user can read.
 fn key_file(source: &Source, scratch: &Path) -> Result<Option<PathBuf>, FetchError> {
     let text = source.option("sshkey");
     if text.is_empty() {
@@ -59,7 +58,7 @@ impl Git<'_> {
     fn fetch(&self) -> Result<(), FetchError> {
         let (reference, depth) = (self.source.option("ref"), self.source.option("depth"));
         if reference.starts_with('-') {
-            return Err(FetchError::new(format!("no reference begins with a dash: {reference:?}")));
+            return Err(FetchError::new(format!("a git ref must not begin with a dash: {reference:?}")));
         }
         let depth = match depth {
             "" | "0" => None,
@@ -76,7 +75,7 @@ impl Git<'_> {
             }
         }
         self.run(&[&clone[..], &["--", self.source.url.as_str(), "."]].concat())?;
-        // A branch of the other side is known here by another name.
+        // Remote branches have the prefix `origin/` in a clone.
         let remote = format!("origin/{reference}");
         let wanted = match reference {
             "" => "HEAD",
@@ -87,10 +86,10 @@ impl Git<'_> {
         self.run(&["submodule", "update", "--init", "--recursive"])
     }
 
-    /// Runs a command in the tree; its complaint is the error.
+    /// Runs git in the working tree. The error includes git's message.
     fn run(&self, words: &[&str]) -> Result<(), FetchError> {
         let mut command = Command::new("git");
-        // Nothing that the machine's users have configured, and no question that would wait for an answer.
+        // Ignore the host's git configuration and disable interactive prompts.
         command
             .args(words)
             .current_dir(&self.tree)
@@ -121,9 +120,9 @@ impl Git<'_> {
                 None if Instant::now() >= self.until => {
                     child.kill()?;
                     child.wait()?;
-                    return Err(FetchError::new("git takes longer than it may"));
+                    return Err(FetchError::new("git timed out"));
                 }
-                None => std::thread::sleep(LOOK_EVERY),
+                None => std::thread::sleep(POLL_INTERVAL),
             }
         };
         if status.success() {

@@ -14,10 +14,8 @@ use crate::fetch::Fetched;
 use crate::request::Request;
 use crate::source::Source;
 
-/// Redirections that are followed.
 const REDIRECTS_MAX: u32 = 10;
-/// Time for a connection.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(30);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(crate) fn download(request: &Request, source: &Source) -> Result<Fetched, FetchError> {
     let path = request.scratch.join("file");
@@ -38,13 +36,13 @@ fn agent(request: &Request) -> ureq::Agent {
         .user_agent(concat!("drover/", env!("CARGO_PKG_VERSION")))
         .max_redirects(REDIRECTS_MAX)
         .http_status_as_error(false)
-        .timeout_connect(Some(CONNECT_PATIENCE))
+        .timeout_connect(Some(CONNECT_TIMEOUT))
         .timeout_global(Some(Duration::from_millis(request.limits.http_ms)))
         .build();
     config.into()
 }
 
-/// Saves what an address answers.
+/// Downloads a URL to `path`.
 pub(crate) fn save(request: &Request, url: Url, path: &Path) -> Result<(), FetchError> {
     let explain = |error: ureq::Error| FetchError::new(error.to_string());
     let mut asked = agent(request).get(url.as_str());

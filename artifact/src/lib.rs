@@ -1,8 +1,7 @@
-//! Fetches an artifact: a file, an archive, a repository or the objects of a bucket, named as Nomad's job files name them.
+//! Fetches an artifact (a file, archive, repository or S3 objects) from a source in Nomad's syntax.
 //!
-//! It runs as a process of its own, because it handles what strangers have packed: whatever it does wrong ends with it.
-//! What it fetches lies in a private directory first. Only then, confined to the allocation's directory, it unpacks and
-//! moves that to its destination.
+//! It runs as a separate process because it handles untrusted input. It downloads into a private scratch directory,
+//! confines itself to the allocation directory, and only then unpacks and moves the result to its destination.
 
 mod checksum;
 mod copy;
@@ -22,7 +21,7 @@ pub use request::{Limits, Mode, Request};
 /// Longest request, bytes.
 const REQUEST_MAX: u64 = 16 << 20;
 
-/// Why an artifact cannot be had; the text is for people.
+/// A user-facing explanation of a failed fetch.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct FetchError(pub(crate) String);
@@ -57,7 +56,7 @@ pub fn main() -> i32 {
 
 fn fail(why: &str) -> i32 {
     use std::io::Write;
-    // Without a reader there is no better place for the reason.
+    // If the agent has closed the pipe, the error cannot be reported.
     let _ = std::io::stdout().write_all(why.as_bytes());
     1
 }

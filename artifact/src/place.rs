@@ -1,4 +1,4 @@
-//! Writing beneath the allocation's directory and nowhere else.
+//! Writes files beneath the allocation directory and prevents writes outside it.
 
 use std::fs::{self, Permissions};
 use std::io;
@@ -9,7 +9,7 @@ use nix::errno::Errno;
 
 use crate::FetchError;
 
-/// This process, with the allocation's directory as its whole world where it has the right to that.
+/// Proof that the process has chrooted into the allocation directory, if it is allowed to.
 pub(crate) struct Confined {
     root: PathBuf,
 }
@@ -21,25 +21,25 @@ impl Confined {
                 std::env::set_current_dir("/")?;
                 Ok(Confined { root: PathBuf::from("/") })
             }
-            // An ordinary user cannot; the system keeps it off what is not its own.
+            // An unprivileged user cannot chroot; file permissions restrict it instead.
             Err(Errno::EPERM) => Ok(Confined { root: root.to_owned() }),
             Err(error) => Err(io::Error::from(error).into()),
         }
     }
 
-    /// The path of something beneath the root as it is called now.
+    /// Converts a path relative to the root into one that is valid after confinement.
     pub(crate) fn path(&self, beneath: &Path) -> PathBuf {
         self.root.join(beneath)
     }
 }
 
-/// A name that stays in its directory.
+/// Rejects a file name that would escape its directory.
 pub(crate) fn file_name(name: &str) -> Result<&str, FetchError> {
     let plain = !name.is_empty() && name != "." && name != ".." && !name.contains(['/', '\0']);
     plain.then_some(name).ok_or_else(|| FetchError::new(format!("the source has no file name: {name:?}")))
 }
 
-/// The path of an entry beneath `dir`; an error for one that leads out.
+/// Joins an entry's name to `dir`, rejecting names that escape it.
 pub(crate) fn entry(dir: &Path, name: &Path) -> Result<PathBuf, FetchError> {
     let mut path = dir.to_owned();
     for part in name.components() {
@@ -54,7 +54,7 @@ pub(crate) fn entry(dir: &Path, name: &Path) -> Result<PathBuf, FetchError> {
     Ok(path)
 }
 
-/// Makes the directories that lead to `path`. One that is a link is refused: tasks may have made it.
+/// Creates the parent directories of `path`. Symlinks are rejected, because a task may have planted them.
 pub(crate) fn make_parents(path: &Path) -> Result<(), FetchError> {
     path.parent().map_or(Ok(()), make_dir)
 }
@@ -64,7 +64,7 @@ pub(crate) fn make_dir(path: &Path) -> Result<(), FetchError> {
     match fs::symlink_metadata(path) {
         Ok(found) if found.is_dir() => return Ok(()),
         Ok(_) => {
-            return Err(FetchError::new(format!("{} is there and is no directory", path.display())));
+            return Err(FetchError::new(format!("{} exists and is not a directory", path.display())));
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(error.into()),
@@ -74,7 +74,7 @@ pub(crate) fn make_dir(path: &Path) -> Result<(), FetchError> {
     Ok(fs::set_permissions(path, Permissions::from_mode(0o755))?)
 }
 
-/// Moves a file to its place, over one that is there.
+/// Moves a file to `target`, replacing an existing one.
 pub(crate) fn put(file: &Path, target: &Path) -> Result<(), FetchError> {
     make_parents(target)?;
     if target.is_dir() {
@@ -88,7 +88,7 @@ pub(crate) fn put(file: &Path, target: &Path) -> Result<(), FetchError> {
     Ok(())
 }
 
-/// The part of a tree that a source names behind `//`.
+/// Resolves the subdirectory given after `//` in the source.
 pub(crate) fn part_of(tree: &Path, folder: &str) -> Result<PathBuf, FetchError> {
     let part = entry(tree, Path::new(folder))?;
     match fs::symlink_metadata(&part) {
@@ -97,7 +97,7 @@ pub(crate) fn part_of(tree: &Path, folder: &str) -> Result<PathBuf, FetchError> 
     }
 }
 
-/// Moves a tree into a directory: what is there already stays unless it has the same name.
+/// Moves a tree into a directory. Existing entries stay unless the tree has one of the same name.
 pub(crate) fn merge(from: &Path, into: &Path) -> Result<(), FetchError> {
     if !fs::symlink_metadata(from)?.is_dir() {
         let name = from.file_name().unwrap_or_default();
@@ -122,12 +122,11 @@ pub(crate) fn merge(from: &Path, into: &Path) -> Result<(), FetchError> {
     Ok(())
 }
 
-/// Gives a tree to a user.
-pub(crate) fn give(path: &Path, owner: (u32, u32)) -> Result<(), FetchError> {
+pub(crate) fn chown_tree(path: &Path, owner: (u32, u32)) -> Result<(), FetchError> {
     lchown(path, Some(owner.0), Some(owner.1))?;
     if fs::symlink_metadata(path)?.is_dir() {
         for found in fs::read_dir(path)? {
-            give(&found?.path(), owner)?;
+            chown_tree(&found?.path(), owner)?;
         }
     }
     Ok(())

@@ -1,11 +1,11 @@
-//! What is to be fetched, where it goes, and how much it may be.
+//! The request that the agent sends to the fetch process.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// What becomes of the source at its destination.
+/// How the source is stored at the destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Mode {
     /// An archive is unpacked, a file is put into the destination under its own name.
@@ -17,43 +17,37 @@ pub enum Mode {
     Dir,
 }
 
-/// One artifact.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Request {
-    /// Where it comes from, such as `git::https://example.org/a.git//folder?ref=v1`.
+    /// For example `git::https://example.org/a.git//folder?ref=v1`.
     pub source: String,
-    /// Options that stand beside the source, such as `checksum`.
+    /// The job's `options` block, for example `checksum`.
     pub options: BTreeMap<String, String>,
     /// Headers for HTTP.
     pub headers: BTreeMap<String, String>,
-    /// What becomes of it there.
     pub mode: Mode,
     /// Accept any certificate.
     pub insecure: bool,
-    /// Directory that nothing is written outside of, absolute.
+    /// Absolute path of the directory that confines all writes.
     pub root: PathBuf,
     /// Where the artifact goes, beneath `root`.
     pub destination: PathBuf,
     /// A directory beneath `root` that no task can reach.
     pub scratch: PathBuf,
-    /// User and group that the files are given to.
+    /// User and group id for the fetched files.
     pub owner: Option<(u32, u32)>,
-    /// How much it may be.
     pub limits: Limits,
 }
 
-/// How much an artifact may be and how long it may take.
+/// Size and time limits for one artifact.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub struct Limits {
-    /// Bytes that are downloaded.
     pub download_bytes: u64,
-    /// Bytes after unpacking.
     pub unpacked_bytes: u64,
-    /// Files after unpacking.
     pub unpacked_files: u64,
-    /// Time for HTTP and S3, ms.
+    /// Timeout for HTTP and S3.
     pub http_ms: u64,
-    /// Time for a repository, ms.
+    /// Timeout for git.
     pub git_ms: u64,
 }
 

@@ -13,18 +13,18 @@ use crate::request::Request;
 use crate::source::Source;
 use crate::{http, place};
 
-/// How long a signed address holds.
+/// Lifetime of a presigned URL.
 const SIGNED_FOR: Duration = Duration::from_secs(3600);
 const REGION_DEFAULT: &str = "us-east-1";
 
 /// A bucket and the key in it.
-struct Place {
+struct ObjectLocation {
     bucket: Bucket,
     key: String,
     credentials: Option<Credentials>,
 }
 
-impl Place {
+impl ObjectLocation {
     fn of(source: &Source) -> Result<Self, FetchError> {
         let wrong = |why: &str| FetchError::new(format!("the bucket's address {} {why}", source.url));
         let host = source.url.host_str().ok_or_else(|| wrong("has no host"))?;
@@ -53,7 +53,7 @@ impl Place {
         }
         let bucket = Bucket::new(endpoint, UrlStyle::Path, name, region);
         let bucket = bucket.map_err(|error| wrong(&format!("cannot be used: {error}")))?;
-        Ok(Place { bucket, key: key.to_owned(), credentials: credentials(source) })
+        Ok(ObjectLocation { bucket, key: key.to_owned(), credentials: credentials(source) })
     }
 
     fn address(&self, key: &str) -> Url {
@@ -87,7 +87,7 @@ fn credentials(source: &Source) -> Option<Credentials> {
 }
 
 pub(crate) fn download(request: &Request, source: &Source) -> Result<Fetched, FetchError> {
-    let place = Place::of(source)?;
+    let place = ObjectLocation::of(source)?;
     if !place.key.is_empty() && !place.key.ends_with('/') {
         let path = request.scratch.join("file");
         http::save(request, place.address(&place.key), &path)?;

@@ -1,4 +1,4 @@
-//! Reading a source as Nomad's job files write it: `kind::address//folder?option=value`, or one of the short forms.
+//! Parses a source in Nomad's syntax: `kind::address//folder?option=value`, or a short form.
 
 use std::collections::BTreeMap;
 
@@ -15,25 +15,24 @@ pub(crate) enum Kind {
     File,
 }
 
-/// A source that was read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Source {
     pub(crate) kind: Kind,
-    /// Without the options that are ours.
+    /// The URL without the options in `OWN_OPTIONS`.
     pub(crate) url: Url,
-    /// The part of it that is wanted; empty for all.
+    /// The subdirectory to fetch; empty for everything.
     pub(crate) folder: String,
-    /// `checksum`, `archive`, `ref` and the like.
+    /// Options such as `checksum`, `archive` and `ref`.
     pub(crate) options: BTreeMap<String, String>,
 }
 
-/// Options that the server is not told.
+/// Options that are not sent to the server.
 const OWN_OPTIONS: &[&str] = &["checksum", "archive", "filename", "ref", "depth", "sshkey"];
 /// Hosts whose repositories may be named without a scheme.
 const FORGES: &[&str] = &["github.com/", "gitlab.com/", "bitbucket.org/"];
 
-/// Reads a source; `beside` are the options that stand in the job file beside it.
-pub(crate) fn read(text: &str, beside: &BTreeMap<String, String>) -> Result<Source, FetchError> {
+/// Parses a source. `job_options` is the job's `options` block.
+pub(crate) fn read(text: &str, job_options: &BTreeMap<String, String>) -> Result<Source, FetchError> {
     let text = text.trim();
     let (forced, rest) = match text.split_once("::") {
         Some((kind, rest)) if kind.chars().all(|c| c.is_ascii_alphanumeric()) => (Some(kind), rest),
@@ -48,7 +47,7 @@ pub(crate) fn read(text: &str, beside: &BTreeMap<String, String>) -> Result<Sour
         "git" | "ssh" => Kind::Git,
         "s3" => Kind::S3,
         "file" => Kind::File,
-        other => return Err(wrong(format!("sources of the kind {other:?} are not built"))),
+        other => return Err(wrong(format!("sources of the kind {other:?} are not supported"))),
     };
     let mut options: BTreeMap<String, String> = BTreeMap::new();
     let mut others = Vec::new();
@@ -62,11 +61,11 @@ pub(crate) fn read(text: &str, beside: &BTreeMap<String, String>) -> Result<Sour
     if !others.is_empty() {
         url.query_pairs_mut().extend_pairs(others);
     }
-    options.extend(beside.clone());
+    options.extend(job_options.clone());
     Ok(Source { kind, url, folder, options })
 }
 
-/// The whole address of a short form, and whether that is a repository's.
+/// Expands a short form to a full URL and returns whether it is a git repository.
 fn complete(text: &str) -> (String, bool) {
     if let Some(forge) = FORGES.iter().find(|forge| text.starts_with(**forge)) {
         let (path, query) = text.split_once('?').map_or((text, ""), |(path, query)| (path, query));
@@ -113,7 +112,7 @@ impl Source {
         self.options.get(name).map_or("", String::as_str)
     }
 
-    /// Name of the file that the source is: its last part, or what `filename` says.
+    /// The `filename` option, or else the last path segment.
     pub(crate) fn file_name(&self) -> String {
         let asked = self.option("filename");
         if !asked.is_empty() {
@@ -141,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn sources_as_people_write_them() {
+    fn source_forms_are_parsed() {
         let cases = [
             (
                 "https://a.example/x.tgz?checksum=md5:1&v=2",
@@ -157,7 +156,7 @@ mod tests {
         for (text, expected) in cases {
             assert_eq!(show(text), expected, "{text}");
         }
-        assert!(show("hg::https://a.example/r").contains("\"hg\" are not built"));
+        assert!(show("hg::https://a.example/r").contains("\"hg\" are not supported"));
         assert!(show("no address").starts_with("the source \"no address\" cannot be read"));
     }
 }

@@ -1,4 +1,4 @@
-//! Archives, by the ending of their name. Links and devices in them become nothing that leads anywhere.
+//! Unpacks archives, recognized by file extension. Links and devices in them are never recreated.
 
 mod tar_entries;
 mod zip_entries;
@@ -11,7 +11,6 @@ use std::path::Path;
 use crate::request::Limits;
 use crate::{FetchError, place};
 
-/// How something is compressed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Compression {
     None,
@@ -21,7 +20,6 @@ pub(crate) enum Compression {
     Zstd,
 }
 
-/// How a file is packed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Packing {
     Tar(Compression),
@@ -48,7 +46,7 @@ const ENDINGS: &[(&str, Packing)] = &[
 ];
 
 impl Packing {
-    /// What a file's name says, or the option `archive` in its place; `false` keeps a file as it is.
+    /// Detects the format from the `archive` option or else the file name. `archive=false` disables unpacking.
     pub(crate) fn of(name: &str, archive: &str) -> Result<Option<Self>, FetchError> {
         if matches!(archive, "false" | "0") {
             return Ok(None);
@@ -57,14 +55,14 @@ impl Packing {
             let named = ENDINGS.iter().find(|(ending, _)| *ending == archive).map(|(_, packing)| *packing);
             return match named {
                 Some(packing) => Ok(Some(packing)),
-                None => Err(FetchError::new(format!("archives of the kind {archive:?} are not built"))),
+                None => Err(FetchError::new(format!("archives of the kind {archive:?} are not supported"))),
             };
         }
         let fits = |ending: &str| name.strip_suffix(ending).is_some_and(|rest| rest.ends_with('.'));
         Ok(ENDINGS.iter().find(|(ending, _)| fits(ending)).map(|(_, packing)| *packing))
     }
 
-    /// The name of the compression, for what holds one file only.
+    /// The compression's name, if this is a single compressed file.
     pub(crate) fn single(self) -> Option<&'static str> {
         match self {
             Packing::Single(Compression::Gzip) => Some("gzip"),
@@ -75,7 +73,7 @@ impl Packing {
         }
     }
 
-    /// Unpacks what holds one file.
+    /// Decompresses a single file.
     pub(crate) fn unpack_one(self, file: &Path, target: &Path, limits: &Limits) -> Result<(), FetchError> {
         let Packing::Single(compression) = self else {
             return place::put(file, target);
@@ -107,11 +105,11 @@ pub(crate) fn unpack(packing: Packing, file: &Path, into: &Path, limits: &Limits
     match packing {
         Packing::Zip => zip_entries::unpack(file, into, &mut budget),
         Packing::Tar(compression) => tar_entries::unpack(open(file, compression)?, into, &mut budget),
-        Packing::Single(_) => Err(FetchError::new("one compressed file is no archive")),
+        Packing::Single(_) => Err(FetchError::new("a single compressed file is not an archive")),
     }
 }
 
-/// What may still be unpacked.
+/// The remaining limits on unpacked files and bytes.
 struct Budget {
     bytes: u64,
     files: u64,
@@ -132,7 +130,7 @@ impl Budget {
         Ok(())
     }
 
-    /// Writes a file, over one that is there.
+    /// Writes a file, replacing an existing one.
     fn write(&mut self, from: &mut dyn Read, target: &Path, mode: u32) -> Result<(), FetchError> {
         place::make_parents(target)?;
         match fs::remove_file(target) {
@@ -154,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn endings() {
+    fn format_is_detected_from_the_extension() {
         let of = |name: &str, archive: &str| Packing::of(name, archive).ok().flatten();
         assert_eq!(of("a.tar.gz", ""), Some(Packing::Tar(Compression::Gzip)));
         assert_eq!(of("a.gz", ""), Some(Packing::Single(Compression::Gzip)));
@@ -165,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bomb_is_put_out() {
+    fn decompression_bomb_hits_the_limit() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("a.tar");
         let mut builder = tar::Builder::new(File::create(&path).unwrap());

@@ -24,7 +24,7 @@ pub(super) fn unpack(reader: Box<dyn Read>, into: &Path, budget: &mut Budget) ->
             continue;
         }
         let mode = entry.header().mode().unwrap_or(0o644);
-        // A link has no content: an empty file stands for it, as Nomad leaves one.
+        // A link becomes an empty file, as in Nomad.
         budget.write(&mut entry, &path, mode)?;
     }
     Ok(())

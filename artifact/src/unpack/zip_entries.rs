@@ -21,7 +21,7 @@ pub(super) fn unpack(file: &Path, into: &Path, budget: &mut Budget) -> Result<()
         }
         let mode = entry.unix_mode().map_or(0o644, |mode| mode & 0o777);
         if entry.is_symlink() {
-            // Its content is where it leads to: an empty file stands for it.
+            // A link's content is its target. Write an empty file instead.
             budget.write(&mut io::empty(), &path, 0o644)?;
         } else {
             budget.write(&mut entry, &path, mode)?;

@@ -1,32 +1,31 @@
-//! Which servers are gone and leave the membership: `CleanupDeadServers` of the autopilot's configuration.
+//! Decides which dead servers to remove from the membership (`CleanupDeadServers`).
 //!
-//! A server counts as gone when it has not answered for `ServerStabilizationTime`. It is given up only if those who
-//! are left can do without it: see [`VOTERS_MIN`].
+//! A server is dead after it has not responded for `ServerStabilizationTime`. It is removed only if enough voters
+//! remain: see [`VOTERS_MIN`].
 
 use std::collections::BTreeMap;
 
 use model::AutopilotConfiguration;
 
-/// Voters that are always left. Two do not survive the death of one of them, and a third that was given up and comes
-/// back could not help them either: with fewer than four, a dead server stays until there is one in its place.
+/// Minimum voters after a removal. Two voters tolerate no failure, and a removed third could not restore their quorum
+/// by returning. So one of three stays until a replacement has joined.
 pub const VOTERS_MIN: usize = 3;
-/// However short the configured time is, a server that is started again within this keeps its place, ms.
+/// Lower bound on the configured time, so that a quick restart never removes a server.
 const GONE_MIN_MS: u64 = 1_000;
-/// A leader that has not looked for longer than this was asleep itself, and knows nothing of the others' silence, ms.
+/// A longer gap between two checks means that the leader itself was stalled, so its timers restart.
 const STALL_MS: u64 = 5_000;
 
 /// A server as the leader sees it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Seen {
-    /// Its raft id.
+    /// The raft id.
     pub id: u64,
-    /// Whether it votes.
     pub voter: bool,
-    /// Whether it answers; the leader itself does.
+    /// The server responds. Always true for the leader.
     pub answers: bool,
 }
 
-/// Since when which servers have been silent.
+/// Tracks how long each server has been unresponsive.
 #[derive(Debug, Default)]
 pub struct Autopilot {
     silent_since_ms: BTreeMap<u64, u64>,
@@ -34,7 +33,7 @@ pub struct Autopilot {
 }
 
 impl Autopilot {
-    /// Notes who answers, and says which server is to be given up now, if one is: the one that was silent the longest.
+    /// Records which servers respond and returns the one to remove, if any: the longest unresponsive.
     pub fn look(&mut self, now_ms: u64, servers: &[Seen], config: &AutopilotConfiguration) -> Option<u64> {
         if now_ms.saturating_sub(self.looked_ms) > STALL_MS {
             self.silent_since_ms.clear();
@@ -64,7 +63,7 @@ fn can_do_without_one(servers: &[Seen], config: &AutopilotConfiguration) -> bool
     let living = voters.clone().filter(|server| server.answers).count();
     let left = voters.count().saturating_sub(1);
     let min = usize::try_from(config.min_quorum).unwrap_or(usize::MAX).max(VOTERS_MIN);
-    // Without a living majority nothing would be decided anyway.
+    // The change needs a live majority to commit.
     left >= min && living * 2 > left + 1
 }
 
@@ -77,7 +76,7 @@ mod tests {
         answers.iter().enumerate().map(seen).collect()
     }
 
-    /// Looks every second; answers when which server was given up.
+    /// Checks every second and returns when which server was removed.
     fn given_up(servers: &[Seen], config: &AutopilotConfiguration, seconds: u64) -> Option<(u64, u64)> {
         let mut autopilot = Autopilot::default();
         (0..=seconds).find_map(|second| {
@@ -87,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_server_is_given_up_after_its_time_when_enough_are_left() {
+    fn dead_server_is_removed_when_enough_voters_remain() {
         let config = AutopilotConfiguration::initial();
         assert_eq!(given_up(&servers(&[true, true, true, false]), &config, 60), Some((10, 3)));
         assert_eq!(given_up(&servers(&[true, true, false]), &config, 60), None, "two survive nothing");
@@ -104,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_came_back_begins_anew_and_so_does_a_leader_that_slept() {
+    fn timer_restarts_after_a_response_or_a_leader_stall() {
         let config = AutopilotConfiguration::initial();
         let (dead, alive) = (servers(&[true, true, true, false]), servers(&[true; 4]));
         let mut autopilot = Autopilot::default();
@@ -120,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_silent_goes_first() {
+    fn longest_unresponsive_server_is_removed_first() {
         let config = AutopilotConfiguration::initial();
         let mut autopilot = Autopilot::default();
         autopilot.look(0, &servers(&[true, true, true, true, true, true, false]), &config);

@@ -1,7 +1,7 @@
-//! Evaluations that wait for room, and what wakes them: a node or an allocation that frees some. What was given up over
-//! conflicts with other plans may have room all the while, and is woken by time.
+//! Tracks blocked evaluations and wakes them when capacity is freed. Those blocked by plan conflicts are woken by a
+//! timer, because they may not lack capacity.
 //!
-//! One of each job is enough, for system jobs one of each job and node: apply cancels the others.
+//! The state machine keeps one blocked evaluation per job (per job and node for system jobs) and cancels the others.
 
 #[cfg(test)]
 mod tests;
@@ -12,23 +12,22 @@ use std::sync::Arc;
 use model::id::{EvalId, NodeId};
 use model::{EvalStatus, Evaluation, Trigger};
 
-use crate::redelivery::Offers;
+use crate::redelivery::RedeliveryQueue;
 
-/// How often evaluations are woken that were given up over conflicts, ms.
+/// Wake interval for evaluations blocked by plan conflicts.
 pub const CONFLICTS_WAKE_MS: u64 = 60_000;
 
-/// The waiting evaluations.
 #[derive(Debug, Default)]
 pub struct BlockedEvals {
     blocked: BTreeMap<EvalId, Arc<Evaluation>>,
-    /// Woken, and not yet pending as far as the state says.
-    woken: Offers,
+    /// Woken, but not yet pending in the state.
+    woken: RedeliveryQueue,
     /// Woken and pending: no worker has dealt with them yet.
     pending: BTreeSet<EvalId>,
-    /// Index at which a class of nodes last got room. An evaluation that was processed on an older snapshot has
-    /// not seen it and must not sleep on.
+    /// The index at which each node class last gained capacity. An evaluation processed on an older snapshot missed
+    /// that and must be woken.
     freed: BTreeMap<String, u64>,
-    /// The same by node, for evaluations that wait for one; known from `since` on.
+    /// The same per node, for system jobs. Complete from index `since`.
     freed_nodes: BTreeMap<NodeId, u64>,
     since: u64,
     /// When conflicts are woken next, ms.
@@ -36,7 +35,7 @@ pub struct BlockedEvals {
 }
 
 impl BlockedEvals {
-    /// Nothing waits yet; what was freed before the index `since` is known from the state.
+    /// `freed` is the state's record of capacity freed before index `since`.
     pub fn new<'a>(freed: impl Iterator<Item = (&'a str, u64)>, since: u64) -> Self {
         BlockedEvals {
             freed: freed.map(|(class, index)| (class.to_owned(), index)).collect(),
@@ -45,7 +44,7 @@ impl BlockedEvals {
         }
     }
 
-    /// Takes note of an evaluation as the state has it now.
+    /// Records an evaluation's current state.
     pub fn note(&mut self, eval: &Arc<Evaluation>) {
         self.blocked.remove(&eval.id);
         let was_woken = self.woken.remove(eval.id);
@@ -68,14 +67,14 @@ impl BlockedEvals {
         let newer = |index: u64| index > eval.snapshot_index;
         if eval.waits_for_node() {
             let node = self.freed_nodes.get(&eval.node_id).is_some_and(|index| newer(*index));
-            // What nodes freed before this leader's time is only known by class.
+            // Capacity freed before this leader took over is known only per class.
             return node
                 || self.freed.values().any(|index| newer(*index)) && eval.snapshot_index < self.since;
         }
         self.freed.iter().any(|(class, index)| newer(*index) && may_fit(eval, class))
     }
 
-    /// A node of a class got room at an index.
+    /// Records that a node gained capacity at `index`.
     pub fn freed(&mut self, class: &str, node: NodeId, index: u64) {
         self.freed.insert(class.to_owned(), index);
         self.freed_nodes.insert(node, index);
@@ -85,14 +84,13 @@ impl BlockedEvals {
         });
     }
 
-    /// A node is gone: what waited for it finds that it need not.
+    /// Wakes the evaluations that wait for a removed node, so that they can complete.
     pub fn node_removed(&mut self, node: NodeId) {
         self.freed_nodes.remove(&node);
         self.wake(|eval| eval.waits_for_node() && eval.node_id == node);
     }
 
-    /// Wakes every so often what was given up over conflicts with other plans: the others are in place by now, and nobody
-    /// may free any room for hours.
+    /// Periodically wakes evaluations blocked by plan conflicts, which could otherwise wait hours for freed capacity.
     pub fn tick(&mut self, now_ms: u64) {
         if now_ms >= self.conflicts_at_ms {
             self.conflicts_at_ms = now_ms + CONFLICTS_WAKE_MS;
@@ -108,11 +106,11 @@ impl BlockedEvals {
         }
     }
 
-    /// Evaluations to be made pending; they come again until the state says that they are. No more than `max` are pending
-    /// at a time: a little room wakes everybody who waits for some, and new jobs would wait for thousands that find none.
+    /// Returns evaluations to make pending, repeating them until the state confirms it. At most `max` are pending at
+    /// once: a little capacity can wake thousands, which would delay new jobs.
     pub fn take_woken(&mut self, now_ms: u64, max: usize) -> Vec<Arc<Evaluation>> {
         let busy = self.pending.len() + self.woken.out(now_ms);
-        // Many at once, not one for each that is dealt with.
+        // Refill in batches instead of one at a time.
         if busy > max / 2 { Vec::new() } else { self.woken.take(now_ms, max - busy) }
     }
 
@@ -122,7 +120,7 @@ impl BlockedEvals {
     }
 }
 
-/// A class that was never seen may fit, one that was ruled out may not.
+/// True unless the evaluation found this class infeasible.
 fn may_fit(eval: &Evaluation, class: &str) -> bool {
     eval.escaped_computed_class || eval.class_eligibility.get(class).copied().unwrap_or(true)
 }

@@ -1,6 +1,6 @@
-//! When a deployment has succeeded, and when it has failed.
+//! Decides when deployments succeed, fail or are promoted automatically.
 //!
-//! Deadlines are counted on a monotonic clock: a jump of the wall clock neither ends nor prolongs them.
+//! Deadlines use a monotonic clock, so a jump of the wall clock neither shortens nor extends them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,17 +8,16 @@ use std::sync::Arc;
 use model::deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment};
 use model::id::DeploymentId;
 
-/// What becomes of a deployment.
+/// A deployment change for the leader to write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DeploymentEffect {
-    /// It has come to an end.
+    /// The deployment succeeded or failed.
     End {
-        /// The change of status.
         update: DeploymentStatusUpdate,
-        /// The version has proved itself.
+        /// Mark the job version as stable.
         stable: bool,
     },
-    /// Its canaries are well, and nobody has to be asked.
+    /// All canaries are healthy and `auto_promote` is set.
     Promote(DeploymentId),
 }
 
@@ -26,10 +25,10 @@ pub enum DeploymentEffect {
 #[derive(Debug, Default)]
 pub struct Deployments {
     active: BTreeMap<DeploymentId, Active>,
-    /// Promotions that have been asked for and not seen yet.
+    /// Promotions that were proposed but are not yet applied.
     promoting: BTreeSet<DeploymentId>,
-    /// When each of them comes to its end as things stand, monotonic ns. This is what a tick looks at: it comes with
-    /// every batch, and going through thousands that have minutes left took half of a leader's time.
+    /// When each deployment next needs a decision, monotonic ns. Ticks read only this index: scanning thousands of
+    /// deployments on every batch cost half of the leader's CPU time.
     due: BTreeSet<(i64, DeploymentId)>,
 }
 
@@ -47,8 +46,7 @@ impl Active {
 }
 
 impl Deployments {
-    /// Takes note of a deployment as the state has it now. `wall_ns` on the clock that set its deadlines is `now_ns` on the
-    /// monotonic one.
+    /// Records a deployment's current state. `wall_ns` and the monotonic `now_ns` are the same instant.
     pub fn note(&mut self, deployment: &Arc<Deployment>, wall_ns: i64, now_ns: i64) {
         let id = deployment.id;
         self.promoting.remove(&id);
@@ -76,7 +74,7 @@ impl Deployments {
         self.active.insert(id, active);
     }
 
-    /// What becomes of deployments now. An end is named again until it has been written, a promotion once.
+    /// Returns the effects that are due. An end repeats until it is applied; a promotion is returned once.
     pub fn tick(&mut self, now_ns: i64) -> Vec<DeploymentEffect> {
         let due = self.due.iter().take_while(|(due, _)| *due <= now_ns);
         let mut effects: Vec<_> = due.filter_map(|(_, id)| verdict(self.active.get(id)?, now_ns)).collect();
@@ -93,7 +91,7 @@ impl Deployments {
     }
 }
 
-/// From when on [`verdict`] has something to say; `None` as long as nobody knows.
+/// The earliest time at which [`verdict`] has a result; `None` if that depends on further events.
 fn due_ns(active: &Active) -> Option<i64> {
     if active.deployment.status != DeploymentStatus::Running {
         return None;
@@ -120,13 +118,13 @@ fn verdict(active: &Active, now_ns: i64) -> Option<DeploymentEffect> {
     if groups.clone().all(|group| promoted(group) && group.healthy_allocs >= group.desired_total) {
         return end(DeploymentStatus::Successful, "Deployment completed successfully", true);
     }
-    // Without a progress deadline, and where nothing is placed anew, the first unhealthy allocation ends it.
+    // Without a progress deadline or replacements, the first unhealthy allocation fails the deployment.
     let decided = |group: &GroupDeployment| group.progress_deadline_ns == 0 || group.fails_at_once;
     if groups.clone().any(|group| decided(group) && group.unhealthy_allocs > 0) {
         return end(DeploymentStatus::Failed, "Failed due to unhealthy allocations", false);
     }
     let late = active.groups().any(|(group, deadline)| {
-        // Canaries that are well wait for their operator as long as that takes.
+        // Healthy canaries wait for manual promotion without a deadline.
         let waits = !promoted(group) && group.healthy_allocs >= group.desired_canaries;
         let open = group.healthy_allocs < group.desired_total;
         open && !waits && deadline.is_some_and(|deadline| now_ns >= deadline)
@@ -137,7 +135,7 @@ fn verdict(active: &Active, now_ns: i64) -> Option<DeploymentEffect> {
     promotes_itself(deployment).then_some(DeploymentEffect::Promote(deployment.id))
 }
 
-/// Every group with canaries asks for promotion without a word, and all of its canaries are well.
+/// True if every group with canaries has `auto_promote` and all of them are healthy.
 fn promotes_itself(deployment: &Deployment) -> bool {
     let mut waiting = deployment
         .task_groups
@@ -198,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deadline_lasts_as_long_whatever_the_wall_clock_does() {
+    fn deadline_ignores_wall_clock_jumps() {
         let group = GroupDeployment {
             desired_total: 1,
             progress_deadline_ns: 10,
@@ -217,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_due_is_named() {
+    fn tick_returns_only_due_deployments() {
         let mut deployments = Deployments::default();
         let open = |number, require_progress_by_ns| {
             let group = GroupDeployment {
@@ -241,7 +239,7 @@ mod tests {
         };
         assert!(named(&mut deployments, 99).is_empty());
         assert_eq!(named(&mut deployments, 299), [open(2, 0).id]);
-        // Progress puts the deadline off.
+        // Progress extends the deadline.
         deployments.note(&open(2, 400), 90, 90);
         assert_eq!(named(&mut deployments, 399), [open(1, 0).id]);
         let ended = Deployment { status: DeploymentStatus::Failed, ..(*open(1, 300)).clone() };

@@ -1,8 +1,7 @@
-//! Empties nodes: which allocations leave now, and which nodes are done.
+//! Drains nodes: decides which allocations migrate now and which drains are complete.
 //!
-//! Services leave as the `migrate` block of their group allows, counted over the whole cluster; batch work may finish
-//! until the deadline; system jobs leave when nothing else is left. At the deadline all that is left leaves at once and
-//! the drain is over.
+//! Services migrate at the pace of their `migrate` block, counted across the cluster. Batch allocations may run until
+//! the deadline, and system jobs stop last. At the deadline everything that remains is stopped.
 
 mod group;
 #[cfg(test)]
@@ -14,10 +13,10 @@ use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, JobType, Node};
 use state::State;
 
-/// What is to be written.
+/// The drain progress for the leader to write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Drains {
-    /// Allocations that leave now.
+    /// Allocations to migrate now.
     pub allocs: Vec<AllocId>,
     /// Nodes whose drain is over.
     pub nodes: Vec<NodeId>,
@@ -30,12 +29,12 @@ pub struct Drainer {
 }
 
 impl Drainer {
-    /// Every drain of a state.
+    /// Loads all active drains from the state.
     pub fn new(state: &State) -> Self {
         Drainer { nodes: state.nodes().filter(|node| node.drain.is_some()).map(|node| node.id).collect() }
     }
 
-    /// Takes note of a node as the state has it now.
+    /// Records a node's current state.
     pub fn note(&mut self, node: &Node) {
         if node.drain.is_some() {
             self.nodes.insert(node.id);
@@ -44,7 +43,7 @@ impl Drainer {
         }
     }
 
-    /// A node is gone, and its drain with it.
+    /// Drops a removed node.
     pub fn forget(&mut self, node: NodeId) {
         self.nodes.remove(&node);
     }
@@ -54,7 +53,7 @@ impl Drainer {
         self.nodes.len()
     }
 
-    /// What can be done at `now_ns`; at most `max` allocations at a time.
+    /// Decides the next step, for at most `max` allocations.
     pub fn decide(&self, state: &State, now_ns: i64, max: usize) -> Drains {
         let mut drains = Drains::default();
         let mut jobs = BTreeSet::new();
@@ -77,7 +76,7 @@ impl Drainer {
             drains.allocs.extend(self.of_service(state, job, now_ns));
         }
         if drains.allocs.len() > max {
-            // Nodes are only given up with all that is left on them.
+            // A drain may complete only together with all of the node's remaining allocations.
             drains.allocs.truncate(max);
             drains.nodes.retain(|node| state.allocs_of_node(*node).all(|alloc| !stays(alloc)));
         }
@@ -85,7 +84,7 @@ impl Drainer {
     }
 
     fn of_service(&self, state: &State, key: &JobKey, now_ns: i64) -> Vec<AllocId> {
-        // What a stopped job, or a group that is gone, still has is stopped without us.
+        // The scheduler stops the allocations of stopped jobs and removed groups.
         let Some(job) = state.job(key).filter(|job| !job.stop) else {
             return Vec::new();
         };
@@ -95,7 +94,7 @@ impl Drainer {
     }
 }
 
-/// True while nobody has asked it to leave.
+/// True for an allocation that has not been asked to leave its node.
 fn stays(alloc: &Allocation) -> bool {
     !alloc.terminal() && !alloc.desired_transition.should_migrate()
 }

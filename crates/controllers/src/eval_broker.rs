@@ -1,7 +1,7 @@
-//! Hands evaluations to workers: by priority, one per job at a time, each with a deadline for the answer.
+//! Delivers evaluations to workers by priority, one per job at a time, each with a deadline.
 //!
-//! What waits behind the evaluation of its job collapses: a worker looks at the whole job in its newest state, so only
-//! the newest evaluation is processed and the others are given back to be cancelled.
+//! A worker always evaluates the job's latest state. Of the evaluations queued behind the current one, only the newest
+//! is therefore processed; the others are cancelled.
 
 #[cfg(test)]
 mod tests;
@@ -14,35 +14,35 @@ use model::id::{EvalId, JobKey};
 use model::injected_faults::{self, Bug};
 use model::{EvalStatus, Evaluation};
 
-use crate::redelivery::{Age, Offers, Turn, age, turn};
+use crate::redelivery::{Age, QueueKey, RedeliveryQueue, age, queue_key};
 
 /// How long a worker may take before its evaluation is given to another, ms.
 pub const DELIVERY_DEADLINE_MS: u64 = 60_000;
 /// Deliveries before an evaluation is failed.
 pub const DELIVERIES_MAX: u32 = 3;
-/// Pause before an evaluation that was handed back is delivered again, ms, times the deliveries so far.
+/// Redelivery delay after a nack, multiplied by the number of deliveries.
 pub const NACK_DELAY_MS: u64 = 1_000;
-/// What is written of an evaluation that a newer one made needless.
+/// The status description of a superseded evaluation.
 pub const OVERTAKEN: &str = "canceled after more recent eval was processed";
 
 /// The queue of pending evaluations.
 #[derive(Debug, Default)]
 pub struct EvalBroker {
-    /// Evaluations known and not done, wherever they wait.
+    /// All unfinished evaluations.
     known: BTreeMap<EvalId, Known>,
-    ready: BTreeSet<Turn>,
-    /// The one evaluation of each job that is ready, paused or out.
+    ready: BTreeSet<QueueKey>,
+    /// The one evaluation of each job that is ready, paused or delivered.
     first: BTreeMap<JobKey, EvalId>,
-    /// What waits behind the first of its job.
+    /// Evaluations queued behind the first of their job.
     behind: BTreeMap<JobKey, BTreeSet<Age>>,
-    /// Handed back; not before this time, ms.
+    /// Nacked evaluations with their redelivery time, ms.
     paused: BTreeSet<(u64, EvalId)>,
     /// Delivered, with the deadline, ms.
     out: BTreeSet<(u64, EvalId)>,
-    /// Not to be looked at before a time of the cluster, ns since 1970.
+    /// Evaluations with a `WaitUntil` time, ns since 1970.
     later: BTreeSet<(i64, EvalId)>,
-    /// To be cancelled.
-    overtaken: Offers,
+    /// Superseded evaluations to cancel.
+    overtaken: RedeliveryQueue,
     deliveries: u64,
 }
 
@@ -53,7 +53,7 @@ struct Known {
     at: At,
 }
 
-/// Where an evaluation is.
+/// The queue that holds an evaluation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum At {
     Later,
@@ -67,16 +67,15 @@ enum At {
 /// An evaluation for a worker.
 #[derive(Debug, Clone)]
 pub struct Delivery {
-    /// The evaluation.
     pub eval: Arc<Evaluation>,
-    /// It has been delivered too often: fail it instead of processing it.
+    /// The delivery limit is reached: fail the evaluation instead of processing it.
     pub exhausted: bool,
-    /// Names this delivery. An answer to an earlier one says nothing about what has become of the evaluation since.
+    /// Identifies this delivery, so that a late ack or nack of an earlier one is ignored.
     pub number: u64,
 }
 
 impl EvalBroker {
-    /// Takes note of an evaluation as the state has it now, at `now_ns` of the cluster's time.
+    /// Records an evaluation's current state. `now_ns` is wall-clock time.
     pub fn note(&mut self, eval: &Arc<Evaluation>, now_ns: i64) {
         match eval.status {
             EvalStatus::Pending if self.known.contains_key(&eval.id) => self.renew(eval),
@@ -88,12 +87,12 @@ impl EvalBroker {
                 self.know(eval, At::Behind);
                 self.queue(eval);
             }
-            // Whoever wrote any other status has dealt with it.
+            // Any other status means that the evaluation needs no worker.
             _ => self.forget(eval.id),
         }
     }
 
-    /// What is to be cancelled is cancelled as it is now; workers look for themselves.
+    /// Refreshes the stored copy, so that a cancellation writes current data. Workers read the state themselves.
     fn renew(&mut self, eval: &Arc<Evaluation>) {
         if let Some(known) = self.known.get_mut(&eval.id).filter(|known| known.at == At::Overtaken) {
             known.eval = eval.clone();
@@ -114,7 +113,7 @@ impl EvalBroker {
             }
             Entry::Vacant(first) => {
                 first.insert(eval.id);
-                self.ready.insert(turn(eval));
+                self.ready.insert(queue_key(eval));
                 self.put(eval.id, At::Ready);
             }
         }
@@ -131,7 +130,7 @@ impl EvalBroker {
         self.deliver_if(now_ms, |_| true)
     }
 
-    /// The next evaluation of those that are wanted. The others keep their turn.
+    /// Delivers the next evaluation that matches `wanted`. The others keep their position.
     pub fn deliver_if(&mut self, now_ms: u64, wanted: impl Fn(&Evaluation) -> bool) -> Option<Delivery> {
         let mut ready = self.ready.iter();
         let next = *ready.find(|(_, (.., id))| self.known.get(id).is_none_or(|known| wanted(&known.eval)))?;
@@ -146,7 +145,7 @@ impl EvalBroker {
         Some(Delivery { eval: known.eval.clone(), exhausted, number: self.deliveries })
     }
 
-    /// A worker is done with an evaluation, whatever came of it.
+    /// Finishes a delivery, whatever its result.
     pub fn ack(&mut self, delivery: &Delivery) {
         if self.is_out(delivery).is_some() {
             self.forget(delivery.eval.id);
@@ -166,7 +165,7 @@ impl EvalBroker {
         self.put(id, At::Paused { until_ms });
     }
 
-    /// The deadline of a delivery, unless it is over.
+    /// The deadline of a delivery that is still outstanding.
     fn is_out(&self, delivery: &Delivery) -> Option<u64> {
         match self.known.get(&delivery.eval.id)?.at {
             At::Out { until_ms, number } if number == delivery.number => Some(until_ms),
@@ -174,7 +173,7 @@ impl EvalBroker {
         }
     }
 
-    /// Makes ready what is due, and takes back what its worker has kept for too long.
+    /// Makes due evaluations ready and reclaims expired deliveries.
     pub fn tick(&mut self, now_ms: u64, now_ns: i64) {
         for waiting in [&mut self.out, &mut self.paused] {
             while let Some(&(at, id)) = waiting.first().filter(|(at, _)| *at <= now_ms) {
@@ -183,7 +182,7 @@ impl EvalBroker {
                     && !injected_faults::is_active(Bug::EvaluationForgotten)
                 {
                     known.at = At::Ready;
-                    self.ready.insert(turn(&known.eval));
+                    self.ready.insert(queue_key(&known.eval));
                 }
             }
         }
@@ -195,7 +194,7 @@ impl EvalBroker {
         }
     }
 
-    /// At most `max` evaluations to be cancelled as [`OVERTAKEN`]; they come again until the state says they are.
+    /// Returns at most `max` evaluations to cancel as [`OVERTAKEN`], repeating them until the state confirms it.
     pub fn take_overtaken(&mut self, now_ms: u64, max: usize) -> Vec<Arc<Evaluation>> {
         self.overtaken.take(now_ms, max)
     }
@@ -248,7 +247,7 @@ impl EvalBroker {
                 }
                 return;
             }
-            At::Ready => self.ready.remove(&turn(&eval)),
+            At::Ready => self.ready.remove(&queue_key(&eval)),
             At::Out { until_ms, .. } => self.out.remove(&(until_ms, id)),
             At::Paused { until_ms } => self.paused.remove(&(until_ms, id)),
         };
@@ -256,7 +255,7 @@ impl EvalBroker {
         self.promote(&key);
     }
 
-    /// The newest of what waited for a job's turn gets it, and the others have been overtaken.
+    /// Makes the job's newest queued evaluation its first, and marks the others as superseded.
     fn promote(&mut self, key: &JobKey) {
         let mut behind = self.behind.remove(key).unwrap_or_default();
         let Some((_, _, newest)) = behind.pop_last() else {

@@ -1,6 +1,6 @@
-//! What becomes of evaluations outside a plan: woken, cancelled, given up, failed.
+//! Evaluation updates outside a plan: waking, cancelling and failing.
 //!
-//! Everything here is written with `Command::UpdateEvals`; the broker hears of it when that is applied.
+//! They are written with `Command::UpdateEvals`, and the broker sees them when that is applied.
 
 use model::id::EvalId;
 use model::{EvalStatus, Evaluation, JobType, Trigger};
@@ -14,8 +14,8 @@ const AT_ONCE: usize = 256;
 const SERVICE_ATTEMPTS: usize = 5;
 const BATCH_ATTEMPTS: usize = 2;
 
-/// The next evaluations to write: woken ones are pending again, those that newer ones have overtaken are cancelled. None
-/// when there is nothing to write; they come again until the state has them.
+/// The next updates to write, if any: woken evaluations become pending and superseded ones are cancelled. They repeat
+/// until applied.
 pub fn settle(blocked: &mut BlockedEvals, broker: &mut EvalBroker, now_ms: u64) -> Option<Vec<Evaluation>> {
     let woken = blocked.take_woken(now_ms, AT_ONCE);
     let overtaken = broker.take_overtaken(now_ms, AT_ONCE - woken.len());
@@ -34,8 +34,7 @@ pub fn attempts(kind: &JobType) -> usize {
     if *kind == JobType::Batch { BATCH_ATTEMPTS } else { SERVICE_ATTEMPTS }
 }
 
-/// After too many trimmed plans: the evaluation fails, and another, with the id `follow_up`, waits for the cluster to calm
-/// down.
+/// Fails an evaluation after too many plan conflicts and creates a blocked one with the id `follow_up`.
 pub fn given_up(eval: &Evaluation, follow_up: EvalId, snapshot_index: u64) -> Vec<Evaluation> {
     let follow_up = Evaluation {
         id: follow_up,
@@ -57,7 +56,7 @@ pub fn given_up(eval: &Evaluation, follow_up: EvalId, snapshot_index: u64) -> Ve
     vec![follow_up, failed]
 }
 
-/// When no worker could finish it: the evaluation fails, and another, with the id `follow_up`, tries again at `due_ns`.
+/// Fails an evaluation at its delivery limit and creates one with the id `follow_up` for `due_ns`.
 pub fn undeliverable(eval: &Evaluation, follow_up: EvalId, due_ns: i64) -> Vec<Evaluation> {
     let follow_up = Evaluation {
         id: follow_up,

@@ -1,4 +1,4 @@
-//! What may be removed: ended long enough ago, and needed by nobody.
+//! Finds terminal objects that are old enough to be garbage-collected and no longer needed.
 
 mod ages;
 
@@ -7,7 +7,7 @@ use state::{Collect, State};
 
 pub use ages::Ages;
 
-/// How long ended things are kept, ns.
+/// Retention times of terminal objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Thresholds {
     /// Dead jobs.
@@ -37,7 +37,7 @@ impl Default for Thresholds {
 }
 
 impl Thresholds {
-    /// Everything that has ended goes at once: what `system gc` asks for.
+    /// Zero retention, for `system gc`.
     pub fn now() -> Self {
         Thresholds { job_ns: 0, eval_ns: 0, batch_eval_ns: 0, deployment_ns: 0, node_ns: 0 }
     }
@@ -49,9 +49,9 @@ fn needs(job: &Job, alloc: &Allocation) -> bool {
         return false;
     }
     match alloc.job.kind {
-        // It stands for work that is done.
+        // The allocation records finished work, which must not run again.
         JobType::Batch | JobType::Sysbatch => job.version == alloc.job_version,
-        // One that has failed and has no successor says whether and when there will be one.
+        // A failed allocation without a successor holds the rescheduling state.
         _ => {
             alloc.desired_status == DesiredStatus::Run
                 && alloc.client_status == ClientStatus::Failed
@@ -63,7 +63,7 @@ fn needs(job: &Job, alloc: &Allocation) -> bool {
 /// Candidates in one command; the rest comes with the next round.
 pub const COLLECT_MAX: usize = 4_096;
 
-/// What may be removed now. A first round frees allocations, a later one what they held.
+/// The objects to collect now. Allocations go first; the objects that they reference go in a later round.
 pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collect {
     let mut collect = Collect::default();
     let old = |time_ns, index, keep_ns| ages.reached(time_ns, index, keep_ns);

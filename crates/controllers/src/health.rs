@@ -1,4 +1,4 @@
-//! Whether servers are well, from what each says of itself round by round.
+//! Judges server health from the reports that servers give in each round.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,27 +8,25 @@ use model::AutopilotConfiguration;
 /// Time without a leader or a majority that counts as a fault, ms: longer than an election takes.
 pub const CUT_OFF_MS: u64 = 1_500;
 
-/// What a server says of itself.
+/// A server's report about itself.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Report {
-    /// Log position that it has applied.
+    /// The last applied log position.
     pub applied: u64,
-    /// Since it heard from the leader; of a leader, since it heard from a majority.
+    /// Time since contact with the leader or, for the leader, with a majority.
     pub last_contact_ms: u64,
-    /// Its log has no room to grow.
     pub disk_full: bool,
 }
 
 /// What is wrong with a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// It does not answer.
+    /// The server does not respond.
     Silent,
-    /// Its log has no room to grow.
     DiskFull,
-    /// It hears no leader, or leads without a majority.
+    /// The server has no contact with a leader, or leads without a majority.
     CutOff,
-    /// It lacks so many log entries.
+    /// The server is this many log entries behind.
     Lags(u64),
 }
 

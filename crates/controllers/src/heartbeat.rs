@@ -1,13 +1,12 @@
-//! Which nodes are alive: one deadline for each, and only what changes is said (decision 16).
+//! Tracks node liveness with one deadline per node and reports only changes. See `docs/design/scheduling.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::NodeId;
 
-/// How long nodes may be away, ms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HeartbeatTimes {
-    /// How often a node is told to send.
+    /// The heartbeat TTL given to nodes.
     pub ttl_ms: u64,
     /// How long beyond that a connected node may be silent.
     pub grace_ms: u64,
@@ -28,12 +27,12 @@ impl Default for HeartbeatTimes {
     }
 }
 
-/// What a leader does about a node.
+/// A node status change for the leader to write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HeartbeatEffect {
-    /// It was silent for too long.
+    /// The node missed its deadline.
     Down(NodeId),
-    /// It was down and is heard again.
+    /// A node that was down has sent a heartbeat.
     Back(NodeId),
 }
 
@@ -47,7 +46,7 @@ pub struct Heartbeats {
 }
 
 impl Heartbeats {
-    /// Deadlines of a leader that has just taken over: everybody gets the failover time.
+    /// A new leader gives every ready node the failover time.
     pub fn new(
         times: HeartbeatTimes,
         ready: impl Iterator<Item = NodeId>,
@@ -82,10 +81,9 @@ impl Heartbeats {
         None
     }
 
-    /// A node's connection ended at `at_ms`. Its tasks go on without their agent, so it gets the time to connect again.
+    /// Gives a node whose connection closed at `at_ms` the failover time, because its tasks keep running.
     ///
-    /// A connection whose node has been silent for half of its time ended because of the silence (keepalive closed it):
-    /// that changes nothing.
+    /// If the node had already been silent for half its limit, keepalive closed the connection, and the deadline stays.
     pub fn ended(&mut self, node: NodeId, at_ms: u64) {
         let Some(&deadline) = self.deadline.get(&node) else { return };
         if deadline >= at_ms + self.times.silence_ms() / 2 {
@@ -99,7 +97,7 @@ impl Heartbeats {
         self.down.remove(&node);
     }
 
-    /// Nodes whose time is up. Each is named again until its status has been written.
+    /// Returns expired nodes, repeating each until its status is written.
     pub fn tick(&mut self, now_ms: u64) -> Vec<HeartbeatEffect> {
         let mut due = Vec::new();
         while let Some(&(at, node)) = self.by_deadline.first().filter(|(at, _)| *at <= now_ms) {
@@ -112,7 +110,7 @@ impl Heartbeats {
         due.into_iter().map(HeartbeatEffect::Down).collect()
     }
 
-    /// Gives every node more time: the leader itself was not listening.
+    /// Extends all deadlines after the leader itself could not receive heartbeats.
     pub fn postpone(&mut self, now_ms: u64) {
         let nodes: Vec<_> = self.deadline.keys().copied().collect();
         for node in nodes {
@@ -146,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn silence_downs_and_a_sign_of_life_brings_back() {
+    fn silence_marks_a_node_down_and_a_heartbeat_revives_it() {
         let mut beats = one_node(HeartbeatTimes::default());
         assert!(beats.tick(29_999).is_empty());
         assert_eq!(beats.alive(node(1), 29_999), None);

@@ -1,8 +1,8 @@
-//! What a leader owns, without I/O: queues, timers and decisions as plain data.
+//! The leader's queues, timers and decisions, without I/O.
 //!
-//! Every controller is fed events in order and answers with effects; shells in the server carry them out. A
-//! controller holds no truth: a new leader builds it anew from a snapshot, so losing one loses nothing.
-//! Times are a leader's own monotonic milliseconds, except where a name ends in `_ns`: those are the cluster's.
+//! Each controller consumes events in order and returns effects, which the server carries out. A new leader rebuilds
+//! all of them from a snapshot. Times are monotonic milliseconds; names ending in `_ns` are wall-clock time unless
+//! stated otherwise.
 
 pub mod autopilot;
 pub mod blocked_evals;

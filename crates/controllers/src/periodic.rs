@@ -1,7 +1,7 @@
-//! Clocks of periodic jobs: who launches a child, and when.
+//! Decides when periodic jobs launch their children.
 //!
-//! How far a clock has come is in the state. After a pause, of this leader or between two, what was missed is launched
-//! once: for the last time that it was due. Whether children may overlap is decided where the launch is applied.
+//! The last launch time is in the state. After a stall or a leader change, missed launches collapse into one, for the
+//! latest due time. The state machine enforces `prohibit_overlap`.
 
 #[cfg(test)]
 mod tests;
@@ -12,26 +12,26 @@ use model::PeriodicSchedule;
 use model::id::JobKey;
 use state::State;
 
-/// How long a launch may take before it is asked for again, ns.
+/// A launch that has not been applied is repeated after this time.
 pub const LAUNCH_AGAIN_NS: i64 = 5_000_000_000;
 
-/// The clocks that run.
+/// The timers of all enabled periodic jobs.
 #[derive(Debug, Default)]
 pub struct Clocks {
     clocks: BTreeMap<JobKey, Clock>,
     due: BTreeSet<(i64, JobKey)>,
-    /// The newest time that this was told, ns since 1970.
+    /// The latest time passed in, ns since 1970.
     now_ns: i64,
 }
 
 #[derive(Debug)]
 struct Clock {
     schedule: PeriodicSchedule,
-    /// What was due until then has been launched, ns.
+    /// Launches up to this time are done.
     last_ns: i64,
-    /// While that lies in the future, launches are due from this earlier time on, ns.
+    /// Replaces `last_ns` as the starting point while that is in the future.
     rewound_ns: i64,
-    /// When it is looked at next, ns.
+    /// The next time to check this job.
     due_ns: i64,
 }
 
@@ -45,7 +45,7 @@ pub struct Launch {
 }
 
 impl Clocks {
-    /// Every clock of a state.
+    /// Loads all periodic jobs from the state.
     pub fn new(state: &State, now_ns: i64) -> Self {
         let mut clocks = Clocks::default();
         for (key, _, _) in state.jobs().filter(|(_, job, _)| job.is_clocked()) {
@@ -54,7 +54,7 @@ impl Clocks {
         clocks
     }
 
-    /// Takes note of a job as the state has it now: it may have no clock any more.
+    /// Updates or removes a job's timer from its current state.
     pub fn note(&mut self, state: &State, key: &JobKey, now_ns: i64) {
         self.set_time(now_ns);
         if let Some(old) = self.clocks.remove(key) {
@@ -72,14 +72,14 @@ impl Clocks {
         let strikes_before =
             last_ns > self.now_ns && schedule.next(self.now_ns).is_some_and(|next| next < last_ns);
         let rewound_ns = if strikes_before { self.now_ns } else { last_ns };
-        // A clock that never strikes again need not be looked at.
+        // A schedule without a next time needs no timer.
         if let Some(due_ns) = schedule.next(rewound_ns) {
             self.due.insert((due_ns, key.clone()));
             self.clocks.insert(key, Clock { schedule, last_ns, rewound_ns, due_ns });
         }
     }
 
-    /// Starts every clock anew when the time has gone back.
+    /// Recomputes all timers if the wall clock has moved backwards.
     fn set_time(&mut self, now_ns: i64) {
         if std::mem::replace(&mut self.now_ns, now_ns) > now_ns {
             self.due.clear();
@@ -89,7 +89,7 @@ impl Clocks {
         }
     }
 
-    /// At most `max` launches that are due. Each comes again after a while, until the state says that it happened.
+    /// Returns at most `max` due launches, repeating each until it is applied.
     pub fn tick(&mut self, now_ns: i64, max: usize) -> Vec<Launch> {
         self.set_time(now_ns);
         let mut launches = Vec::new();
@@ -117,7 +117,6 @@ impl Clocks {
         self.due.first().map(|(at, _)| *at)
     }
 
-    /// How many clocks run.
     pub fn count(&self) -> usize {
         self.clocks.len()
     }

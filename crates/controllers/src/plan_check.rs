@@ -1,7 +1,6 @@
-//! A filter before the log: leaves out what plainly no longer fits the newest snapshot.
+//! Drops placements that no longer fit the newest snapshot before a plan is proposed.
 //!
-//! It decides nothing: `state::apply` checks every node again on the state that the plan meets there. Its use is to
-//! spare the log and the other servers a plan that would come to nothing.
+//! This is only an optimization that keeps useless plans out of the log. `state::apply` checks every node again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,17 +8,16 @@ use model::id::NodeId;
 use model::{AllocatedResources, Evaluation, Plan, PlanResult};
 use state::{Command, Outcome, Refusal, State};
 
-/// What carries out a decision.
+/// The command to propose for a scheduler decision.
 #[derive(Debug)]
 pub struct Step {
-    /// What to propose.
     pub command: Command,
-    /// For how many nodes the plan was trimmed: the evaluation is not done when there are any.
+    /// Number of nodes trimmed from the plan. If there are any, the evaluation must run again.
     pub trimmed: usize,
 }
 
-/// The step that carries out a plan and writes `evals`, as far as the newest state takes it. None when nothing of it fits
-/// any more: the evaluation has to be looked at again, on a newer snapshot.
+/// Builds the command that applies the plan and writes `evals`. `None` if nothing usable remains, in which case the
+/// evaluation must run again on a newer snapshot.
 pub fn step(state: &State, tenure: u64, mut plan: Plan, evals: Vec<Evaluation>) -> Option<Step> {
     if plan.is_empty() {
         return Some(Step { command: Command::UpdateEvals { tenure, evals }, trimmed: 0 });
@@ -28,18 +26,18 @@ pub fn step(state: &State, tenure: u64, mut plan: Plan, evals: Vec<Evaluation>) 
     if trimmed > 0 && (plan.is_empty() || plan.all_at_once) {
         return None;
     }
-    // What is left is worth applying, but the evaluation is not done with it.
+    // Apply the rest, but leave the evaluation pending.
     let evals = if trimmed > 0 { Vec::new() } else { evals };
     Some(Step { command: Command::ApplyPlan { tenure, plan: Box::new(plan), evals }, trimmed })
 }
 
-/// Whether the evaluation is done with what a [`Step`] came to.
+/// Whether the outcome of a [`Step`] completes the evaluation.
 ///
 /// # Errors
-/// The state refused it.
+/// The state machine refused the command.
 pub fn done(outcome: Outcome, trimmed: usize) -> Result<bool, Refusal> {
     match outcome {
-        // A stale plan is looked at again too: the job or the evaluation has changed meanwhile.
+        // A stale plan also needs another run: the job or evaluation has changed.
         Outcome::Plan(PlanResult { trimmed: late, stale, .. }) => {
             Ok(trimmed == 0 && late.is_empty() && !stale)
         }
@@ -48,7 +46,7 @@ pub fn done(outcome: Outcome, trimmed: usize) -> Result<bool, Refusal> {
     }
 }
 
-/// Removes placements that cannot be applied; answers the nodes that they were for.
+/// Removes placements that cannot be applied and returns their nodes.
 pub fn trim(state: &State, plan: &mut Plan) -> Vec<NodeId> {
     if state.job_version(&plan.job, plan.job_create_index, plan.job_version).is_none() {
         let nodes: BTreeSet<_> = plan.placements.drain(..).map(|placement| placement.node_id).collect();

@@ -1,7 +1,6 @@
-//! Evaluations that somebody has to write down anew, offered until the state says that it happened.
+//! A queue of evaluation updates that are delivered repeatedly until the state confirms them.
 //!
-//! A command may be lost on its way; nobody would name its evaluation a second time. So what is handed out comes back
-//! after a while, unless it was taken off meanwhile.
+//! The command that writes an update can be lost, and no later event would trigger it again.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,50 +9,48 @@ use std::sync::Arc;
 use model::Evaluation;
 use model::id::EvalId;
 
-/// How long a command may take before its evaluations are handed out again, ms.
-pub(crate) const OFFER_AGAIN_MS: u64 = 30_000;
+pub(crate) const REDELIVER_AFTER_MS: u64 = 30_000;
 
-/// What is offered, in turn.
 #[derive(Debug, Default)]
-pub(crate) struct Offers {
-    /// With the time at which it is handed out again, if it was, ms.
+pub(crate) struct RedeliveryQueue {
+    /// Each evaluation with its redelivery time in ms, if it has been delivered.
     evals: BTreeMap<EvalId, (Option<u64>, Arc<Evaluation>)>,
-    waiting: BTreeSet<Turn>,
+    waiting: BTreeSet<QueueKey>,
     out: BTreeSet<(u64, EvalId)>,
 }
 
-/// Who was looked at the longest time ago comes first, then the oldest.
+/// Orders by last modification, then by creation.
 pub(crate) type Age = (u64, u64, EvalId);
 /// Highest priority first, then by age.
-pub(crate) type Turn = (Reverse<i64>, Age);
+pub(crate) type QueueKey = (Reverse<i64>, Age);
 
 pub(crate) fn age(eval: &Evaluation) -> Age {
     (eval.modify_index, eval.create_index, eval.id)
 }
 
-/// When it is an evaluation's turn. Whoever is looked at again and again in vain holds up nobody.
-pub(crate) fn turn(eval: &Evaluation) -> Turn {
+/// Uses the modify index, so that an evaluation that blocks repeatedly moves behind newer ones.
+pub(crate) fn queue_key(eval: &Evaluation) -> QueueKey {
     (Reverse(eval.priority), age(eval))
 }
 
-impl Offers {
-    /// Offers an evaluation at once.
+impl RedeliveryQueue {
+    /// Queues an evaluation for immediate delivery.
     pub(crate) fn add(&mut self, eval: Arc<Evaluation>) {
         self.remove(eval.id);
-        self.waiting.insert(turn(&eval));
+        self.waiting.insert(queue_key(&eval));
         self.evals.insert(eval.id, (None, eval));
     }
 
-    /// The state says that it happened, or that it need not. Whether it was offered.
+    /// Removes a confirmed or obsolete update. Returns whether it was queued.
     pub(crate) fn remove(&mut self, id: EvalId) -> bool {
         match self.evals.remove(&id) {
-            Some((None, eval)) => self.waiting.remove(&turn(&eval)),
+            Some((None, eval)) => self.waiting.remove(&queue_key(&eval)),
             Some((Some(again), _)) => self.out.remove(&(again, id)),
             None => false,
         }
     }
 
-    /// At most `max` evaluations, those that were lost before the others; they come again after [`OFFER_AGAIN_MS`].
+    /// Delivers at most `max` evaluations, overdue ones first. Each repeats after [`REDELIVER_AFTER_MS`].
     pub(crate) fn take(&mut self, now_ms: u64, max: usize) -> Vec<Arc<Evaluation>> {
         let mut taken = Vec::new();
         while taken.len() < max {
@@ -67,7 +64,7 @@ impl Offers {
                 break;
             };
             if let Some((again, eval)) = self.evals.get_mut(&id) {
-                let at = now_ms + OFFER_AGAIN_MS;
+                let at = now_ms + REDELIVER_AFTER_MS;
                 *again = Some(at);
                 self.out.insert((at, id));
                 taken.push(eval.clone());
@@ -76,12 +73,12 @@ impl Offers {
         taken
     }
 
-    /// How many are handed out and not given up.
+    /// Number of deliveries that are not yet overdue.
     pub(crate) fn out(&self, now_ms: u64) -> usize {
         self.out.iter().rev().take_while(|(again, _)| *again > now_ms).count()
     }
 
-    /// How many are offered, handed out or not.
+    /// Number of evaluations, delivered or not.
     pub(crate) fn len(&self) -> usize {
         self.evals.len()
     }

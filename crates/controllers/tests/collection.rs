@@ -1,4 +1,4 @@
-//! A week of registrations does not fill the memory: what has ended is collected, and what repeats is capped.
+//! State stays bounded under many registrations: terminal objects are collected and histories are capped.
 
 use controllers::gc::{Ages, Thresholds, candidates};
 use model::id::{EvalId, JobKey};

@@ -16,17 +16,17 @@ const MS: i64 = 1_000_000;
 
 #[derive(Debug, Clone)]
 enum Step {
-    /// Somebody asks for a job to be looked at, now or after so many ms.
+    /// Creates an evaluation, optionally delayed.
     Ask { job: usize, priority: i64, wait_ms: i64 },
-    /// A worker takes what is next.
+    /// A worker takes the next evaluation.
     Deliver,
     /// A worker ends.
     Finish { worker: usize, how: How },
-    /// A node gets room.
+    /// A node gains capacity.
     Room { node: u64 },
     /// The leader writes what its controllers want; the command may get lost.
     Settle { lost: bool },
-    /// The controllers hear what happened.
+    /// The controllers receive the pending events.
     Hear,
     /// Time passes.
     Pass { ms: u64 },
@@ -38,7 +38,7 @@ enum Step {
 enum How {
     Complete,
     Block,
-    /// Written, but the worker says nothing.
+    /// The result is written, but the worker never acks.
     CompleteInSilence,
     HandBack,
     Die,
@@ -60,9 +60,9 @@ struct Cluster {
     workers: Vec<Out>,
     now_ms: u64,
     minted: u64,
-    /// Newest state on which a job was looked at to the end, by job.
+    /// Per job, the newest snapshot index of a completed evaluation.
     looked_at: BTreeMap<String, u64>,
-    /// Newest index at which a job was asked to be looked at, by job.
+    /// Per job, the newest index at which an evaluation was created.
     asked: BTreeMap<String, u64>,
 }
 
@@ -122,7 +122,7 @@ impl Cluster {
 
     fn ask(&mut self, job: &str, priority: i64, wait_ms: i64) {
         self.minted += 1;
-        // Jobs `c` are system jobs: what finds no room there waits for one node.
+        // Job `c` is a system job, whose blocked evaluations wait for one node.
         let kind = if job == "c" { JobType::System } else { JobType::Service };
         let wait_until_ns = if wait_ms == 0 { 0 } else { self.now_ns() + wait_ms * MS };
         let eval = Evaluation {
@@ -145,7 +145,7 @@ impl Cluster {
         let until_ms = self.now_ms + controllers::eval_broker::DELIVERY_DEADLINE_MS;
         let same = |out: &&Out| out.delivery.eval.job_key() == delivery.eval.job_key();
         let twice = self.workers.iter().filter(same).find(|out| out.until_ms > self.now_ms);
-        // A worker whose evaluation was written about since has nothing left to do with the job.
+        // A worker whose evaluation has since been updated no longer counts as working on the job.
         let busy = twice.is_some_and(|out| {
             let now = self.state.eval(out.delivery.eval.id);
             now.is_some_and(|eval| eval.modify_index == out.delivery.eval.modify_index)
@@ -219,7 +219,7 @@ impl Cluster {
         }
     }
 
-    /// From here on nothing goes wrong and every node has room: how many evaluations are left after a while.
+    /// Runs without faults and with free capacity, then returns how many evaluations remain.
     fn calm_down(&mut self) -> usize {
         for round in 0..64 {
             self.hear();

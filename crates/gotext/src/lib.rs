@@ -1,5 +1,5 @@
-//! Texts as programs written in Go read and write them. Clients know the original by its words, and much of what it says
-//! comes from Go's own libraries.
+//! Go's text formats: numbers, quoted strings and regular expressions. Clients depend on Nomad's exact output, much of
+//! which comes from Go's standard library.
 
 pub mod number;
 mod quote;

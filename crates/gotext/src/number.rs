@@ -1,11 +1,11 @@
-//! Floating point numbers as Go programs write them. There are three ways, and each is right in its place.
+//! The three float formats of Nomad's output: in text, in API responses and in printed JSON.
 
-/// Powers of ten from which on, and below which, a number in a text is shown with an exponent.
+/// Decimal exponents for which text uses plain notation.
 const PLAIN: std::ops::Range<i32> = -4..6;
-/// Numbers that JSON shows with an exponent: smaller or not smaller than these.
+/// Magnitudes for which JSON uses plain notation.
 const JSON: std::ops::Range<f64> = 1e-6..1e21;
 
-/// A number within a text, in the shortest form that reads back as itself: `0.1`, `1.5e+06`, `+Inf`.
+/// Formats for text, in the shortest form that round-trips: `0.1`, `1.5e+06`, `+Inf`.
 pub fn shown(number: f64) -> String {
     if number.is_nan() {
         return "NaN".to_owned();
@@ -17,7 +17,7 @@ pub fn shown(number: f64) -> String {
     if PLAIN.contains(&power) { number.to_string() } else { scientific(&digits, power) }
 }
 
-/// A number in the answer of a server, which shows even whole ones with a fraction: `1.0`, `0.25`, `1e-07`.
+/// Formats for API responses, where integers get a fraction: `1.0`, `0.25`, `1e-07`.
 pub fn answered(number: f64) -> String {
     let size = number.abs();
     if size != 0.0 && !JSON.contains(&size) {
@@ -54,11 +54,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_form_of_a_number_is_gos() {
+    fn number_formats_match_go() {
         let cases: Vec<serde_json::Value> =
             serde_json::from_str(include_str!("../../../tests/vectors/gofmt_float.json")).unwrap();
         assert!(cases.len() > 100);
-        // `json_float32` has no counterpart: nothing in the interface is as short as that.
+        // `json_float32` is not tested, because the API has no 32-bit floats.
         let known = ["bits", "f", "g", "e", "f2", "print", "json", "json_error", "json_float32"];
         for case in cases {
             let strange: Vec<_> =
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_answer_whole_numbers_with_a_fraction() {
+    fn api_responses_give_whole_numbers_a_fraction() {
         let forms =
             [(0.0, "0.0"), (-0.0, "-0.0"), (1.0, "1.0"), (0.1, "0.1"), (1e20, "100000000000000000000.0")];
         let ends = [(1e21, "1e+21"), (1e-6, "0.000001"), (1.5e-7, "1.5e-07"), (-8080.0, "-8080.0")];

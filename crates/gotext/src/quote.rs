@@ -4,10 +4,10 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-/// What is shown as itself: letters, marks, numbers, punctuation and symbols.
+/// Printable characters: letters, marks, numbers, punctuation and symbols.
 static PRINTED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[\p{L}\p{M}\p{N}\p{P}\p{S}]$").ok());
 
-/// The text in double quotes; what cannot be seen is spelled out.
+/// Double-quotes a string, escaping unprintable characters.
 pub fn quote(text: &str) -> String {
     let mut shown = String::with_capacity(text.len() + 2);
     shown.push('"');
@@ -24,7 +24,7 @@ pub fn quote_letter(letter: char) -> String {
     shown
 }
 
-/// The text in double quotes, with every character beyond ASCII spelled out.
+/// Double-quotes a string, escaping all non-ASCII characters.
 pub fn quote_ascii(text: &str) -> String {
     let mut shown = String::from("\"");
     text.chars().for_each(|letter| push_ascii(&mut shown, letter, '"'));
@@ -32,7 +32,7 @@ pub fn quote_ascii(text: &str) -> String {
     shown
 }
 
-/// One character in single quotes, spelled out if it is beyond ASCII.
+/// Single-quotes a character, escaping it if it is not ASCII.
 pub fn quote_letter_ascii(letter: char) -> String {
     let mut shown = String::from("'");
     push_ascii(&mut shown, letter, '\'');
@@ -66,7 +66,7 @@ fn push(shown: &mut String, letter: char, mark: char) {
     }
 }
 
-/// Whether a character is shown as itself.
+/// Whether a character is printable.
 pub fn is_printed(letter: char) -> bool {
     PRINTED.as_ref().is_some_and(|printed| printed.is_match(letter.encode_utf8(&mut [0; 4])))
 }
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_be_seen_is_spelled_out() {
+    fn unprintable_characters_are_escaped() {
         assert_eq!(quote("a\"'\\\n\u{1}ž"), r#""a\"'\\\n\x01ž""#);
         let hidden = "\u{7f}\u{a0}\u{ad}\u{200b}\u{e000}\u{10ffff}";
         assert_eq!(quote(hidden), r#""\x7f\u00a0\u00ad\u200b\ue000\U0010ffff""#);

@@ -1,8 +1,7 @@
-//! Regular expressions as job files, constraints and filters write them: in the syntax of RE2 as Go has it.
+//! Go's RE2 syntax, for job files, constraints and filters.
 //!
-//! The engine is the `regex` crate, which matches in linear time as the original does. A pattern is read here and written
-//! again for the engine, because the two differ in what `\w` and `\b` mean beyond ASCII, in what stands for itself within
-//! brackets, and in which mistake of several they tell, and how.
+//! Patterns are translated for the `regex` crate, which also matches in linear time. The two differ in the non-ASCII
+//! meaning of `\w` and `\b`, in literals within brackets, and in the order and wording of errors.
 
 mod class;
 mod escape;
@@ -16,11 +15,11 @@ pub use regex::{Regex, bytes};
 /// The most memory one compiled pattern may take, in bytes.
 const MAX_COMPILED: usize = 1024 * 1024;
 
-/// Compiles a pattern that texts are matched with.
+/// Compiles a pattern for matching strings.
 ///
 /// # Errors
 ///
-/// What is wrong with it, in the original's words without their beginning `error parsing regexp: `.
+/// Go's error message, without the prefix `error parsing regexp: `.
 pub fn compile(pattern: &str) -> Result<Regex, String> {
     let translated = translate::translate(pattern)?;
     let built =
@@ -28,7 +27,7 @@ pub fn compile(pattern: &str) -> Result<Regex, String> {
     built.map_err(|error| refusal(pattern, &error))
 }
 
-/// Compiles a pattern that is matched with bytes which need not be a text.
+/// Compiles a pattern for matching arbitrary bytes.
 ///
 /// # Errors
 ///
@@ -40,7 +39,7 @@ pub fn compile_bytes(pattern: &str) -> Result<bytes::Regex, String> {
     built.map_err(|error| refusal(pattern, &error))
 }
 
-/// Nothing is wrong with a translated pattern but its size.
+/// A translated pattern can fail to compile only because of its size.
 fn refusal(pattern: &str, error: &regex::Error) -> String {
     let what = match error {
         regex::Error::CompiledTooBig(_) => "expression too large",
@@ -62,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn patterns_mean_what_go_means() {
+    fn patterns_match_as_in_go() {
         for (pattern, text) in [
             (r"^[\w-]+$", "a-b_9"),
             ("^[[a]+$", "[a"),
@@ -87,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_replaced_has_its_extent_and_its_names() {
+    fn replacement_keeps_match_extent_and_group_names() {
         let replaced =
             |pattern: &str, new: &str| compile(pattern).unwrap().replace_all("aabab", new).into_owned();
         assert_eq!(replaced("a+?", "x"), "xxbxb");
@@ -97,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_in_gos_words() {
+    fn errors_match_go() {
         for (pattern, reason) in [
             ("a(b", "missing closing ): `a(b`"),
             ("a)b", "unexpected ): `a)b`"),
@@ -122,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn endless_patterns_are_refused() {
+    fn oversized_patterns_are_refused() {
         let wide = r"\pL{1000}".repeat(9);
         assert_eq!(mistake(&wide), format!("expression too large: `{wide}`"));
         let deep = "(".repeat(900) + &")".repeat(900);

@@ -1,4 +1,5 @@
-//! Why a job is where it is, and what it would take to place the rest: asked of a snapshot, at any time, on any server.
+//! Explains a job's placement and what its unplaced allocations lack. It needs only a snapshot, so any server can do
+//! it.
 
 use std::collections::BTreeMap;
 
@@ -14,47 +15,43 @@ use uuid::Uuid;
 use crate::feasible::{Checker, datacenter};
 use crate::stack::{PlacementHints, Stack};
 
-/// Nodes that are named as the nearest to having room.
+/// Number of almost-fitting nodes to list.
 const NEAREST_MAX: usize = 5;
 
-/// One rule, and what it leaves.
+/// One filter step and its node counts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
     /// The rule, as `ConstraintFiltered` and `DimensionExhausted` word it.
     pub rule: String,
-    /// Nodes that it rules out, of those that the rules before it left.
+    /// Nodes that pass the earlier rules and fail this one.
     pub ruled_out: u64,
-    /// Nodes left after it.
+    /// Nodes that remain.
     pub left: u64,
 }
 
-/// A node that may hold the group, but has too little room.
+/// A feasible node with too little capacity.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Nearest {
-    /// The node.
     pub node_id: String,
-    /// Its name.
     pub node_name: String,
     /// How much is missing, by dimension: `cpu` in MHz, `memory` and `disk` in MiB.
     pub missing: BTreeMap<String, i64>,
 }
 
-/// What is to be said of one group.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GroupExplanation {
-    /// The group.
     pub name: String,
-    /// Allocations wanted; of a system job, those of nodes that may hold one.
+    /// The desired count. For a system job, it depends on the feasible nodes.
     pub wanted: i64,
     /// Allocations that are alive.
     pub alive: i64,
-    /// Of a batch job: allocations whose work is done.
+    /// Completed allocations of a batch job.
     pub done: i64,
-    /// From all nodes to those that could take one more allocation now.
+    /// The filter steps from all nodes to those that could take one more allocation.
     pub rules: Vec<Rule>,
     /// The best nodes for one more allocation, with the parts of their scores.
     pub best: Vec<NodeScore>,
-    /// Without such a node: those that lack least.
+    /// If no node fits, those that lack the least.
     pub nearest: Vec<Nearest>,
 }
 
@@ -124,7 +121,7 @@ impl Funnel {
         nodes
     }
 
-    /// What each node has against the group, counted once for each node under its first reason.
+    /// Counts each infeasible node under its first reason.
     fn through_constraints(&mut self, job: &Job, group: &TaskGroup, nodes: &[&Node]) -> AllocMetric {
         let checker = Checker::new(job, group);
         let mut metric = AllocMetric::default();
@@ -135,7 +132,7 @@ impl Funnel {
         metric
     }
 
-    /// Rules by how much they rule out, those left out that have been told.
+    /// Adds rules by the number of nodes that they exclude, leaving out those already reported.
     fn by_count(&mut self, counts: &BTreeMap<String, u64>, told: &BTreeMap<String, u64>) {
         let mut counts: Vec<_> = counts.iter().filter(|(rule, _)| !told.contains_key(*rule)).collect();
         counts.sort_by_key(|(rule, count)| (std::cmp::Reverse(**count), (*rule).clone()));
@@ -145,7 +142,7 @@ impl Funnel {
     }
 }
 
-/// Nodes that may hold the group, those first that lack the smallest share of what they have.
+/// Feasible nodes, ordered by the share of their capacity that is missing.
 fn nearest(state: &State, job: &Job, group: &TaskGroup, nodes: &[&Node]) -> Vec<Nearest> {
     let asked = Room::of_alloc(&AllocatedResources::of_group(group, &Given::default()));
     let checker = Checker::new(job, group);

@@ -1,4 +1,4 @@
-//! Which nodes a group may run on at all, and the reason against each of the others.
+//! Feasibility: whether a task group may run on a node, and if not, why.
 
 pub mod constraint;
 pub mod datacenter;
@@ -20,20 +20,19 @@ use constraint::Condition;
 
 pub use driver::MISSING_DRIVERS;
 
-/// Everything that a group asks of a node, gathered once: constraints are read, patterns compiled.
+/// A group's node requirements, with constraints parsed and patterns compiled once.
 pub struct Checker<'a> {
     namespace: &'a str,
     group: &'a TaskGroup,
-    /// Of the job.
+    /// The job's constraints.
     first: Vec<Condition<'a>>,
     drivers: driver::Drivers<'a>,
-    /// Of the group and its tasks.
+    /// The constraints of the group and its tasks.
     second: Vec<Condition<'a>>,
     devices: device::Devices<'a>,
 }
 
 impl<'a> Checker<'a> {
-    /// Gathers what job, group and tasks ask.
     pub fn new(job: &'a Job, group: &'a TaskGroup) -> Self {
         let tasks = group.tasks.iter().flat_map(|task| &task.constraints);
         Checker {
@@ -46,12 +45,11 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// What the group asks of devices.
     pub fn devices(&self) -> &device::Devices<'a> {
         &self.devices
     }
 
-    /// True when a constraint looks at something that nodes of one class need not share.
+    /// True when a constraint uses an attribute that can differ within a node class.
     pub fn escapes_class(&self) -> bool {
         self.first.iter().chain(&self.second).any(Condition::escapes_class)
     }
@@ -86,8 +84,8 @@ pub fn in_reach(job: &Job, node: &Node) -> bool {
     pool && datacenter::matches_any(&job.datacenters, &node.datacenter)
 }
 
-/// What a group asks of the nodes that its allocations are on: read once, asked of many. Room is not asked for.
-pub struct Suits<'a> {
+/// Checks many nodes against one group's requirements, ignoring capacity.
+pub struct NodeFilter<'a> {
     state: &'a State,
     job: &'a Job,
     group: &'a TaskGroup,
@@ -95,13 +93,18 @@ pub struct Suits<'a> {
     hosts: Option<distinct::Scope>,
 }
 
-impl<'a> Suits<'a> {
-    /// Reads what a group asks.
+impl<'a> NodeFilter<'a> {
     pub fn new(state: &'a State, job: &'a Job, group: &'a TaskGroup) -> Self {
-        Suits { state, job, group, checker: Checker::new(job, group), hosts: distinct::hosts(job, group) }
+        NodeFilter {
+            state,
+            job,
+            group,
+            checker: Checker::new(job, group),
+            hosts: distinct::hosts(job, group),
+        }
     }
 
-    /// True when a node may hold the group.
+    /// True if the node is feasible.
     pub fn node(&self, node: &Node) -> bool {
         in_reach(self.job, node) && self.checker.reason_against(node).is_none()
     }
@@ -123,7 +126,7 @@ impl<'a> Suits<'a> {
     }
 }
 
-/// The constraints that one node alone decides; the others are about where the job's allocations are.
+/// The constraints that depend only on a node, which excludes the `distinct_*` ones.
 fn conditions<'a>(constraints: impl Iterator<Item = &'a Constraint>) -> Vec<Condition<'a>> {
     let distinct = |constraint: &&Constraint| {
         let operand = Operand::parse(&constraint.operand);

@@ -1,7 +1,7 @@
-//! Where things run, and why: a snapshot and an evaluation in, a decision out.
+//! The scheduler: turns a snapshot and an evaluation into a decision.
 //!
-//! This crate knows nothing of raft, brokers or leadership. It reads no clock and draws no number: both come with
-//! the [`Context`], so that the same question has the same answer.
+//! It knows nothing of raft, brokers or leadership. Time and randomness come from the [`Context`], so equal inputs give
+//! equal decisions.
 
 pub mod explain;
 pub mod feasible;
@@ -17,31 +17,29 @@ use model::{Evaluation, Plan};
 
 pub use process::process;
 
-/// What the world adds to a question.
+/// The non-deterministic inputs of a scheduler run.
 #[derive(Debug, Clone, Copy)]
 pub struct Context {
     /// Now, ns since 1970.
     pub now_ns: i64,
-    /// Where ids of allocations, deployments and blocked evaluations come from.
+    /// The source of ids for allocations, deployments and evaluations.
     pub seed: Seed,
 }
 
-/// What an evaluation came to.
+/// The result of processing an evaluation.
 #[derive(Debug, Clone)]
 pub struct Decision {
-    /// What to change.
     pub plan: Plan,
     /// The evaluation as it will be once the plan is applied in full.
     pub eval: Evaluation,
-    /// The evaluation that waits for room, if something found none.
+    /// A blocked evaluation for the placements that failed, if any.
     pub blocked: Option<Evaluation>,
-    /// Evaluations for later: failed allocations whose replacement waits, silent nodes, jobs that lost allocations to
-    /// more important ones.
+    /// Evaluations for delayed rescheduling, disconnected nodes and preempted jobs.
     pub follow_ups: Vec<Evaluation>,
 }
 
 impl Decision {
-    /// The plan, and every evaluation to be written with it: what waits for room says what was missing.
+    /// The plan and all evaluations to write with it. The blocked evaluation gets the failure metrics.
     pub fn into_parts(self) -> (Plan, Vec<Evaluation>) {
         let mut evals: Vec<Evaluation> = self.blocked.into_iter().collect();
         for blocked in &mut evals {

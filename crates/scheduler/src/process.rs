@@ -1,4 +1,4 @@
-//! From an evaluation to a decision: reconcile, place group by group, explain what found no place.
+//! Processes an evaluation: reconciles, places each group and records why placements failed.
 
 mod deployment;
 mod follow_up;
@@ -14,25 +14,25 @@ use state::State;
 
 use deployment::of_version;
 
-use crate::reconcile::{self, GroupChanges, Question, Wanted};
+use crate::reconcile::{self, GroupChanges, PlacementRequest, ReconcileInput};
 use crate::stack::{PlacementHints, Refused, Stack};
 use crate::{Context, Decision, kind};
 
-/// Numbers drawn from the seed: allocations come after these, and other evaluations far beyond them.
+/// Positions in the seed's id sequence. Allocations follow these; further evaluations start much later.
 const DRAW_DEPLOYMENT: u64 = 0;
 const DRAW_BLOCKED: u64 = 1;
 const DRAW_ALLOCS: u64 = 2;
 const DRAW_FOLLOW_UPS: u64 = 1 << 40;
 
-/// How often places are looked for anew because a replacement found none.
+/// Limit on placement passes that are repeated because a replacement did not fit.
 const PASSES_MAX: usize = 4;
 
 /// Decides what an evaluation changes.
 pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision {
     let key = eval.job_key();
     let job = state.job(&key).filter(|job| !job.stop).map(|job| &**job);
-    let mut work = Work::new(state, eval, context, job);
-    let question = Question {
+    let mut work = PlanBuilder::new(state, eval, context, job);
+    let input = ReconcileInput {
         state,
         key: &key,
         job,
@@ -42,10 +42,10 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
         now_ns: context.now_ns,
     };
     let mut changes = match eval.kind {
-        JobType::System | JobType::Sysbatch => kind::system::reconcile(&question),
-        _ => reconcile::reconcile(&question),
+        JobType::System | JobType::Sysbatch => kind::system::reconcile(&input),
+        _ => reconcile::reconcile(&input),
     };
-    // Every group of a stopped job is named, so that its summary counts nothing as queued any more.
+    // List every group of a stopped job, to reset its queued count in the summary.
     for group in state.job(&key).filter(|job| job.stop).into_iter().flat_map(|job| &job.task_groups) {
         if !changes.iter().any(|changed| changed.name == group.name) {
             changes.push(reconcile::stop_all(state, &group.name, &[]));
@@ -66,24 +66,24 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
     work.finish(&changes)
 }
 
-struct Work<'a> {
+struct PlanBuilder<'a> {
     state: &'a State,
     context: &'a Context,
     job: Option<&'a Job>,
     plan: Plan,
     eval: Evaluation,
-    /// The newest deployment of this version that has not ended well.
+    /// This version's newest deployment that has not succeeded.
     deployment: Option<&'a Deployment>,
     /// Deployment that placements count for.
     deployment_id: DeploymentId,
     stack: Option<Stack<'a>>,
     follow_ups: Vec<Evaluation>,
     drawn: u64,
-    /// Allocations whose replacement finds no place: they stay where they are.
+    /// Allocations that keep running because their replacement does not fit.
     stuck: BTreeMap<AllocId, Refused>,
 }
 
-impl<'a> Work<'a> {
+impl<'a> PlanBuilder<'a> {
     fn new(state: &'a State, eval: &Evaluation, context: &'a Context, job: Option<&'a Job>) -> Self {
         let plan = Plan {
             eval_id: eval.id,
@@ -108,7 +108,7 @@ impl<'a> Work<'a> {
             ..eval.clone()
         };
         let active = deployment.filter(|deployment| deployment.status.active());
-        Work {
+        PlanBuilder {
             state,
             context,
             job,
@@ -123,8 +123,8 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Places everything, or as much as there is room for. What is to be replaced makes room for others only if its own
-    /// replacement finds a place: where one does not, everything is placed anew with that one left where it is.
+    /// Places as much as fits. An allocation frees its resources only if its own replacement is placed; otherwise the
+    /// pass is repeated with that allocation kept.
     fn place_all(&mut self, job: &'a Job, changes: &mut [GroupChanges]) {
         self.update_in_place(job, changes);
         if changes.iter().all(|group| group.wanted.is_empty()) {
@@ -140,7 +140,7 @@ impl<'a> Work<'a> {
             let all = changes.iter().flat_map(|group| &group.wanted).filter_map(|own| self.replaced(own));
             match pass < PASSES_MAX {
                 true => self.stuck.extend(found_none),
-                // One after the other stays where it is: then nothing is replaced in this round.
+                // Too many passes: replace nothing in this evaluation.
                 false => self.stuck.extend(all.map(|id| (id, Refused::Exhausted)).collect::<Vec<_>>()),
             }
             let failed = std::mem::take(&mut self.eval.failed_tg_allocs);
@@ -152,13 +152,13 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// The allocation that takes up room until there is a place for what is wanted in its stead.
-    fn replaced(&self, wanted: &Wanted) -> Option<AllocId> {
+    /// The allocation that is stopped only if this placement succeeds.
+    fn replaced(&self, wanted: &PlacementRequest) -> Option<AllocId> {
         let id = wanted.instead_of.as_ref()?.alloc_id;
         self.state.alloc(id).filter(|alloc| alloc.occupies()).map(|alloc| alloc.id)
     }
 
-    /// One pass; answers the allocations whose replacement found no place, and why.
+    /// Runs one pass and returns the allocations whose replacement failed, with the cause.
     fn place_once(&mut self, job: &'a Job, changes: &mut [GroupChanges]) -> Vec<(AllocId, Refused)> {
         let replaced = changes.iter().flat_map(|group| &group.wanted).filter_map(|own| self.replaced(own));
         let leaving = replaced.filter(|id| !self.stuck.contains_key(id));
@@ -204,14 +204,19 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Places what keeps the version of the allocation that it replaces.
-    fn place_as_before(&mut self, changes: &mut GroupChanges, wanted: Vec<Wanted>, stopped: &[AllocId]) {
+    /// Places replacements that keep their predecessor's job version.
+    fn place_as_before(
+        &mut self,
+        changes: &mut GroupChanges,
+        wanted: Vec<PlacementRequest>,
+        stopped: &[AllocId],
+    ) {
         for wanted in wanted {
             let Some(job) = self.state.alloc(wanted.previous).map(|alloc| &*alloc.job) else { continue };
             let Some(group) = job.group(&changes.name) else { continue };
             let mut stack = Stack::new(self.state, job, stopped, self.context.seed);
             stack.enter_group(group);
-            // It is counted where it finds no place; what it stands in for is gone either way.
+            // `place` records a failure. The predecessor is gone either way.
             let _ = self.place(&mut stack, group, changes, wanted);
             if let Some(metric) = stack.leave_group() {
                 self.eval.failed_tg_allocs.insert(changes.name.clone(), Box::new(metric));
@@ -224,7 +229,7 @@ impl<'a> Work<'a> {
         stack: &mut Stack<'a>,
         group: &TaskGroup,
         changes: &mut GroupChanges,
-        wanted: Wanted,
+        wanted: PlacementRequest,
     ) -> Result<(), Refused> {
         let hints = PlacementHints {
             avoid: wanted.avoid,
@@ -262,7 +267,7 @@ impl<'a> Work<'a> {
         Ok(())
     }
 
-    /// Counts what found no place. A system job wants nothing of a node that cannot hold it.
+    /// Counts a failed placement. For a system job, an infeasible node is not a failure.
     fn note_refused(&mut self, changes: &mut GroupChanges, for_one_node: bool, refused: Refused) {
         if for_one_node && refused == Refused::Filtered {
             changes.updates.place = changes.updates.place.saturating_sub(1);
@@ -272,21 +277,21 @@ impl<'a> Work<'a> {
     }
 
     fn finish(mut self, changes: &[GroupChanges]) -> Decision {
-        // Groups of system jobs that nothing becomes of are not named: so the original annotates them.
+        // As in Nomad, annotations omit system job groups without changes.
         let system = matches!(self.eval.kind, JobType::System | JobType::Sysbatch);
         let shown = changes.iter().filter(|group| !system || group.updates != DesiredUpdates::default());
         self.eval.plan_annotations =
             Some(shown.map(|group| (group.name.clone(), group.updates.clone())).collect());
-        // Without one of its own, an evaluation names the job's newest: what monitors show behind it.
+        // Fall back to the job's newest deployment, which the CLI monitors after the evaluation.
         let newest =
             || self.state.latest_deployment(&self.plan.job).map_or(DeploymentId::NIL, |newest| newest.id);
         let own = self.deployment_id;
         self.eval.deployment_id = if own.is_nil() { newest() } else { own };
-        // What no node may hold is no reason to wait: a node that may will ask for it when it comes.
+        // Block only for queued allocations. A new feasible node triggers its own evaluation.
         let failed = self.eval.queued_allocations.values().any(|&queued| queued > 0);
         let was_blocked = self.eval.triggered_by == Trigger::QueuedAllocs;
         if failed && was_blocked {
-            // Still no room: the same evaluation goes on waiting, with what it has seen now.
+            // Still no capacity: block the same evaluation again, with updated metrics.
             self.eval.status = EvalStatus::Blocked;
             self.note_classes();
         } else {
@@ -296,7 +301,7 @@ impl<'a> Work<'a> {
         if let Some(blocked) = &blocked {
             self.eval.blocked_eval = blocked.id;
         }
-        self.make_way();
+        self.reevaluate_preempted_jobs();
         Decision { plan: self.plan, eval: self.eval, blocked, follow_ups: self.follow_ups }
     }
 

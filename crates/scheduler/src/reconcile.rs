@@ -1,5 +1,4 @@
-//! What should change: the job as it is wanted against the allocations that there are. Where things go is not
-//! decided here.
+//! Compares a job with its existing allocations to decide what must change. It does not choose nodes.
 
 pub mod bucket;
 pub mod group;
@@ -24,60 +23,57 @@ const UNKNOWN: &str = "alloc is unknown since its node is disconnected";
 const RESCHEDULED: &str = "alloc was rescheduled because it failed";
 const RECONNECTED: &str = "alloc not needed due to disconnected client reconnect";
 
-/// An allocation to make.
+/// An allocation to place.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Wanted {
-    /// Number in its name.
+pub struct PlacementRequest {
+    /// The index in the allocation's name.
     pub index: u64,
     /// The allocation that it replaces.
     pub previous: AllocId,
-    /// It stays what it was: of the version of the allocation that it replaces.
+    /// Use the predecessor's job version.
     pub keeps_version: bool,
-    /// It goes ahead of the others of its version.
     pub canary: bool,
-    /// It stands in for one that failed.
+    /// Set when it replaces a failed allocation.
     pub rescheduled: Option<Rescheduled>,
-    /// Nodes that earlier ones failed on.
+    /// Nodes on which predecessors failed.
     pub avoid: Vec<NodeId>,
-    /// Node that has its data.
+    /// The node with the predecessor's data.
     pub prefer: Option<NodeId>,
-    /// The node that it is for, of a system job.
+    /// The required node, for system jobs.
     pub only: Option<NodeId>,
-    /// What is stopped once there is a place for it, and not before.
+    /// The allocation to stop, but only if this placement succeeds.
     pub instead_of: Option<PlannedStop>,
 }
 
-/// Something to look at again later.
+/// A request for a delayed evaluation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Later {
-    /// When, ns since 1970.
+pub struct FollowUp {
+    /// Due time, ns since 1970.
     pub at_ns: i64,
     /// Why the evaluation is made.
     pub trigger: Trigger,
-    /// What to note of the allocations that wait for it.
+    /// Updates to the allocations that wait for the evaluation.
     pub marks: Vec<Mark>,
 }
 
 /// What should change in one group.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GroupChanges {
-    /// The group.
     pub name: String,
     /// Allocations to stop.
     pub stops: Vec<PlannedStop>,
     /// Allocations to make.
-    pub wanted: Vec<Wanted>,
-    /// Allocations that go over to the new version in place.
+    pub wanted: Vec<PlacementRequest>,
+    /// Allocations to update in place.
     pub in_place: Vec<AllocId>,
-    /// What is noted of allocations that stay.
+    /// Updates to allocations that stay.
     pub marks: Vec<Mark>,
-    /// What has to be looked at again later.
-    pub later: Vec<Later>,
-    /// Something of this version has to be rolled out: a deployment watches over it.
+    pub later: Vec<FollowUp>,
+    /// The changes need a deployment.
     pub rolls_out: bool,
     /// Canaries that the deployment asks for.
     pub canaries: i64,
-    /// As plan annotations show it.
+    /// The counts for plan annotations.
     pub updates: DesiredUpdates,
 }
 
@@ -105,26 +101,22 @@ pub(crate) fn planned_stop(
     }
 }
 
-/// What is asked of a reconciliation.
 #[derive(Clone, Copy)]
-pub struct Question<'a> {
-    /// The cluster.
+pub struct ReconcileInput<'a> {
     pub state: &'a State,
-    /// The job's name.
     pub key: &'a JobKey,
     /// The job; `None` when nothing of it should run.
     pub job: Option<&'a Job>,
-    /// The newest deployment of this version that has not ended well.
+    /// This version's newest deployment that has not succeeded.
     pub deployment: Option<&'a Deployment>,
-    /// A deployment of this version has ended well.
+    /// A deployment of this version has succeeded.
     pub rolled_out: bool,
-    /// The evaluation in hand.
     pub eval_id: EvalId,
     /// Now, ns since 1970.
     pub now_ns: i64,
 }
 
-impl<'a> Question<'a> {
+impl<'a> ReconcileInput<'a> {
     /// The job's allocations by group, in the order of their ids.
     pub(crate) fn by_group(&self) -> BTreeMap<&'a str, Vec<&'a Arc<Allocation>>> {
         let mut groups: BTreeMap<&str, Vec<&Arc<Allocation>>> = BTreeMap::new();
@@ -135,24 +127,24 @@ impl<'a> Question<'a> {
     }
 }
 
-/// Compares what is wanted of a service or batch job with what there is.
-pub fn reconcile(question: &Question<'_>) -> Vec<GroupChanges> {
-    let mut existing = question.by_group();
+/// Compares a service or batch job with its existing allocations.
+pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
+    let mut existing = input.by_group();
     let mut changes = Vec::new();
-    if let Some(job) = question.job {
+    if let Some(job) = input.job {
         for group in &job.task_groups {
             let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-            changes.push(group::reconcile(question, job, group, &allocs));
+            changes.push(group::reconcile(input, job, group, &allocs));
         }
     }
     // What is left belongs to groups that the job does not have (any more).
-    changes.extend(existing.into_iter().map(|(name, allocs)| stop_all(question.state, name, &allocs)));
+    changes.extend(existing.into_iter().map(|(name, allocs)| stop_all(input.state, name, &allocs)));
     changes
 }
 
-/// How many allocations may be replaced in this round without leaving too few well ones: none while one of the
-/// roll-out is unwell, and the fewer the more have not said yet.
-pub(crate) fn room_to_update<'a>(max_parallel: i64, watched: impl Iterator<Item = &'a Allocation>) -> usize {
+/// How many allocations may be replaced now: `max_parallel` minus those with undecided health, or none if one is
+/// unhealthy.
+pub(crate) fn update_limit<'a>(max_parallel: i64, watched: impl Iterator<Item = &'a Allocation>) -> usize {
     let mut room = usize::try_from(max_parallel).unwrap_or(0);
     for alloc in watched {
         match alloc.deployment_status.and_then(|status| status.healthy) {

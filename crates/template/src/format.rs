@@ -25,14 +25,14 @@ pub(crate) fn shown(value: &Value) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&out.take()).into_owned())
 }
 
-/// A value as Go's programs would write it, with its types: `%#v`.
+/// Formats a value in Go syntax, as `%#v` does.
 pub(crate) fn syntax(value: &Value) -> Result<Vec<u8>, String> {
     let mut out = Buffer::default();
     value::write(value, 'v', &Spec { syntax: true, ..Spec::default() }, &mut out)?;
     Ok(out.take())
 }
 
-/// The values one after the other: `print` puts a space only between two that are no texts, `println` always.
+/// Joins values. `print` adds a space only between two non-strings, `println` always.
 pub(crate) fn join(values: &[Value], line: bool) -> Outcome {
     let mut out = Buffer::default();
     let is_text = |value: &Value| matches!(value, Value::Text(_));

@@ -30,17 +30,17 @@ use crate::limits;
 use crate::source::{Query, Source};
 use crate::value::{Map, Text, Value};
 
-/// The result of a function, or what is wrong with what it was given.
+/// A function's result or error message.
 pub(crate) type Outcome = Result<Value, String>;
 
-/// What a function takes.
+/// A parameter type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     Any,
     Text,
     Int,
     Bool,
-    /// A list of texts.
+    /// A list of strings.
     Texts,
     List,
     Map,
@@ -49,33 +49,33 @@ pub(crate) enum Kind {
 #[derive(Debug)]
 pub(crate) struct Function {
     name: &'static str,
-    /// What it must be given.
+    /// Required parameters.
     pub(crate) fixed: &'static [Kind],
-    /// What it may be given beyond that, any number of times.
+    /// The variadic parameter, if any.
     pub(crate) more: Option<Kind>,
-    pub(crate) run: fn(&[Value], &mut World<'_>) -> Outcome,
+    pub(crate) run: fn(&[Value], &mut RenderContext<'_>) -> Outcome,
 }
 
-/// What functions see besides their arguments, and what they leave behind.
-pub(crate) struct World<'w> {
+/// The state that functions share during one render.
+pub(crate) struct RenderContext<'w> {
     /// None for templates of the command line, which know only Go's own functions.
     pub(crate) source: Option<&'w dyn Source>,
     pub(crate) namespace: &'w str,
     pub(crate) region: &'w str,
     pub(crate) denied: &'w [String],
     pub(crate) asked: BTreeSet<Query>,
-    /// What is not there, as consul-template names it.
+    /// Missing dependencies, under consul-template's names.
     pub(crate) missing: BTreeSet<String>,
-    /// Values of variables, which no message may show.
+    /// Variable values, which are redacted from error messages.
     pub(crate) secrets: BTreeSet<String>,
     pub(crate) scratch: scratch::Notes,
     /// Patterns that were compiled.
     pub(crate) patterns: BTreeMap<String, Regex>,
-    /// What the rendering took until now, see `limits`.
+    /// Steps used so far; see `limits`.
     pub(crate) steps: usize,
 }
 
-/// Go's own.
+/// Go's built-in functions.
 const GO: [&[Function]; 3] = [builtin::TABLE, compare::TABLE, escape::TABLE];
 
 static FUNCTIONS: LazyLock<BTreeMap<&'static str, &'static Function>> = LazyLock::new(|| {
@@ -100,7 +100,6 @@ static FUNCTIONS: LazyLock<BTreeMap<&'static str, &'static Function>> = LazyLock
     all.map(|function| (function.name, function)).collect()
 });
 
-/// The function of this name.
 pub(crate) fn find(name: &str) -> Option<&'static Function> {
     FUNCTIONS.get(name).copied()
 }
@@ -110,21 +109,21 @@ pub(crate) fn is_builtin(name: &str) -> bool {
     GO.into_iter().flatten().any(|known| known.name == name)
 }
 
-/// A function with certain arguments.
+/// Declares a function with fixed parameters.
 const fn function(
     name: &'static str,
     fixed: &'static [Kind],
-    run: fn(&[Value], &mut World<'_>) -> Outcome,
+    run: fn(&[Value], &mut RenderContext<'_>) -> Outcome,
 ) -> Function {
     Function { name, fixed, more: None, run }
 }
 
-/// A function that takes any number of arguments behind the fixed ones.
+/// Declares a variadic function.
 const fn variadic(
     name: &'static str,
     fixed: &'static [Kind],
     more: Kind,
-    run: fn(&[Value], &mut World<'_>) -> Outcome,
+    run: fn(&[Value], &mut RenderContext<'_>) -> Outcome,
 ) -> Function {
     Function { name, fixed, more: Some(more), run }
 }
@@ -141,7 +140,7 @@ impl Function {
         1 + given.iter().map(size).sum::<usize>()
     }
 
-    /// What it takes at this place.
+    /// The type of the parameter at this position.
     pub(crate) fn kind(&self, at: usize) -> Kind {
         self.fixed.get(at).copied().or(self.more).unwrap_or(Kind::Any)
     }
@@ -161,7 +160,7 @@ impl Kind {
         }
     }
 
-    /// Whether the value will do. Whole numbers are taken whatever their size.
+    /// Whether the value matches this type. Integers of any width are accepted.
     pub(crate) fn takes(self, value: &Value) -> bool {
         match self {
             Self::Any => true,
@@ -178,7 +177,7 @@ impl Kind {
     }
 }
 
-// What the kinds above promise; a function that reads another kind than it names gets nothing.
+// Reads an argument whose type is already checked. A mismatch yields an empty value.
 
 fn text(given: &[Value], at: usize) -> Text {
     given.get(at).and_then(Value::as_text).unwrap_or_else(|| "".into())
@@ -206,7 +205,7 @@ fn map(value: &Value) -> Option<&Map> {
     }
 }
 
-/// Puts a value into a map, which must not come to hold itself.
+/// Inserts into a map, rejecting cycles.
 fn insert(map: &Rc<Map>, key: String, value: &Value) -> Result<(), String> {
     let mut open = vec![(value.clone(), 0)];
     let mut looked = 0;

@@ -1,7 +1,7 @@
-//! Go's text templates with the functions that consul-template adds, for the files of tasks and for the command line.
+//! Go's text templates with consul-template's functions, for task files and the command line.
 //!
-//! A template is read once and rendered as often as its data changes. Data comes in through [`Source`]; what is not known
-//! yet is named, and the text is what could be made without it.
+//! A template is parsed once and can be rendered repeatedly. Data comes from a [`Source`]. A render lists the data that
+//! is still missing and produces what it can without it.
 
 mod format;
 mod function;
@@ -15,33 +15,29 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use thiserror::Error;
 
-use function::World;
+use function::RenderContext;
 pub use source::{Address, Instance, Query, Source, Variable};
 use value::Value;
 
-/// Why a template gives no text. The words are Go's.
+/// A template error, in Go's wording.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum TemplateError {
-    /// It is no template.
     #[error("template: :{line}: {problem}")]
     Syntax {
-        /// From 1.
+        /// One-based.
         line: usize,
-        /// What is wrong.
         problem: String,
     },
-    /// It does not fit the data.
     #[error("template: :{line}:{column}: executing {} at <{at}>: {problem}", gotext::quote(template))]
     Execution {
-        /// From 1.
+        /// One-based.
         line: usize,
-        /// From 0, in bytes.
+        /// Zero-based, in bytes.
         column: usize,
-        /// The defined template that was running; empty for the text itself.
+        /// The name of the executing template; empty for the top level.
         template: String,
-        /// The expression.
+        /// The failing expression.
         at: String,
-        /// What is wrong.
         problem: String,
     },
 }
@@ -56,20 +52,19 @@ pub struct Template {
 /// Where and how a task's template is rendered.
 #[derive(Debug, Clone, Copy)]
 pub struct Options<'a> {
-    /// The namespace that paths and names belong to unless they say otherwise.
+    /// The default namespace for variables and services.
     pub namespace: &'a str,
     /// The region of the task.
     pub region: &'a str,
-    /// Whether a key that a map lacks is a mistake.
     pub error_on_missing_key: bool,
     /// Functions that must not be called.
     pub denied: &'a [String],
 }
 
-/// What rendering gave.
+/// The result of a render.
 #[derive(Debug)]
 pub struct Rendered {
-    /// The text, or what is wrong. It counts only when nothing is missing.
+    /// Meaningful only when `missing` is empty.
     pub text: Result<Vec<u8>, TemplateError>,
     /// What the text depends on.
     pub queries: BTreeSet<Query>,
@@ -78,11 +73,11 @@ pub struct Rendered {
 }
 
 impl Template {
-    /// Reads a task's template. Empty delimiters stand for `{{` and `}}`.
+    /// Parses a task's template. Empty delimiters mean `{{` and `}}`.
     ///
     /// # Errors
     ///
-    /// When it is none; the line is told.
+    /// A syntax error, with its line.
     pub fn for_task(text: &str, left: &str, right: &str) -> Result<Self, TemplateError> {
         let left = if left.is_empty() { "{{" } else { left };
         let right = if right.is_empty() { "}}" } else { right };
@@ -94,30 +89,35 @@ impl Template {
         delimiters: (&str, &str),
         is_function: &dyn Fn(&str) -> bool,
     ) -> Result<Self, TemplateError> {
-        if text.len() > limits::SOURCE_MOST {
-            let problem = format!("the template is longer than {} MiB", limits::SOURCE_MOST / 1024 / 1024);
+        if text.len() > limits::SOURCE_MAX {
+            let problem = format!("the template is longer than {} MiB", limits::SOURCE_MAX / 1024 / 1024);
             return Err(TemplateError::Syntax { line: 1, problem });
         }
         match syntax::parse(text, delimiters, is_function) {
             Ok(definitions) => Ok(Self { text: text.to_owned(), definitions }),
-            Err(syntax::Mistake { line, problem }) => Err(TemplateError::Syntax { line, problem }),
+            Err(syntax::SyntaxError { line, problem }) => Err(TemplateError::Syntax { line, problem }),
         }
     }
 
-    /// Renders a task's template with what is known.
+    /// Renders a task's template with the data available now.
     pub fn render(&self, source: &dyn Source, options: Options<'_>) -> Rendered {
-        let mut world = world(Some(source), options.namespace, options.region);
-        world.denied = options.denied;
-        let text = self.run(Value::Missing, options.error_on_missing_key, &mut world);
-        Rendered { text, queries: world.asked, missing: world.missing }
+        let mut context = context(Some(source), options.namespace, options.region);
+        context.denied = options.denied;
+        let text = self.run(Value::Missing, options.error_on_missing_key, &mut context);
+        Rendered { text, queries: context.asked, missing: context.missing }
     }
 
-    fn run(&self, data: Value, strict: bool, world: &mut World<'_>) -> Result<Vec<u8>, TemplateError> {
-        run::run(&self.definitions, data, strict, world).map_err(|failure| {
+    fn run(
+        &self,
+        data: Value,
+        strict: bool,
+        context: &mut RenderContext<'_>,
+    ) -> Result<Vec<u8>, TemplateError> {
+        run::run(&self.definitions, data, strict, context).map_err(|failure| {
             let before = self.text.get(..failure.offset).unwrap_or_default();
             let hidden = |text: String| {
-                // The longest first, so that no part of it stays.
-                let mut secrets: Vec<&String> = world.secrets.iter().collect();
+                // Redact the longest secret first, in case it contains a shorter one.
+                let mut secrets: Vec<&String> = context.secrets.iter().collect();
                 secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
                 secrets.into_iter().fold(text, |text, secret| text.replace(secret.as_str(), "[redacted]"))
             };
@@ -132,20 +132,19 @@ impl Template {
     }
 }
 
-/// The text that a template of the command line makes of an answer. `name` is the type that Go programs have it in, for
-/// messages; empty where it is not known.
+/// Renders a command line template over an API response. `name` is the Go type for error messages; it may be empty.
 ///
 /// # Errors
 ///
-/// When it is no template, or does not fit the answer.
+/// A syntax or execution error.
 pub fn render(template: &str, data: &serde_json::Value, name: &str) -> Result<String, TemplateError> {
     let template = Template::read(template, ("{{", "}}"), &function::is_builtin)?;
-    let text = template.run(Value::from_answer(data, name), false, &mut world(None, "", ""))?;
+    let text = template.run(Value::from_answer(data, name), false, &mut context(None, "", ""))?;
     Ok(String::from_utf8_lossy(&text).into_owned())
 }
 
-fn world<'w>(source: Option<&'w dyn Source>, namespace: &'w str, region: &'w str) -> World<'w> {
-    World {
+fn context<'w>(source: Option<&'w dyn Source>, namespace: &'w str, region: &'w str) -> RenderContext<'w> {
+    RenderContext {
         source,
         namespace,
         region,

@@ -1,25 +1,25 @@
-//! What a template may take. All of it is far above what people write, and below what would hurt the machine.
+//! Resource limits for templates: far above normal use, and low enough to protect the host.
 
 /// The longest template, in bytes.
-pub(crate) const SOURCE_MOST: usize = 16 * 1024 * 1024;
+pub(crate) const SOURCE_MAX: usize = 16 * 1024 * 1024;
 /// The longest text that a template or one of its functions makes, in bytes.
-pub(crate) const TEXT_MOST: usize = 64 * 1024 * 1024;
-/// How many actions and turns of `range` one rendering may take: some seconds.
-pub(crate) const STEPS_MOST: usize = 10_000_000;
+pub(crate) const TEXT_MAX: usize = 64 * 1024 * 1024;
+/// Limit on actions and `range` iterations per render, which amounts to a few seconds.
+pub(crate) const STEPS_MAX: usize = 10_000_000;
 /// How many steps the compiling of a pattern counts for.
 pub(crate) const PATTERN_STEPS: usize = 10_000;
 /// The most compiled patterns that are kept while a template is rendered.
-pub(crate) const PATTERNS_MOST: usize = 100;
-/// How deep actions may stand within one another as they are written.
-pub(crate) const NESTING_MOST: usize = 100;
-/// How deep they may be while they run: templates call templates.
-pub(crate) const DEPTH_MOST: usize = 250;
-/// How deep lists and maps may be within one another.
-pub(crate) const VALUE_DEPTH_MOST: usize = 100;
+pub(crate) const PATTERNS_MAX: usize = 100;
+/// Nesting limit for actions in the source.
+pub(crate) const NESTING_MAX: usize = 100;
+/// Nesting limit at run time, including template calls.
+pub(crate) const DEPTH_MAX: usize = 250;
+/// Nesting limit for lists and maps.
+pub(crate) const VALUE_DEPTH_MAX: usize = 100;
 /// The most items that a function puts into a new list.
-pub(crate) const ITEMS_MOST: usize = 1_000_000;
+pub(crate) const ITEMS_MAX: usize = 1_000_000;
 
-/// A text that grows up to [`TEXT_MOST`].
+/// An output buffer limited to [`TEXT_MAX`].
 #[derive(Default)]
 pub(crate) struct Buffer {
     bytes: Vec<u8>,
@@ -28,8 +28,8 @@ pub(crate) struct Buffer {
 impl Buffer {
     pub(crate) fn push(&mut self, bytes: impl AsRef<[u8]>) -> Result<(), String> {
         let bytes = bytes.as_ref();
-        if self.bytes.len() + bytes.len() > TEXT_MOST {
-            return Err(format!("the text is longer than {} MiB", TEXT_MOST / 1024 / 1024));
+        if self.bytes.len() + bytes.len() > TEXT_MAX {
+            return Err(format!("the text is longer than {} MiB", TEXT_MAX / 1024 / 1024));
         }
         self.bytes.extend_from_slice(bytes);
         Ok(())
@@ -54,18 +54,18 @@ impl Buffer {
     }
 }
 
-/// Whether a list may have this many items.
+/// Checks the list length limit.
 pub(crate) fn items(count: usize) -> Result<(), String> {
-    if count > ITEMS_MOST {
-        return Err(format!("a list of {count} items is too long: the limit is {ITEMS_MOST}"));
+    if count > ITEMS_MAX {
+        return Err(format!("a list of {count} items is too long: the limit is {ITEMS_MAX}"));
     }
     Ok(())
 }
 
-/// Whether values may be this deep within one another.
+/// Checks the value nesting limit.
 pub(crate) fn depth(depth: usize) -> Result<(), String> {
-    if depth > VALUE_DEPTH_MOST {
-        return Err(format!("the value is more than {VALUE_DEPTH_MOST} levels deep"));
+    if depth > VALUE_DEPTH_MAX {
+        return Err(format!("the value is more than {VALUE_DEPTH_MAX} levels deep"));
     }
     Ok(())
 }

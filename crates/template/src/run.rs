@@ -1,4 +1,4 @@
-//! Executing a template: the walk over its tree. Mistakes name the place that Go names.
+//! Executes a template's syntax tree. Errors have the same positions as in Go.
 
 mod call;
 mod field;
@@ -7,26 +7,26 @@ mod word;
 use std::fmt::{self, Display, Formatter};
 
 use crate::format;
-use crate::function::World;
-use crate::limits::{Buffer, DEPTH_MOST, STEPS_MOST};
+use crate::function::RenderContext;
+use crate::limits::{Buffer, DEPTH_MAX, STEPS_MAX};
 use crate::syntax::{Branch, Command, Definitions, Node, Pipe, Word};
 use crate::value::Value;
 
-/// Why a template gives no text.
+/// An execution error.
 #[derive(Debug)]
 pub(crate) struct Failure {
     /// Where in the template, in bytes.
     pub(crate) offset: usize,
-    /// The defined template that ran; empty for the text itself.
+    /// The name of the executing template; empty for the top level.
     pub(crate) template: String,
-    /// The part that was being looked at, as it is written.
+    /// The source text of the failing expression.
     pub(crate) at: String,
     pub(crate) problem: String,
 }
 
 type Ran<T> = Result<T, Box<Failure>>;
 
-/// The part of the tree that a mistake is told of.
+/// The node to which an error is attributed.
 #[derive(Debug, Clone, Copy)]
 enum At<'t> {
     Start,
@@ -73,27 +73,27 @@ enum Flow {
 
 pub(crate) struct Run<'t, 'w> {
     definitions: &'t Definitions,
-    world: &'t mut World<'w>,
-    /// Whether a key that a map lacks is a mistake.
+    context: &'t mut RenderContext<'w>,
+    /// Treat a missing map key as an error.
     strict: bool,
     out: Buffer,
-    /// The innermost last.
+    /// Variables in scope, innermost last.
     variables: Vec<(&'t str, Value)>,
     template: &'t str,
     at: At<'t>,
     depth: usize,
 }
 
-/// The text that a template makes of `data`.
+/// Executes a template on `data`.
 pub(crate) fn run(
     definitions: &Definitions,
     data: Value,
     strict: bool,
-    world: &mut World<'_>,
+    context: &mut RenderContext<'_>,
 ) -> Ran<Vec<u8>> {
     let mut run = Run {
         definitions,
-        world,
+        context,
         strict,
         out: Buffer::default(),
         variables: vec![("$", data.clone())],
@@ -118,17 +118,17 @@ impl<'t> Run<'t, '_> {
     }
 
     fn step(&mut self, cost: usize) -> Ran<()> {
-        self.world.steps = self.world.steps.saturating_add(cost);
-        if self.world.steps > STEPS_MOST {
-            return self.fail(format!("the template takes more than {STEPS_MOST} steps"));
+        self.context.steps = self.context.steps.saturating_add(cost);
+        if self.context.steps > STEPS_MAX {
+            return self.fail(format!("the template takes more than {STEPS_MAX} steps"));
         }
         Ok(())
     }
 
     fn deeper<T>(&mut self, inner: impl FnOnce(&mut Self) -> Ran<T>) -> Ran<T> {
         self.depth += 1;
-        if self.depth > DEPTH_MOST {
-            return self.fail(format!("exceeded maximum template depth ({DEPTH_MOST})"));
+        if self.depth > DEPTH_MAX {
+            return self.fail(format!("exceeded maximum template depth ({DEPTH_MAX})"));
         }
         let result = inner(self)?;
         self.depth -= 1;
@@ -207,7 +207,7 @@ impl<'t> Run<'t, '_> {
             self.step(1)?;
             self.bind(&branch.pipe, key, &item);
             let ended = self.deeper(|run| run.list(&branch.body, &item))?;
-            // An assignment goes to variables that stay.
+            // Drop the variables declared in this scope. Assignments to outer ones persist.
             self.variables.truncate(known);
             if ended == Flow::Break {
                 break;
@@ -252,7 +252,7 @@ impl<'t> Run<'t, '_> {
 
 type Items = Box<dyn Iterator<Item = (Value, Value)>>;
 
-/// What `range` goes over: keys and items. `None` where there is nothing to go over.
+/// The keys and items for `range`; `None` if the value is not iterable.
 fn items(value: &Value) -> Option<Items> {
     fn count(from: i64, to: i64) -> Items {
         Box::new((from..to).enumerate().map(|(at, number)| (index(at), Value::Int64(number))))

@@ -1,17 +1,15 @@
-//! Where a template's data comes from, and what is known of it.
+//! The interface through which templates read data.
 
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-/// The data of templates. What changes with time is asked for by a [`Query`]; `None` means that no answer is there yet:
-/// the template is then rendered as far as it goes, and again when there is one.
+/// Provides template data. For a [`Query`], `None` means that the result has not arrived; the template is rendered
+/// again when it does.
 pub trait Source {
     /// A variable of the task's environment.
     fn environment(&self, name: &str) -> Option<String>;
-    /// The time.
     fn now(&self) -> Timestamp;
-    /// The bytes of a file, or why the template gets none.
     fn file(&self, path: &str) -> Result<Vec<u8>, String>;
     /// An address of this machine: the first private or public one, or that of an interface.
     fn address(&self, of: Address<'_>) -> Option<String>;
@@ -36,82 +34,55 @@ pub enum Address<'a> {
     Interface(&'a str),
 }
 
-/// What a template depends on, and what changes.
+/// A template dependency whose result can change.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Query {
     /// One variable with its items.
     Variable {
-        /// Its namespace.
         namespace: String,
-        /// Its path, without slashes at the ends.
+        /// Without leading or trailing slashes.
         path: String,
     },
-    /// The variables whose path begins with a text.
-    Variables {
-        /// Their namespace.
-        namespace: String,
-        /// The beginning of the path.
-        prefix: String,
-    },
+    /// The variables under a path prefix.
+    Variables { namespace: String, prefix: String },
     /// The instances of a service.
-    Service {
-        /// Its namespace.
-        namespace: String,
-        /// Its name.
-        name: String,
-    },
+    Service { namespace: String, name: String },
     /// The names of all services.
-    Services {
-        /// Their namespace.
-        namespace: String,
-    },
+    Services { namespace: String },
 }
 
-/// A variable.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Variable {
-    /// Its namespace.
     pub namespace: String,
-    /// Its path.
     pub path: String,
-    /// The index at which it was made.
     pub create_index: u64,
-    /// The index of its last change.
     pub modify_index: u64,
-    /// When it was made, in nanoseconds since 1970.
+    /// Nanoseconds since 1970.
     pub create_time: i64,
-    /// When it was changed last, in nanoseconds since 1970.
+    /// Nanoseconds since 1970.
     pub modify_time: i64,
-    /// Its items; empty in lists.
+    /// Empty in list results.
     pub items: BTreeMap<String, String>,
 }
 
 /// An instance of a service.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Instance {
-    /// The id of its registration.
+    /// The registration id.
     pub id: String,
     /// The name of the service.
     pub name: String,
-    /// The id of its node.
+    /// The node id.
     pub node: String,
-    /// The name of its node.
     pub node_name: String,
-    /// The address of its node.
     pub node_address: String,
-    /// The node's datacenter.
     pub datacenter: String,
-    /// Its own address.
     pub address: String,
-    /// Its port; 0 if it has none.
+    /// 0 if the service has no port.
     pub port: i64,
-    /// Its tags.
     pub tags: Vec<String>,
-    /// Its metadata.
     pub meta: BTreeMap<String, String>,
-    /// The job that it belongs to.
     pub job: String,
-    /// The allocation that it belongs to.
     pub alloc: String,
     /// `passing`, `warning` or `critical`.
     pub status: String,

@@ -1,4 +1,4 @@
-//! From the text of a template to its tree, with the words and the places of Go's own messages.
+//! Parses a template into a syntax tree, with Go's error messages and positions.
 
 mod expression;
 mod lexer;
@@ -10,9 +10,9 @@ mod token;
 pub(crate) use node::{Branch, Command, Node, Pipe, Word, WordKind};
 pub(crate) use parser::{Definitions, parse};
 
-/// What is wrong with a template, and on which line, from 1.
+/// A parse error with its one-based line.
 #[derive(Debug)]
-pub(crate) struct Mistake {
+pub(crate) struct SyntaxError {
     pub(crate) line: usize,
     pub(crate) problem: String,
 }

@@ -1,4 +1,4 @@
-//! What templates calculate with: the values that Go's programs would have, with the names of their types.
+//! Template values, modelled on Go's values and type names.
 
 mod json;
 mod text;
@@ -11,30 +11,29 @@ pub(crate) use text::Text;
 
 #[derive(Debug, Clone)]
 pub(crate) enum Value {
-    /// No value: what a map gives for a key that it lacks.
+    /// The result of a missing map key.
     Missing,
-    /// `nil` where any value could be.
+    /// An untyped `nil`.
     Nil,
-    /// `nil` where a certain type could be, as in an answer of the API.
+    /// A typed `nil`, as in an API response.
     Null,
     Bool(bool),
     Int(i64),
     Int64(i64),
     Uint64(u64),
-    /// A whole number that fits no `int`; using it is a mistake, reading it is none.
+    /// An integer literal that overflows `int`. It parses, but using it is an error.
     TooLarge(Text),
     Float(f64),
     Text(Text),
     List(Rc<List>),
     Map(Rc<Map>),
     Record(Rc<Record>),
-    /// The numbers that `loop` counts: from the first up to the second, which is left out.
+    /// The half-open range that `loop` returns.
     Loop(i64, i64),
-    /// The notes of one rendering, see `function/scratch.rs`.
+    /// The `scratch` store; see `function/scratch.rs`.
     Scratch,
 }
 
-/// Items in order.
 #[derive(Debug)]
 pub(crate) struct List {
     pub(crate) items: Vec<Value>,
@@ -49,25 +48,25 @@ pub(crate) struct Map {
     pub(crate) kind: MapKind,
 }
 
-/// What else a map is.
+/// The Go type that a map represents.
 #[derive(Debug, Clone)]
 pub(crate) enum MapKind {
     /// `map[string]interface {}`
     Any,
-    /// `map[string]string`: what it lacks is an empty text.
+    /// `map[string]string`: a missing key gives an empty string.
     Texts,
     /// `map[interface {}]interface {}`, as YAML gives it.
     Keyed,
-    /// The items of a variable, and what else is known of it.
+    /// A variable's items, with its metadata.
     Variable(Rc<Record>),
-    /// An object of the API, of a type with this name if it is known: a field that it lacks is a mistake.
+    /// An API struct with its type name, if known. A missing field is an error.
     Object(Rc<str>),
 }
 
-/// A thing with certain fields.
+/// A Go struct.
 #[derive(Debug)]
 pub(crate) struct Record {
-    /// The name of its type.
+    /// The type name.
     pub(crate) of: &'static str,
     /// The fields in Go's order.
     pub(crate) fields: Vec<(&'static str, Value)>,
@@ -102,7 +101,7 @@ impl Value {
         matches!(self, Self::Missing | Self::Nil | Self::Null)
     }
 
-    /// Whether `if` takes it for true.
+    /// The value's truthiness in `if`.
     pub(crate) fn truth(&self) -> bool {
         match self {
             Self::Missing | Self::Nil | Self::Null => false,
@@ -141,17 +140,15 @@ impl Value {
         }
     }
 
-    /// The text, if it is one.
     pub(crate) fn as_text(&self) -> Option<Text> {
         match self {
             Self::Text(text) => Some(text.clone()),
-            // An item of a variable goes for its value.
+            // A variable's item converts to its value.
             Self::Record(record) => record.shown.clone(),
             _ => None,
         }
     }
 
-    /// The whole number, if it is one.
     pub(crate) fn as_whole(&self) -> Option<i64> {
         match self {
             Self::Int(number) | Self::Int64(number) => Some(*number),
@@ -166,7 +163,7 @@ impl Map {
         self.entries.borrow().get(key).cloned()
     }
 
-    /// The names and values as they are now.
+    /// A copy of the current entries.
     pub(crate) fn pairs(&self) -> Vec<(String, Value)> {
         self.entries.borrow().iter().map(|(key, value)| (key.clone(), value.clone())).collect()
     }
@@ -178,7 +175,7 @@ impl Record {
     }
 }
 
-/// Takes values apart one after the other: those that are a million levels deep would otherwise take the stack with them.
+/// Drops values iteratively, because recursion would overflow the stack on deeply nested ones.
 fn dismantle(mut open: Vec<Value>) {
     while let Some(value) = open.pop() {
         match value {

@@ -4,7 +4,7 @@ use serde_json::json;
 use template::render;
 
 #[test]
-fn one_liners() {
+fn command_line_templates_render() {
     let jobs = json!([
         {"ID": "a", "Status": "running", "Priority": 50, "Meta": {"k": "v"}, "Tags": ["x", "y"], "None": null},
         {"ID": "b", "Status": "dead", "Priority": 70, "Meta": {}, "Tags": [], "None": null},
@@ -28,7 +28,7 @@ fn one_liners() {
 }
 
 #[test]
-fn mistakes_are_told() {
+fn errors_are_reported() {
     let data = json!([{"ID": "a"}]);
     for (template, text) in [
         ("{{", "template: :1: unclosed action"),

@@ -1,4 +1,4 @@
-//! What consul-template made of 706 templates, and where Drover differs.
+//! Compares 706 templates with consul-template's recorded output.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +61,7 @@ fn read<T: serde::de::DeserializeOwned>(value: &Value) -> T {
     serde_json::from_value(value.clone()).expect("the recording has this shape")
 }
 
-/// The outcome as the recording has it: the text or the mistake, and what is missing.
+/// The outcome in the recording's form: output or error, and missing dependencies.
 fn outcome(case: &Value) -> (Result<String, String>, Vec<String>) {
     let text = |name: &str| case[name].as_str().unwrap_or_default();
     let template = Template::for_task(text("template"), text("left_delim"), text("right_delim"));
@@ -83,7 +83,7 @@ fn outcome(case: &Value) -> (Result<String, String>, Vec<String>) {
 }
 
 #[test]
-fn templates_give_what_consul_template_gives() {
+fn output_matches_consul_template() {
     let cases: Vec<Value> = serde_json::from_str(CASES).unwrap();
     assert!(cases.len() > 700);
     let (mut wrong, mut different) = (Vec::new(), 0);

@@ -3,7 +3,7 @@
 use model::JobType;
 
 use super::*;
-use crate::redelivery::OFFER_AGAIN_MS;
+use crate::redelivery::REDELIVER_AFTER_MS;
 
 const NODE: NodeId = NodeId(uuid::Uuid::from_u64_pair(1, 1));
 const OTHER: NodeId = NodeId(uuid::Uuid::from_u64_pair(1, 2));
@@ -40,7 +40,7 @@ fn only_classes_that_may_fit_wake() {
 }
 
 #[test]
-fn what_was_given_up_over_conflicts_is_woken_without_anybody_freeing_room() {
+fn conflict_blocked_evaluation_wakes_on_a_timer() {
     let mut evals = BlockedEvals::default();
     evals.tick(1_000);
     let conflict = Evaluation { triggered_by: Trigger::MaxPlanAttempts, ..(*blocked(5, None)).clone() };
@@ -49,11 +49,11 @@ fn what_was_given_up_over_conflicts_is_woken_without_anybody_freeing_room() {
     evals.tick(1_000 + CONFLICTS_WAKE_MS - 1);
     assert_eq!(woken(&mut evals), 0);
     evals.tick(1_000 + CONFLICTS_WAKE_MS);
-    assert_eq!(woken(&mut evals), 1, "what waits for room goes on to wait");
+    assert_eq!(woken(&mut evals), 1, "an evaluation that needs capacity stays blocked");
 }
 
 #[test]
-fn room_freed_meanwhile_is_not_missed() {
+fn capacity_freed_during_processing_is_not_missed() {
     let mut evals = BlockedEvals::default();
     evals.freed("v1:1", NODE, 10);
     evals.note(&blocked(9, None));
@@ -63,13 +63,13 @@ fn room_freed_meanwhile_is_not_missed() {
 }
 
 #[test]
-fn what_waits_for_a_node_is_woken_by_that_node() {
+fn node_specific_evaluation_is_woken_by_its_node() {
     let mut evals = BlockedEvals::new([("v1:1", 4)].into_iter(), 20);
     evals.note(&of_node(20));
     evals.freed("v1:1", OTHER, 21);
     assert_eq!(woken(&mut evals), 0);
     evals.note(&of_node(20));
-    assert_eq!(woken(&mut evals), 0, "room elsewhere does not matter");
+    assert_eq!(woken(&mut evals), 0, "capacity on other nodes does not matter");
     evals.freed("v1:1", NODE, 22);
     assert_eq!(woken(&mut evals), 1);
     evals.note(&of_node(22));
@@ -78,7 +78,7 @@ fn what_waits_for_a_node_is_woken_by_that_node() {
 }
 
 #[test]
-fn a_new_leader_wakes_what_may_have_missed_something() {
+fn new_leader_wakes_evaluations_with_old_snapshots() {
     let mut evals = BlockedEvals::new([("v1:1", 15)].into_iter(), 20);
     evals.note(&of_node(14));
     assert_eq!(woken(&mut evals), 1);
@@ -87,7 +87,7 @@ fn a_new_leader_wakes_what_may_have_missed_something() {
 }
 
 #[test]
-fn a_little_room_makes_few_of_many_pending_at_a_time() {
+fn woken_evaluations_become_pending_in_batches() {
     let mut evals = BlockedEvals::default();
     (1..=100).for_each(|index| evals.note(&blocked(index, None)));
     evals.freed("v1:1", NODE, 101);
@@ -113,9 +113,9 @@ fn a_wake_that_got_lost_is_repeated() {
     evals.freed("v1:1", NODE, 6);
     assert_eq!(woken(&mut evals), 1);
     assert_eq!((woken(&mut evals), evals.count()), (0, 1));
-    assert_eq!(evals.take_woken(OFFER_AGAIN_MS, 100).len(), 1);
+    assert_eq!(evals.take_woken(REDELIVER_AFTER_MS, 100).len(), 1);
     let pending = Evaluation { status: EvalStatus::Pending, ..(*blocked(5, None)).clone() };
     evals.note(&Arc::new(pending));
-    assert_eq!(evals.take_woken(9 * OFFER_AGAIN_MS, 100).len(), 0);
+    assert_eq!(evals.take_woken(9 * REDELIVER_AFTER_MS, 100).len(), 0);
     assert_eq!(evals.count(), 0);
 }

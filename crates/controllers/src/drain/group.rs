@@ -1,11 +1,11 @@
-//! How many of a group may leave at a time.
+//! Limits how many allocations of a group migrate at once.
 
 use std::collections::BTreeSet;
 
 use model::id::{AllocId, NodeId};
 use model::{Allocation, ClientStatus, TaskGroup};
 
-/// What a group without a `migrate` block does.
+/// The default without a `migrate` block.
 const PARALLEL: i64 = 1;
 const MIN_HEALTHY_NS: i64 = 10_000_000_000;
 
@@ -26,7 +26,7 @@ pub(super) fn leaving(
     here().filter(|alloc| draining.contains(&alloc.node_id)).map(|alloc| alloc.id).take(may_leave).collect()
 }
 
-/// Judged so by its client agent, or, where nobody judges it, running for long enough.
+/// Uses the client agent's verdict, or the running time if there is none.
 fn is_healthy(alloc: &Allocation, least_ns: i64, now_ns: i64) -> bool {
     if alloc.client_status != ClientStatus::Running {
         return false;

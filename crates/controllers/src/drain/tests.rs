@@ -131,7 +131,7 @@ impl Cluster {
         self.apply(Command::Operate { operation });
     }
 
-    /// Lets time pass, decides and writes it; answers how many leave and how many nodes are done.
+    /// Advances time and applies the decision. Returns the numbers of migrations and completed drains.
     fn advance(&mut self, seconds: i64) -> (usize, usize) {
         self.now_ns += seconds * SECOND;
         let Drains { allocs, nodes } = self.drainer.decide(&self.state, self.now_ns, 100);
@@ -234,7 +234,7 @@ fn a_forced_drain_does_not_wait() {
 }
 
 #[test]
-fn what_the_leader_decided_too_late_does_not_happen() {
+fn outdated_drain_decision_has_no_effect() {
     let mut cluster = Cluster::new();
     let node = cluster.node();
     cluster.register("web", JobType::Service, 1, 1);

@@ -40,7 +40,7 @@ fn one_per_job_by_priority() {
 }
 
 #[test]
-fn what_was_looked_at_in_vain_goes_behind_what_came_since() {
+fn reblocked_evaluation_queues_behind_newer_ones() {
     let mut broker = EvalBroker::default();
     broker.note(&Arc::new(Evaluation { modify_index: 6, ..(*eval(1, "waits for room", 50)).clone() }), 0);
     broker.note(&eval(5, "new", 50), 0);
@@ -79,13 +79,13 @@ fn deliveries_are_counted() {
 }
 
 #[test]
-fn a_storm_collapses_into_the_newest() {
+fn queued_evaluations_collapse_into_the_newest() {
     let mut broker = EvalBroker::default();
     for number in 1..=100 {
         broker.note(&eval(number, "a", 50), 0);
     }
     let first = broker.deliver(0).unwrap();
-    assert!(broker.take_overtaken(0, 1_000).is_empty(), "nobody has looked at the job yet");
+    assert!(broker.take_overtaken(0, 1_000).is_empty(), "the job has not been evaluated yet");
     broker.ack(&first);
     let overtaken = broker.take_overtaken(0, 1_000);
     assert_eq!(
@@ -93,9 +93,9 @@ fn a_storm_collapses_into_the_newest() {
         (2..100).collect::<Vec<_>>()
     );
     assert_eq!(delivered(&mut broker, 0), 100);
-    // Until the state says so, they are not forgotten.
+    // The broker keeps them until the cancellation is applied.
     assert!(broker.take_overtaken(1, 1_000).is_empty());
-    assert_eq!(broker.take_overtaken(crate::redelivery::OFFER_AGAIN_MS, 1_000).len(), 98);
+    assert_eq!(broker.take_overtaken(crate::redelivery::REDELIVER_AFTER_MS, 1_000).len(), 98);
     for eval in &overtaken {
         broker.note(&ended(eval, EvalStatus::Canceled), 0);
     }
@@ -103,7 +103,7 @@ fn a_storm_collapses_into_the_newest() {
 }
 
 #[test]
-fn a_time_to_wait_for_is_waited_for() {
+fn wait_until_delays_delivery() {
     let mut broker = EvalBroker::default();
     let later = Arc::new(Evaluation { wait_until_ns: 1_000, ..(*eval(1, "a", 90)).clone() });
     broker.note(&later, 999);
@@ -120,12 +120,12 @@ fn a_time_to_wait_for_is_waited_for() {
 }
 
 #[test]
-fn a_late_answer_does_not_lose_an_evaluation_that_came_back() {
+fn late_ack_does_not_drop_a_requeued_evaluation() {
     let mut broker = EvalBroker::default();
     let pending = eval(1, "a", 50);
     broker.note(&pending, 0);
     let first = broker.deliver(0).unwrap();
-    // Found no room, was woken at once, and only then the worker says that it is done.
+    // The evaluation is blocked and woken again before the worker acks.
     broker.note(&ended(&pending, EvalStatus::Blocked), 0);
     broker.note(&pending, 0);
     broker.ack(&first);

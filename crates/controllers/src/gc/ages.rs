@@ -1,10 +1,10 @@
-//! How old rows are: by their time, or by how long this leader has known their index. A wrong clock may have given them a
-//! time in the future.
+//! Measures a row's age by its timestamp or by how long this leader has known its index. The latter covers future
+//! timestamps from a wrong clock.
 
 /// Indexes that are remembered; beyond that the older half is thinned out.
 const MARKS_MAX: usize = 2_048;
 
-/// The time, and the indexes that were seen before.
+/// The current time and a history of observed indexes.
 #[derive(Debug, Clone, Default)]
 pub struct Ages {
     wall_ns: i64,

@@ -1,4 +1,4 @@
-//! Clocks of one leader, over real commands.
+//! Periodic launches, tested with real commands.
 
 use model::id::EvalId;
 use model::{Evaluation, Job, JobType, PeriodicConfig, TaskGroup};
@@ -37,7 +37,7 @@ impl Leader {
         applied.outcome
     }
 
-    /// Another leader, which knows what the state says.
+    /// Simulates a leader change by rebuilding from the state.
     fn succeed(&mut self) {
         self.tenure += 1;
         self.apply(Command::BeginTenure { tenure: self.tenure });
@@ -69,7 +69,7 @@ impl Leader {
         self.apply(Command::OperateJob { operation })
     }
 
-    /// Lets the clock run until then, and answers the stamps of what is launched.
+    /// Advances time and returns the launch timestamps.
     fn run_until(&mut self, now_ns: i64) -> Vec<i64> {
         self.now_ns = now_ns;
         let due = self.clocks.tick(now_ns, 100);
@@ -85,7 +85,7 @@ impl Leader {
 }
 
 #[test]
-fn a_clock_launches_when_it_strikes() {
+fn child_launches_at_its_scheduled_time() {
     let mut leader = Leader::new();
     leader.register(|_| ());
     assert_eq!(leader.clocks.next_tick(), Some(MINUTE));
@@ -99,12 +99,12 @@ fn a_clock_launches_when_it_strikes() {
 }
 
 #[test]
-fn what_was_missed_is_launched_once() {
+fn missed_launches_collapse_into_one() {
     let mut leader = Leader::new();
     leader.register(|_| ());
     leader.succeed();
     assert_eq!(leader.run_until(10 * MINUTE + 5), [600]);
-    // A leader that did not hear of its own launch asks again, in vain.
+    // Repeating an applied launch has no effect.
     let again = leader.launch(Some(leader.tenure), 10 * MINUTE);
     assert_eq!(again, Outcome::Done);
     leader.succeed();
@@ -133,7 +133,7 @@ fn children_do_not_overlap_where_they_must_not() {
     // It was skipped, not missed.
     leader.succeed();
     assert_eq!(leader.run_until(2 * MINUTE + 30 * SECOND), [0; 0]);
-    // Whoever asks for it gets it.
+    // A forced launch ignores `prohibit_overlap`.
     leader.launch(None, leader.now_ns);
     assert_eq!(leader.children(), ["p/periodic-150", "p/periodic-60"]);
     for child in leader.children() {
@@ -146,12 +146,12 @@ fn children_do_not_overlap_where_they_must_not() {
 }
 
 #[test]
-fn a_clock_stops_with_its_job() {
+fn launches_stop_with_the_job() {
     let mut leader = Leader::new();
     leader.register(|_| ());
     leader.register(|periodic| periodic.enabled = Some(false));
     assert_eq!((leader.clocks.count(), leader.run_until(MINUTE).len()), (0, 0));
-    // What was due while it was switched off was not missed.
+    // Times that passed while the job was disabled do not count as missed.
     leader.now_ns += SECOND;
     leader.register(|_| ());
     leader.succeed();
@@ -166,7 +166,7 @@ fn a_clock_stops_with_its_job() {
 }
 
 #[test]
-fn several_texts_and_a_zone() {
+fn multiple_crons_and_time_zone() {
     let mut leader = Leader::new();
     leader.register(|periodic| {
         periodic.spec = None;

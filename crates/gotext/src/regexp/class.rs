@@ -9,7 +9,7 @@ const NAMED: [&str; 14] = [
     "upper", "word", "xdigit",
 ];
 
-/// Writes the class that `whole` starts with and tells what is left to read.
+/// Translates the class at the start of `whole` and returns the remaining input.
 pub(super) fn read<'a>(writer: &mut Writer, whole: &'a str) -> Result<&'a str, String> {
     writer.out.push('[');
     let mut rest = &whole[1..];
@@ -17,7 +17,7 @@ pub(super) fn read<'a>(writer: &mut Writer, whole: &'a str) -> Result<&'a str, S
         writer.out.push('^');
         rest = after;
     }
-    // A bracket standing first closes nothing.
+    // A `]` in first position is a literal.
     let mut first = true;
     loop {
         if let (false, Some(after)) = (first, rest.strip_prefix(']')) {

@@ -1,10 +1,10 @@
-//! What follows a backslash, outside of classes and in them.
+//! Translates backslash escapes, inside and outside character classes.
 
 use super::translate::fault;
 use super::writer::Writer;
 use regex::Regex;
 
-/// Writes the escape that `rest` starts with, outside of a class, and tells what is left to read.
+/// Translates an escape outside a class and returns the remaining input.
 pub(super) fn outside<'a>(writer: &mut Writer, rest: &'a str) -> Result<&'a str, String> {
     let assertion = match rest.as_bytes().get(1) {
         Some(b'A') => r"\A",
@@ -30,12 +30,12 @@ pub(super) fn outside<'a>(writer: &mut Writer, rest: &'a str) -> Result<&'a str,
     Ok(&rest[2..])
 }
 
-/// The class that an escape stands for and what follows it, as `\d` or `\p{Greek}`; nothing for other escapes.
+/// Parses a class escape such as `\d` or `\p{Greek}`, with the remaining input; `None` for other escapes.
 pub(super) fn named_class<'a>(
     writer: &mut Writer,
     rest: &'a str,
 ) -> Result<Option<(String, &'a str)>, String> {
-    // Letters, digits and spaces are ASCII alone, which the engine's own are not.
+    // These classes are ASCII-only in Go, but Unicode in the `regex` crate.
     let plain = match rest.as_bytes().get(1) {
         Some(b'd') => "[0-9]",
         Some(b'D') => "[^0-9]",
@@ -74,14 +74,14 @@ fn kind(name: &str) -> Option<&'static str> {
     ["gc", "sc"].into_iter().find(|kind| plain && Regex::new(&format!(r"\p{{{kind}={name}}}")).is_ok())
 }
 
-/// The single character that an escape stands for and what follows it.
+/// Parses a single-character escape, with the remaining input.
 pub(super) fn character(rest: &str) -> Result<(char, &str), String> {
     let mut after = rest[1..].chars();
     let Some(first) = after.next() else {
         return Err(fault("trailing backslash at end of expression", ""));
     };
     let code = match first {
-        // A digit alone would refer back to a group.
+        // A single digit would be a backreference.
         '1'..='7' if !after.as_str().starts_with(|c| matches!(c, '0'..='7')) => None,
         '0'..='7' => {
             let digits =
@@ -102,7 +102,7 @@ pub(super) fn character(rest: &str) -> Result<(char, &str), String> {
     };
     let after = after.as_str();
     match code {
-        // Half of a surrogate pair stands in no text.
+        // A surrogate cannot occur in a string.
         Some(code) => Ok((char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER), after)),
         None => Err(fault("invalid escape sequence", &rest[..rest.len() - after.len()])),
     }

@@ -1,10 +1,10 @@
-//! Openings of groups: plain, named, and with flags. A name that the engine would refuse, or has
-//! already, is dropped: its group has a number still.
+//! Translates group openings: plain, named and with flags. A duplicate name, or one that the `regex` crate rejects, is
+//! dropped; the group keeps its number.
 
 use super::translate::fault;
 use super::writer::Writer;
 
-/// Opens the group that `rest` starts with, or takes over flags, and tells what is left to read.
+/// Translates a group opening or flag setting and returns the remaining input.
 pub(super) fn open<'a>(writer: &mut Writer, rest: &'a str) -> Result<&'a str, String> {
     if !rest.starts_with("(?") {
         writer.open("(");
@@ -33,7 +33,7 @@ fn named<'a>(writer: &mut Writer, rest: &'a str, start: usize) -> Result<&'a str
 
 /// `(?i-s)` for what follows, `(?i-s:` for a group.
 fn flags<'a>(writer: &mut Writer, rest: &'a str) -> Result<&'a str, String> {
-    // The engine wants each flag once; the last word on it counts.
+    // The `regex` crate allows each flag once, so keep its last setting.
     let (mut on, mut off) = (String::new(), String::new());
     let (mut negative, mut any) = (false, false);
     for (at, c) in rest.char_indices().skip(2) {

@@ -3,7 +3,7 @@
 use super::translate::fault;
 use super::writer::Writer;
 
-/// The most that counts may ask for, those within one another multiplied.
+/// Limit on the product of nested repetition counts.
 const MAX_COUNT: u32 = 1000;
 
 /// A repetition as written, with its counts where it has some.
@@ -12,7 +12,7 @@ pub(super) struct Count<'a> {
     range: Option<(u32, Option<u32>)>,
 }
 
-/// Reads the repetition that `rest` starts with; nothing when its brace counts nothing and so is a literal.
+/// Parses a repetition; `None` if the brace is a literal.
 pub(super) fn read(rest: &str) -> Result<Option<Count<'_>>, String> {
     if !rest.starts_with('{') {
         return Ok(Some(Count { text: &rest[..1], range: None }));
@@ -32,14 +32,15 @@ pub(super) fn read(rest: &str) -> Result<Option<Count<'_>>, String> {
     Ok(Some(Count { text, range: Some((least, most)) }))
 }
 
-/// A number without needless zeros; one that is too large stays so.
+/// Parses a number without leading zeros. An overflow stays above the limit.
 fn number(text: &str) -> Option<u32> {
     let plain =
         text.bytes().all(|digit| digit.is_ascii_digit()) && (text.len() == 1 || !text.starts_with('0'));
     (plain && !text.is_empty()).then(|| text.parse().unwrap_or(u32::MAX))
 }
 
-/// Repeats what was written last and tells what is left to read. `repeated` is the repetition directly before, if any.
+/// Applies a repetition to the last atom and returns the remaining input. `repeated` is the directly preceding
+/// repetition, if any.
 pub(super) fn apply<'a>(
     writer: &mut Writer,
     count: &Count<'_>,

@@ -1,11 +1,10 @@
-//! Reads a pattern from left to right as Go does and writes it as the engine here reads it. The first mistake ends it.
+//! Translates a Go pattern from left to right for the `regex` crate, stopping at the first error.
 //!
-//! The engine's own messages are of no use: it looks for mistakes in another order and forgives and refuses other things.
+//! The crate's own errors cannot be used: it accepts different patterns and finds errors in a different order.
 
 use super::writer::Writer;
 use super::{class, escape, group, repeat};
 
-/// The pattern for the engine, or the first mistake.
 pub(super) fn translate(pattern: &str) -> Result<String, String> {
     let mut writer = Writer::default();
     let mut rest = pattern;
@@ -55,7 +54,7 @@ pub(super) fn translate(pattern: &str) -> Result<String, String> {
     if writer.is_open() { Err(fault("missing closing )", pattern)) } else { Ok(writer.out) }
 }
 
-/// A mistake with the part of the pattern it is in.
+/// Formats an error with the offending part of the pattern.
 pub(super) fn fault(what: &str, part: &str) -> String {
     format!("{what}: `{part}`")
 }

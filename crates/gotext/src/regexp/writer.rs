@@ -1,4 +1,4 @@
-//! What has been written of a translated pattern, and what a repetition that comes next would repeat.
+//! The output buffer of a pattern translation, which tracks the last repeatable atom.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -9,7 +9,7 @@ pub(super) struct Writer {
     /// The innermost open group, or the whole pattern.
     pub(super) level: Level,
     outer: Vec<Level>,
-    /// Unicode classes asked for so far, because asking the engine takes time.
+    /// Cache of Unicode class lookups, which are slow.
     pub(super) classes: BTreeMap<String, Option<&'static str>>,
     /// Names that groups have.
     pub(super) names: BTreeSet<String>,
@@ -20,7 +20,7 @@ pub(super) struct Writer {
 pub(super) struct Level {
     start: usize,
     pub(super) atom: Option<Atom>,
-    /// The highest product of counts of repetitions within one another.
+    /// The largest product of nested repetition counts.
     count: u32,
 }
 
@@ -42,14 +42,14 @@ impl Writer {
         self.wrote(start);
     }
 
-    /// Writes a character that means itself and can be repeated.
+    /// Writes a literal character as an atom.
     pub(super) fn literal(&mut self, c: char) {
         let start = self.out.len();
         self.member(c);
         self.wrote(start);
     }
 
-    /// Writes a character that means itself, here or in a class.
+    /// Writes an escaped literal, inside or outside a class.
     pub(super) fn member(&mut self, c: char) {
         if r"\.+*?()|[]{}^$#&-~".contains(c) {
             self.out.push('\\');
@@ -57,7 +57,7 @@ impl Writer {
         self.out.push(c);
     }
 
-    /// Notes that what was written from `start` on can be repeated.
+    /// Marks the output from `start` as an atom.
     pub(super) fn wrote(&mut self, start: usize) {
         let end = self.out.len();
         self.level.atom = Some(Atom { start, end, count: 1, repeated: false });

@@ -1,4 +1,4 @@
-//! Does a constraint hold on a node? What cannot be read counts as not held, never as an error.
+//! Evaluates a constraint on a node. An unparsable value fails the constraint; it is never an error.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -12,11 +12,11 @@ use model::node::class::UNIQUE_PREFIX;
 use super::target::resolve;
 use super::version::{Constraints, Flavour};
 
-/// The version of a node's Consul, as constraints and as nodes name it. Without Consul the servers' own catalogue takes
-/// the services that jobs register there, so its version is no condition.
+/// The Consul version, as a constraint target and as a node attribute. It is ignored on nodes without Consul, because
+/// Drover's own catalogue registers those services.
 const CONSUL_VERSION: (&str, &str) = ("${attr.consul.version}", "consul.version");
 
-/// A constraint, or the condition of an affinity, read once for many nodes.
+/// A constraint or affinity condition, parsed once for many nodes.
 pub struct Condition<'a> {
     l_target: &'a str,
     operand: &'a str,
@@ -25,7 +25,7 @@ pub struct Condition<'a> {
     right: Right,
 }
 
-/// The right side where it is the same on every node and costs something to read.
+/// A right-hand side that is constant and expensive to parse.
 enum Right {
     Plain,
     Pattern(Option<Regex>),
@@ -33,12 +33,10 @@ enum Right {
 }
 
 impl<'a> Condition<'a> {
-    /// Reads a constraint.
     pub fn new(constraint: &'a Constraint) -> Self {
         Self::of(&constraint.l_target, &constraint.operand, &constraint.r_target)
     }
 
-    /// Reads the three parts of a condition.
     pub fn of(l_target: &'a str, operand: &'a str, r_target: &'a str) -> Self {
         let kind = Operand::parse(operand);
         let right = match kind {
@@ -51,17 +49,16 @@ impl<'a> Condition<'a> {
         Condition { l_target, operand, r_target, kind, right }
     }
 
-    /// True when it looks at something that nodes of one class need not share.
+    /// True when an operand can differ within a node class.
     pub fn escapes_class(&self) -> bool {
         escapes(self.l_target) || escapes(self.r_target)
     }
 
-    /// As `ConstraintFiltered` counts it.
+    /// The key used in `ConstraintFiltered`.
     pub fn text(&self) -> String {
         format!("{} {} {}", self.l_target, self.operand, self.r_target)
     }
 
-    /// True when it holds on the node.
     pub fn holds(&self, node: &Node) -> bool {
         if self.l_target == CONSUL_VERSION.0 && !node.attributes.contains_key(CONSUL_VERSION.1) {
             return true;
@@ -93,12 +90,12 @@ impl<'a> Condition<'a> {
     }
 }
 
-/// True for a target that names something of one node alone.
+/// True for a target that is unique to a node.
 pub fn escapes(target: &str) -> bool {
     target.contains(UNIQUE_PREFIX)
 }
 
-/// Compares two texts by an operand that needs both.
+/// Applies a binary operator to two strings.
 pub fn satisfies(left: &str, operand: Operand, right: &str) -> bool {
     match operand {
         Operand::Equal => left == right,
@@ -122,7 +119,7 @@ fn accepted(version: &str, constraints: &str, flavour: Flavour) -> bool {
     Constraints::parse(constraints, flavour).is_some_and(|wanted| wanted.accept(version))
 }
 
-/// Whole numbers compare as such, then floats, then text. Nothing is in order with what is no number (NaN).
+/// Compares as integers, else as floats, else as strings. NaN is unordered.
 fn order(left: &str, right: &str) -> Option<Ordering> {
     if let (Ok(left), Ok(right)) = (left.parse::<i64>(), right.parse::<i64>()) {
         return Some(left.cmp(&right));
@@ -171,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn the_version_of_consul_is_no_condition_where_there_is_none() {
+    fn consul_version_is_ignored_without_consul() {
         let wanted = Condition::of("${attr.consul.version}", "semver", ">= 1.8.0");
         let mut node = Node::default();
         assert!(wanted.holds(&node));

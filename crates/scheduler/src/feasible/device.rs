@@ -1,4 +1,4 @@
-//! Devices: which of a node's serve what a group's tasks ask for, and which instances they get.
+//! Matches device requests against a node's devices and assigns instances.
 
 use std::collections::BTreeMap;
 
@@ -14,46 +14,41 @@ use super::quantity::compare;
 /// The reason under which nodes without a device are counted.
 pub const MISSING_DEVICES: &str = "missing devices";
 
-/// What a group's tasks ask for, each with the task's name.
+/// The device requests of a group's tasks.
 pub struct Devices<'a> {
     asks: Vec<(&'a str, &'a RequestedDevice)>,
 }
 
-/// What was chosen.
 #[derive(Debug, Clone, Default, PartialEq)]
-pub struct Chosen {
-    /// By task.
+pub struct DeviceAssignment {
     pub by_task: BTreeMap<String, Vec<AllocatedDevice>>,
-    /// How well it suits, −1 to 1; `None` where nobody prefers anything.
+    /// Affinity score from −1 to 1; `None` without affinities.
     pub score: Option<f64>,
 }
 
 impl<'a> Devices<'a> {
-    /// Gathers what tasks ask.
     pub fn of(group: &'a TaskGroup) -> Self {
         let of_task =
             |task: &'a model::Task| task.resources.devices.iter().map(move |ask| (task.name.as_str(), ask));
         Devices { asks: group.tasks.iter().flat_map(of_task).collect() }
     }
 
-    /// True when nothing is asked.
     pub fn is_empty(&self) -> bool {
         self.asks.is_empty()
     }
 
-    /// True when some devices are preferred to others.
     pub fn has_affinities(&self) -> bool {
         self.asks.iter().any(|(_, ask)| !ask.affinities.is_empty())
     }
 
-    /// The reason against a node that could not serve this even if nothing else ran on it.
+    /// Why a node could not satisfy the requests even if it were empty.
     pub fn reason_against(&self, node: &Node) -> Option<String> {
         self.choose(node, &Used::default()).err().map(|_| MISSING_DEVICES.to_owned())
     }
 
     /// Chooses instances of the best devices that are free.
-    pub fn choose(&self, node: &Node, used: &Used) -> Result<Chosen, Dimension> {
-        let mut chosen = Chosen::default();
+    pub fn choose(&self, node: &Node, used: &Used) -> Result<DeviceAssignment, Dimension> {
+        let mut chosen = DeviceAssignment::default();
         if self.asks.is_empty() {
             return Ok(chosen);
         }
@@ -170,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn instances_of_one_model_that_are_free() {
+    fn free_instances_of_one_model_are_assigned() {
         let group = group(ask(2));
         let devices = Devices::of(&group);
         let chosen = devices.choose(&node(), &Used::default()).unwrap();

@@ -9,16 +9,16 @@ pub const DISTINCT_HOSTS: &str = "distinct_hosts";
 /// Which allocations count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// All of the job.
+    /// All allocations of the job.
     Job,
-    /// Those of the group.
+    /// Only the group's allocations.
     Group,
 }
 
-/// At most so many allocations on nodes with one value of a property.
+/// A `distinct_property` constraint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Property<'a> {
-    /// What names the property.
+    /// The node attribute.
     pub target: &'a str,
     /// How many allocations one value may have.
     pub allowed: u64,
@@ -27,7 +27,7 @@ pub struct Property<'a> {
 }
 
 impl Property<'_> {
-    /// The reason against nodes with a value that has enough of them.
+    /// The filter reason for a value that has reached its limit.
     pub fn full(&self, value: &str, used: u64) -> String {
         format!("distinct_property: {}={value} used by {used} allocs", self.target)
     }
@@ -38,7 +38,7 @@ impl Property<'_> {
     }
 }
 
-/// Whether two allocations may share a node, and which of them must not; the job's word is wider than the group's.
+/// The scope of `distinct_hosts`, if it is set. The job's setting takes precedence.
 pub fn hosts(job: &Job, group: &TaskGroup) -> Option<Scope> {
     let wanted = |constraints: &[Constraint]| {
         let mut own =
@@ -51,7 +51,7 @@ pub fn hosts(job: &Job, group: &TaskGroup) -> Option<Scope> {
     wanted(&group.constraints).then_some(Scope::Group)
 }
 
-/// `distinct_hosts = false` is another way of not asking, and so is what is neither true nor false.
+/// A value that is false or not a boolean disables the constraint.
 fn switched_on(constraint: &Constraint) -> bool {
     matches!(constraint.r_target.as_str(), "" | "1" | "t" | "T" | "true" | "TRUE" | "True")
 }
@@ -63,7 +63,7 @@ pub fn properties<'a>(job: &'a Job, group: &'a TaskGroup) -> Vec<Property<'a>> {
             constraints.iter().filter(|own| Operand::parse(&own.operand) == Some(Operand::DistinctProperty));
         own.map(move |own| Property {
             target: &own.l_target,
-            // Registration refuses what is no number.
+            // Registration rejects non-numeric limits.
             allowed: if own.r_target.is_empty() { 1 } else { own.r_target.parse().unwrap_or(0) },
             scope,
         })
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn properties_have_a_number() {
+    fn property_limits_are_parsed() {
         let constraints = vec![
             constraint("distinct_property", "${meta.rack}", ""),
             constraint("distinct_property", "${meta.row}", "3"),

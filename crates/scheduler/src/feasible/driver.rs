@@ -9,7 +9,7 @@ pub const MISSING_DRIVERS: &str = "missing drivers";
 pub struct Drivers<'a>(Vec<&'a str>);
 
 impl<'a> Drivers<'a> {
-    /// Each once.
+    /// Collects the distinct driver names.
     pub fn of(group: &'a TaskGroup) -> Self {
         let mut drivers: Vec<&str> = group.tasks.iter().map(|task| task.driver.as_str()).collect();
         drivers.sort_unstable();
@@ -31,7 +31,7 @@ mod tests {
     use model::node::DriverInfo;
 
     #[test]
-    fn a_driver_has_to_be_there_and_well() {
+    fn driver_must_be_detected_and_healthy() {
         let task = |driver: &str| Task { driver: driver.into(), ..Task::default() };
         let group = TaskGroup { tasks: vec![task("exec"), task("docker")], ..TaskGroup::default() };
         let mut node = Node::default();

@@ -1,4 +1,4 @@
-//! Attributes of devices: numbers with units, such as `11 GiB`, compare by what they come to.
+//! Compares device attributes with units, such as `11 GiB`, by magnitude.
 
 use std::cmp::Ordering;
 
@@ -6,7 +6,7 @@ use model::job::Operand;
 
 use super::constraint::satisfies;
 
-/// Units that measure the same, each with what it comes to in the smallest of them. From the documentation of devices.
+/// Families of units with their factors to the smallest unit, from Nomad's device documentation.
 const UNITS: [&[(&str, f64)]; 4] = [&BYTES, &RATES, &HERTZ, &WATTS];
 const BYTES: [(&str, f64); 13] = [
     ("kB", 1e3),
@@ -66,7 +66,7 @@ impl Quantity {
     }
 }
 
-/// Compares two attributes. Quantities of different kinds have nothing to do with each other: no operand holds.
+/// Compares two attributes. Quantities of different families satisfy no operator.
 pub fn compare(left: &str, operand: Operand, right: &str) -> bool {
     let (Some(a), Some(b)) = (Quantity::parse(left), Quantity::parse(right)) else {
         return satisfies(left, operand, right);

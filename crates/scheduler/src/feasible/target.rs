@@ -1,4 +1,4 @@
-//! What the targets of constraints stand for on a node.
+//! Resolves constraint targets such as `${attr.kernel.name}` on a node.
 
 use model::Node;
 

@@ -43,7 +43,7 @@ enum Comparison {
 }
 
 impl Constraints {
-    /// Reads a list; `None` when it makes no sense.
+    /// Parses a list; `None` if it is invalid.
     pub fn parse(text: &str, flavour: Flavour) -> Option<Self> {
         let all: Option<Vec<_>> = text.split(',').map(|one| parse_one(one.trim(), flavour)).collect();
         Some(Constraints { flavour, all: all? })
@@ -51,7 +51,7 @@ impl Constraints {
 
     /// True when the version can be read and satisfies all of them.
     pub fn accept(&self, version: &str) -> bool {
-        // Also `semver` reads what a node says in the loose form.
+        // The node's version is always parsed loosely, even for `semver`.
         let Some(version) = Version::parse(version, Flavour::Loose) else {
             return false;
         };
@@ -113,7 +113,7 @@ fn parse_one(text: &str, flavour: Flavour) -> Option<(Comparison, Version)> {
 }
 
 impl Version {
-    /// Reads a version; `None` when it is none.
+    /// Parses a version; `None` if it is invalid.
     pub fn parse(text: &str, flavour: Flavour) -> Option<Self> {
         let text = text.strip_prefix('v').unwrap_or(text);
         let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
@@ -143,8 +143,8 @@ impl Version {
         self.parts.get(at).copied().unwrap_or(0)
     }
 
-    /// Which of the two is newer; a prerelease comes before its release. Where one has more parts than the other, the
-    /// original looks at nothing else.
+    /// Compares versions; a prerelease precedes its release. If the numbers of parts differ, Nomad ignores the
+    /// prerelease.
     pub fn order(&self, other: &Version) -> Ordering {
         let length = self.parts.len().max(other.parts.len());
         let parts = (0..length).map(|at| self.part(at).cmp(&other.part(at)));
@@ -176,7 +176,7 @@ fn order_prereleases(left: &str, right: &str) -> Ordering {
     loop {
         match (left.next(), right.next()) {
             (None, None) => return Ordering::Equal,
-            // What ends first comes before a number, but after text.
+            // The shorter prerelease sorts before a numeric identifier but after a textual one.
             (None, Some(more)) => return order_end(more),
             (Some(more), None) => return order_end(more).reverse(),
             (Some(left), Some(right)) if left != right => return order_identifiers(left, right),
@@ -189,8 +189,8 @@ fn order_end(more: &str) -> Ordering {
     if number(more).is_some() { Ordering::Less } else { Ordering::Greater }
 }
 
-/// Numbers come before text and compare as numbers. Two ways to write one number are each less than the other, as in the
-/// original, so this is no order to sort by.
+/// Numeric identifiers sort first, by value. As in Nomad, two spellings of one number are each less than the other, so
+/// do not sort with this.
 fn order_identifiers(left: &str, right: &str) -> Ordering {
     match (number(left), number(right)) {
         (Some(left), Some(right)) if left > right => Ordering::Greater,

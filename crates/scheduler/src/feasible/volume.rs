@@ -1,9 +1,9 @@
-//! Volumes: host volumes are directories that a node offers by name; others no node has.
+//! Checks that a node offers a group's host volumes. No node offers other volume types.
 
 use model::job::VolumeRequest;
 use model::{Node, TaskGroup};
 
-/// The reason against nodes without a host volume that the group mounts as it wants to.
+/// The filter reason for a missing or incompatible host volume.
 pub const MISSING_HOST_VOLUMES: &str = "missing compatible host volumes";
 
 /// The reason against a node.
@@ -16,7 +16,7 @@ pub fn reason_against(namespace: &str, group: &TaskGroup, node: &Node) -> Option
     Some(format!("missing CSI volume(s) {}", outside.source_of(0)))
 }
 
-/// Where each allocation has a volume of its own, that of any allocation will do here: the stack looks for the right one.
+/// For `per_alloc`, any index matches here. `stack/volumes.rs` checks the exact one.
 fn offered(namespace: &str, request: &VolumeRequest, node: &Node) -> bool {
     if !request.per_alloc {
         return node.offers_volume(namespace, &request.source, request);

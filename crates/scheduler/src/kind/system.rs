@@ -9,9 +9,10 @@ use model::job::UpdateStrategy;
 use model::{Allocation, ClientStatus, DeploymentStatus, Job, JobType, Node, TaskGroup};
 use state::State;
 
-use crate::feasible::{Suits, in_reach};
+use crate::feasible::{NodeFilter, in_reach};
 use crate::reconcile::{
-    GroupChanges, LOST, NOT_NEEDED, Question, UPDATED, Wanted, planned_stop, room_to_update, stop_all, update,
+    GroupChanges, LOST, NOT_NEEDED, PlacementRequest, ReconcileInput, UPDATED, planned_stop, stop_all,
+    update, update_limit,
 };
 
 const TAINTED: &str = "alloc not needed as node is tainted";
@@ -21,40 +22,40 @@ pub fn nodes<'a>(state: &'a State, job: &'a Job) -> impl Iterator<Item = &'a Arc
     state.nodes().filter(|node| node.ready() && in_reach(job, node))
 }
 
-/// Compares what is wanted of a system job with what there is.
-pub fn reconcile(question: &Question<'_>) -> Vec<GroupChanges> {
-    let mut existing = question.by_group();
+/// Compares a system job with its existing allocations.
+pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
+    let mut existing = input.by_group();
     let mut changes = Vec::new();
-    if let Some(job) = question.job {
+    if let Some(job) = input.job {
         for group in &job.task_groups {
             let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-            changes.push(reconcile_group(question, job, group, &allocs));
+            changes.push(reconcile_group(input, job, group, &allocs));
         }
     }
-    changes.extend(existing.into_iter().map(|(name, allocs)| stop_all(question.state, name, &allocs)));
+    changes.extend(existing.into_iter().map(|(name, allocs)| stop_all(input.state, name, &allocs)));
     changes
 }
 
 fn reconcile_group(
-    question: &Question<'_>,
+    input: &ReconcileInput<'_>,
     job: &Job,
     group: &TaskGroup,
     allocs: &[&Arc<Allocation>],
 ) -> GroupChanges {
-    let mut work = Work {
-        question,
+    let mut work = SystemReconciler {
+        input,
         job,
         group,
         changes: GroupChanges { name: group.name.clone(), ..GroupChanges::default() },
         held: BTreeSet::new(),
         before: BTreeMap::new(),
         outdated: Vec::new(),
-        suits: OnceCell::new(),
+        node_filter: OnceCell::new(),
     };
     for alloc in allocs {
         work.look_at(alloc);
     }
-    // Where canaries of an earlier version ran, this one's come first.
+    // Replace the canaries of an earlier version first.
     work.outdated.sort_by_key(|alloc| !is_canary(alloc));
     let known = allocs.iter().any(|alloc| current(job, alloc));
     work.replace(allocs);
@@ -74,28 +75,28 @@ fn is_canary(alloc: &Allocation) -> bool {
     alloc.deployment_status.is_some_and(|status| status.canary)
 }
 
-/// A node and a number in a name.
+/// A node and an allocation name index.
 type Slot = (NodeId, u64);
 
-struct Work<'a> {
-    question: &'a Question<'a>,
+struct SystemReconciler<'a> {
+    input: &'a ReconcileInput<'a>,
     job: &'a Job,
     group: &'a TaskGroup,
     changes: GroupChanges,
-    /// Places that an allocation holds, or that need none.
+    /// Slots that are occupied or need no allocation.
     held: BTreeSet<Slot>,
-    /// What was there before and has ended.
+    /// The terminal allocation that last held each slot.
     before: BTreeMap<Slot, &'a Allocation>,
     outdated: Vec<&'a Allocation>,
-    /// Read when the first allocation of another version is met.
-    suits: OnceCell<Suits<'a>>,
+    /// Built on the first allocation of another version.
+    node_filter: OnceCell<NodeFilter<'a>>,
 }
 
-impl<'a> Work<'a> {
+impl<'a> SystemReconciler<'a> {
     fn look_at(&mut self, alloc: &'a Allocation) {
         let slot = (alloc.node_id, alloc.index().unwrap_or(0));
         if alloc.terminal() {
-            // Work that is done, well or badly, is not done again by this version.
+            // A sysbatch job runs once per version, whether it succeeded or failed.
             let done = self.job.kind == JobType::Sysbatch && alloc.client_status != ClientStatus::Lost;
             if done && current(self.job, alloc) && alloc.client_status.terminal() {
                 self.held.insert(slot);
@@ -105,7 +106,7 @@ impl<'a> Work<'a> {
             }
             return;
         }
-        let node = self.question.state.node(alloc.node_id);
+        let node = self.input.state.node(alloc.node_id);
         let Some(node) = node.filter(|node| !node.gone()) else {
             self.changes.stop(alloc, LOST, Some(ClientStatus::Lost));
             self.changes.updates.stop += 1;
@@ -124,7 +125,7 @@ impl<'a> Work<'a> {
         }
         self.held.insert(slot);
         if current(self.job, alloc) || !node.ready() {
-            // A node that takes nothing new keeps what it has, as it is.
+            // Allocations on an ineligible node are left unchanged.
             self.changes.updates.ignore += 1;
         } else {
             self.compare(alloc);
@@ -132,10 +133,10 @@ impl<'a> Work<'a> {
     }
 
     fn compare(&mut self, alloc: &'a Allocation) {
-        let asks = || Suits::new(self.question.state, self.job, self.group);
+        let asks = || NodeFilter::new(self.input.state, self.job, self.group);
         let old = alloc.group().filter(|_| alloc.job_create_index == self.job.create_index);
         match old.map(|old| update::destructive(&alloc.job, old, self.job, self.group)) {
-            Some(false) if self.suits.get_or_init(asks).stays(alloc) => {
+            Some(false) if self.node_filter.get_or_init(asks).stays(alloc) => {
                 self.changes.in_place.push(alloc.id);
                 self.changes.updates.in_place_update += 1;
             }
@@ -143,19 +144,19 @@ impl<'a> Work<'a> {
         }
     }
 
-    fn instead_of(&self, alloc: &Allocation) -> Wanted {
-        Wanted {
+    fn instead_of(&self, alloc: &Allocation) -> PlacementRequest {
+        PlacementRequest {
             index: alloc.index().unwrap_or(0),
             previous: alloc.id,
             only: Some(alloc.node_id),
             instead_of: Some(planned_stop(alloc, UPDATED, None)),
-            ..Wanted::default()
+            ..PlacementRequest::default()
         }
     }
 
-    /// Replaces as many of the outdated ones as may be replaced now.
+    /// Replaces outdated allocations up to the update limit.
     fn replace(&mut self, allocs: &[&'a Arc<Allocation>]) {
-        let mut now = self.room_to_update(allocs).min(self.outdated.len());
+        let mut now = self.update_limit(allocs).min(self.outdated.len());
         let canaries = self.canaries();
         if let Some(wanted) = canaries {
             let mine =
@@ -165,63 +166,62 @@ impl<'a> Work<'a> {
             self.changes.updates.canary = now as u64;
         }
         for alloc in &self.outdated[..now] {
-            let wanted = Wanted { canary: canaries.is_some(), ..self.instead_of(alloc) };
+            let wanted = PlacementRequest { canary: canaries.is_some(), ..self.instead_of(alloc) };
             self.changes.wanted.push(wanted);
         }
         self.changes.updates.destructive_update = now as u64;
         self.changes.updates.ignore += (self.outdated.len() - now) as u64;
     }
 
-    /// How this version replaces earlier ones. Once its deployment has ended well nothing says any more whose turn it is:
-    /// what a node kept while it took nothing new goes at once.
+    /// The rolling update strategy, if one applies. After a successful deployment nothing paces updates, so outdated
+    /// allocations on formerly ineligible nodes are replaced at once.
     fn rolls(&self) -> Option<&'a UpdateStrategy> {
-        let rolls = self.job.kind == JobType::System && !self.question.rolled_out;
+        let rolls = self.job.kind == JobType::System && !self.input.rolled_out;
         self.group.update.as_ref().filter(|_| rolls)
     }
 
-    /// How many nodes try this version until it is promoted, if any have to: that share of the nodes which may hold the
-    /// group, in percent, rounded up. A canary takes the place of what ran on its node, so going back to what the
-    /// others still run asks for none.
+    /// The number of canary nodes, if any: a percentage of the feasible nodes, rounded up. A canary replaces the
+    /// allocation on its node, so reverting to the version on the other nodes needs none.
     fn canaries(&self) -> Option<usize> {
         let update = self.rolls()?;
-        let progress = self.question.deployment.and_then(|d| d.task_groups.get(&self.group.name));
+        let progress = self.input.deployment.and_then(|d| d.task_groups.get(&self.group.name));
         let wanted = match progress {
             Some(progress) => (!progress.promoted).then_some(progress.desired_canaries)?,
             None if self.outdated.iter().all(|alloc| is_canary(alloc)) => 0,
             None => {
-                let total = super::desired_total(self.question.state, self.job, self.group);
+                let total = super::desired_total(self.input.state, self.job, self.group);
                 total.saturating_mul(update.canary.clamp(0, 100)).saturating_add(99) / 100
             }
         };
         usize::try_from(wanted).ok().filter(|wanted| *wanted > 0)
     }
 
-    fn room_to_update(&self, allocs: &[&'a Arc<Allocation>]) -> usize {
+    fn update_limit(&self, allocs: &[&'a Arc<Allocation>]) -> usize {
         let Some(max_parallel) = self.rolls().map(|update| update.max_parallel).filter(|&limit| limit > 0)
         else {
             return usize::MAX;
         };
-        let Some(deployment) = self.question.deployment else {
+        let Some(deployment) = self.input.deployment else {
             return usize::try_from(max_parallel).unwrap_or(usize::MAX);
         };
         if deployment.status != DeploymentStatus::Running {
             return 0;
         }
         let mine = |alloc: &&Allocation| alloc.deployment_id == deployment.id && !alloc.terminal();
-        room_to_update(max_parallel, allocs.iter().map(|alloc| &***alloc).filter(mine))
+        update_limit(max_parallel, allocs.iter().map(|alloc| &***alloc).filter(mine))
     }
 
-    /// Every node that has none gets one.
+    /// Requests an allocation for every empty slot.
     fn fill(&mut self) {
-        let frozen = self.question.deployment.is_some_and(|d| d.status != DeploymentStatus::Running);
+        let frozen = self.input.deployment.is_some_and(|d| d.status != DeploymentStatus::Running);
         if frozen && !self.outdated.is_empty() {
             return;
         }
-        // What a roll-out over the nodes comes to is counted as placed, whatever is there already: so Nomad annotates plans
-        // of system jobs. It does so for an unchanged job too, which people take for a change.
+        // Nomad's plan annotations count a system job's whole rollout as placed. It does so even for an unchanged job,
+        // which users mistake for a change.
         let changed = !self.outdated.is_empty() || !self.changes.in_place.is_empty();
         let rolls = self.job.kind == JobType::System && changed;
-        for node in nodes(self.question.state, self.job) {
+        for node in nodes(self.input.state, self.job) {
             for index in 0..u64::try_from(self.group.count).unwrap_or(0) {
                 let held = self.held.contains(&(node.id, index));
                 self.changes.updates.place += u64::from(rolls || !held);
@@ -230,7 +230,12 @@ impl<'a> Work<'a> {
                 }
                 let previous = self.before.get(&(node.id, index)).map(|alloc| alloc.id).unwrap_or_default();
                 let only = Some(node.id);
-                self.changes.wanted.push(Wanted { index, previous, only, ..Wanted::default() });
+                self.changes.wanted.push(PlacementRequest {
+                    index,
+                    previous,
+                    only,
+                    ..PlacementRequest::default()
+                });
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Which deployment an evaluation begins, and which it ends.
+//! Creates and cancels deployments for an evaluation.
 
 use model::deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment};
 use model::id::DeploymentId;
@@ -6,7 +6,7 @@ use model::job::ReschedulePolicy;
 use model::{ByGroup, Job, JobType};
 use state::State;
 
-use super::{DRAW_DEPLOYMENT, Work};
+use super::{DRAW_DEPLOYMENT, PlanBuilder};
 use crate::kind;
 use crate::reconcile::GroupChanges;
 
@@ -14,8 +14,8 @@ const RUNNING: &str = "Deployment is running";
 const NEEDS_PROMOTION: &str = "Deployment is running but requires manual promotion";
 const PROMOTES_ITSELF: &str = "Deployment is running pending automatic promotion";
 
-impl Work<'_> {
-    /// Ends deployments that are overtaken and starts the one that this version needs.
+impl PlanBuilder<'_> {
+    /// Cancels superseded deployments and creates the one that this version needs.
     pub(super) fn settle_deployment(&mut self, changes: &[GroupChanges]) {
         let key = &self.plan.job;
         let active = self.state.deployments_of_job(key).filter(|deployment| deployment.status.active());
@@ -82,7 +82,7 @@ impl Work<'_> {
     }
 }
 
-/// Whether a deployment of this version has ended well.
+/// Whether a deployment of this version has succeeded.
 pub(super) fn rolled_out(state: &State, job: &Job) -> bool {
     let key = job.key();
     let mut deployments = state.deployments_of_job(&key);

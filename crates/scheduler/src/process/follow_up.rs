@@ -1,17 +1,17 @@
-//! Evaluations that follow the one in hand: later ones, blocked ones, those of jobs that made way.
+//! Creates follow-up evaluations: delayed ones, blocked ones and those for preempted jobs.
 
 use std::collections::BTreeSet;
 
 use model::plan::Mark;
 use model::{EvalStatus, Evaluation, Trigger};
 
-use super::{DRAW_BLOCKED, DRAW_FOLLOW_UPS, Work};
-use crate::reconcile::Later;
+use super::{DRAW_BLOCKED, DRAW_FOLLOW_UPS, PlanBuilder};
+use crate::reconcile::FollowUp;
 use crate::stack::Stack;
 
-impl Work<'_> {
-    /// Makes the evaluation that looks at something again, and tells the allocations that wait for it.
-    pub(super) fn follow_up(&mut self, later: Later) {
+impl PlanBuilder<'_> {
+    /// Creates a delayed evaluation and links the waiting allocations to it.
+    pub(super) fn follow_up(&mut self, later: FollowUp) {
         let id = self.context.seed.eval_id(DRAW_FOLLOW_UPS + self.follow_ups.len() as u64);
         let note = |mark: Mark| Mark { follow_up_eval: id, ..mark };
         self.plan.marks.extend(later.marks.into_iter().map(note));
@@ -29,7 +29,7 @@ impl Work<'_> {
         });
     }
 
-    /// What evaluations that follow this one have in common with it.
+    /// The fields common to all follow-up evaluations.
     fn successor(&self) -> Evaluation {
         Evaluation {
             namespace: self.eval.namespace.clone(),
@@ -43,8 +43,8 @@ impl Work<'_> {
         }
     }
 
-    /// Jobs that lose allocations to this one look for other places at once.
-    pub(super) fn make_way(&mut self) {
+    /// Creates an immediate evaluation for each job that loses allocations to preemption.
+    pub(super) fn reevaluate_preempted_jobs(&mut self) {
         let preempted = self.plan.placements.iter().flat_map(|placement| &placement.preempted);
         let losers = preempted.filter_map(|id| self.state.alloc(*id)).map(|alloc| alloc.job_key());
         let losers: BTreeSet<_> = losers.collect();

@@ -1,11 +1,10 @@
-//! Affinities: what job, group and tasks would rather have, or rather not.
+//! Scores the `affinity` blocks of a job, group and tasks.
 
 use model::job::Affinity;
 use model::{Job, Node, TaskGroup};
 
 use crate::feasible::constraint::Condition;
 
-/// Weight of an affinity that names none.
 pub const DEFAULT_WEIGHT: i64 = 50;
 
 /// The affinities of a group, read once.
@@ -15,7 +14,6 @@ pub struct Affinities<'a> {
 }
 
 impl<'a> Affinities<'a> {
-    /// Gathers those of the job, the group and its tasks.
     pub fn of(job: &'a Job, group: &'a TaskGroup) -> Self {
         let tasks = group.tasks.iter().flat_map(|task| &task.affinities);
         let all = job.affinities.iter().chain(&group.affinities).chain(tasks);
@@ -28,17 +26,16 @@ impl<'a> Affinities<'a> {
         Affinities { all, weights }
     }
 
-    /// True when nothing is preferred.
     pub fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
-    /// True when one looks at something that nodes of one class need not share.
+    /// True when an affinity uses an attribute that can differ within a node class.
     pub fn escape_class(&self) -> bool {
         self.all.iter().any(|(condition, _)| condition.escapes_class())
     }
 
-    /// −1 to 1: the weights of those that a node meets, in proportion to all of them. `None` where that comes to nothing.
+    /// The matched weights as a share of all weights, from −1 to 1; `None` if that is zero.
     pub fn score(&self, node: &Node) -> Option<f64> {
         let met: f64 =
             self.all.iter().filter(|(condition, _)| condition.holds(node)).map(|(_, weight)| weight).sum();

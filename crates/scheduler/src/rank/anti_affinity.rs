@@ -10,7 +10,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_more_the_worse() {
+    fn penalty_grows_with_colocated_allocations() {
         assert_eq!(score(0, 4), None);
         assert_eq!(score(1, 4), Some(-0.5));
         assert_eq!(score(3, 4), Some(-1.0));

@@ -1,4 +1,4 @@
-//! Fills nodes up, or keeps them empty: the two algorithms of the scheduler's configuration.
+//! The fit score of the `binpack` and `spread` scheduler algorithms.
 
 use std::sync::LazyLock;
 
@@ -9,23 +9,23 @@ use model::resources::fit::Room;
 const BEST: f64 = 18.0;
 /// Steps of the table of powers of ten.
 const STEPS: usize = 256;
-/// More than a chord of the table is above the curve: an eighth of the step squared times the curvature at 1.
+/// Upper bound on the table's interpolation error: step² / 8 times the second derivative at 1.
 const CHORD_ERROR: f64 = 1.02e-4;
-/// More than rounding comes to.
+/// Margin for floating point rounding.
 const ROUNDING: f64 = 1e-9;
 
 /// Powers of ten from 0 to 1.
 static POWERS: LazyLock<[f64; STEPS + 1]> =
     LazyLock::new(|| std::array::from_fn(|step| 10f64.powf(step as f64 / STEPS as f64)));
 
-/// 0 to 1. To fill up, `20 − 10^free_cpu − 10^free_memory` with the free shares that would be left, the formula that the
-/// original took from Google's BestFit v3; to spread, the reverse of it. Clamped to 0..18 and normalised.
+/// A score from 0 to 1. `binpack` uses Nomad's BestFit v3 formula, `20 − 10^free_cpu − 10^free_memory`, on the
+/// remaining free shares; `spread` uses its reverse. The value is clamped to 0..18 and normalised.
 pub fn score(algorithm: SchedulerAlgorithm, room: Room, free_after: Room) -> f64 {
     let (cpu, memory) = shares(room, free_after);
     normalised(algorithm, 10f64.powf(cpu) + 10f64.powf(memory))
 }
 
-/// Never less than [`score`] and hardly more, for a fraction of the time: to rank nodes that nobody may ever look at.
+/// A tight, much cheaper upper bound of [`score`], for nodes that may never reach the top of the ranking.
 pub fn at_most(algorithm: SchedulerAlgorithm, room: Room, free_after: Room) -> f64 {
     let (cpu, memory) = shares(room, free_after);
     let both = chord(cpu) + chord(memory);

@@ -1,15 +1,14 @@
-//! Preemption: which allocations make way for a more important one. As few as will do, the least important first.
+//! Chooses the allocations to preempt on a node: as few as possible, lowest priority first.
 
 use model::Allocation;
 use model::resources::fit::Room;
 use model::resources::used::Used;
 
-/// How much less important what makes way has to be.
+/// Minimum priority difference for preemption.
 pub const PRIORITY_GAP: i64 = 10;
 
-/// The smallest set of allocations without which `fits` holds of what is used. The least important come first; among
-/// those of one priority the one that is closest in size to what is still missing, so that little is disturbed.
-/// `None` when not even all of them would do.
+/// Chooses allocations to evict until `fits` holds: lowest priority first, and within a priority the one closest in
+/// size to what is missing. `None` if evicting all is not enough.
 pub fn choose<'a>(
     victims: &[&'a Allocation],
     used: &Used,
@@ -37,7 +36,7 @@ pub fn choose<'a>(
     Some(chosen)
 }
 
-/// Spares each that was chosen but is not needed, the most important first.
+/// Drops victims that turn out to be unnecessary, highest priority first.
 fn spare(chosen: &mut Vec<&Allocation>, mut left: Used, fits: impl Fn(&Used) -> bool) {
     chosen.sort_by_key(|alloc| (-alloc.job.priority, alloc.id));
     chosen.retain(|alloc| {
@@ -60,13 +59,12 @@ fn distance(need: Room, size: Room) -> f64 {
     parts.iter().map(|part| part * part).sum::<f64>().sqrt()
 }
 
-/// 0 to 1: the less important what makes way is, the better. The priority of the most important of them counts, and
-/// all together a little.
+/// A score from 0 to 1 that favors low-priority victims. The highest priority dominates; the sum adds a little.
 pub fn score(chosen: &[&Allocation]) -> f64 {
     let priorities = chosen.iter().map(|alloc| alloc.job.priority.max(1) as f64);
     let most = priorities.clone().fold(1.0, f64::max);
     let net = most + priorities.sum::<f64>() / most;
-    // Falls off from 1 around a net priority of 2,048, gently.
+    // A logistic curve centred on a net priority of 2,048.
     1.0 / (1.0 + (0.0048 * (net - 2048.0)).exp())
 }
 
@@ -99,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn the_least_important_and_no_more_than_needed() {
+    fn evicts_lowest_priority_and_no_more_than_needed() {
         let allocs = [alloc(1, 30, 400), alloc(2, 10, 100), alloc(3, 10, 300), alloc(4, 20, 200)];
         assert_eq!(chosen(&allocs, 1000, 300), Some(vec![3]), "the closest in size");
         assert_eq!(chosen(&allocs, 1000, 350), Some(vec![2, 3]));

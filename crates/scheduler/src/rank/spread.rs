@@ -1,15 +1,14 @@
-//! Spreads: how a group's allocations are to be shared out over the values of an attribute.
+//! Scores `spread` blocks, which distribute a group's allocations over the values of an attribute.
 
 use std::collections::BTreeMap;
 
 use model::job::Spread;
 use model::{Job, TaskGroup};
 
-/// Weight of a spread that names none.
 pub const DEFAULT_WEIGHT: i64 = 50;
-/// Target that stands for all values without one of their own.
+/// The target that matches all values without their own.
 const REST: &str = "*";
-/// A node without the attribute, or with a value that nothing is wanted on.
+/// The score for a missing attribute or a value with no desired allocations.
 const WORST: f64 = -1.0;
 
 /// Counts allocations by the value of an attribute of their node. Values are numbered as they are met.
@@ -18,12 +17,12 @@ pub struct Tally {
     numbers: BTreeMap<String, usize>,
     values: Vec<String>,
     counts: Vec<u64>,
-    /// How many values have how many allocations; values without any are not in it.
+    /// Histogram of the non-zero allocation counts per value.
     shape: BTreeMap<u64, u64>,
 }
 
 impl Tally {
-    /// The number of a value.
+    /// Returns a value's index, adding it if it is new.
     pub fn number(&mut self, value: &str) -> usize {
         if let Some(&number) = self.numbers.get(value) {
             return number;
@@ -53,7 +52,6 @@ impl Tally {
         self.counts[number]
     }
 
-    /// The value of a number.
     pub fn value(&self, number: usize) -> &str {
         &self.values[number]
     }
@@ -69,11 +67,10 @@ impl Tally {
 /// One spread of a group.
 #[derive(Debug, Clone)]
 pub struct Goal<'a> {
-    /// The attribute.
     pub attribute: &'a str,
-    /// Its share of the weights of all spreads.
+    /// This spread's share of the total weight.
     share: f64,
-    /// How many allocations each value is to have; without targets all the same.
+    /// Desired counts per value; `None` for an even spread.
     wanted: Option<Wanted<'a>>,
 }
 
@@ -116,8 +113,8 @@ impl<'a> Wanted<'a> {
 }
 
 impl Goal<'_> {
-    /// What one more allocation on a node with this value is worth, −1 or less to 1 or more, times its share of the
-    /// weights. `None` stands for a node without the attribute.
+    /// The weighted score of one more allocation on a node with this value, roughly −1 to 1. `None` means that the node
+    /// lacks the attribute.
     pub fn score(&self, tally: &Tally, value: Option<usize>) -> f64 {
         let worth = match (value, &self.wanted) {
             (None, None) if tally.extremes().is_none() => 0.0,
@@ -132,7 +129,7 @@ impl Goal<'_> {
     }
 }
 
-/// Without targets values are to have the same: those with the fewest gain, by how much they are behind.
+/// Scores an even spread: values with the fewest allocations gain in proportion to their deficit.
 fn even(tally: &Tally, number: usize) -> f64 {
     let Some((fewest, most)) = tally.extremes() else {
         return 0.0;
@@ -183,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn targets_and_the_rest() {
+    fn targets_and_wildcard_are_scored() {
         let (job, group) = (job(&[("r0", 60), ("r9", 0)]), TaskGroup { count: 10, ..TaskGroup::default() });
         let goals = goals(&job, &group);
         let score = |counts: &[u64], number| goals[0].score(&tally(counts), number);

@@ -1,52 +1,49 @@
-//! What one allocation is to its group: it stays, it has to move, it is lost, it failed and comes back.
+//! Classifies one allocation for reconciliation: keep, migrate, lost, reschedule or disconnected.
 
 use model::{AllocId, Allocation, ClientStatus, DesiredStatus, EvalId, Job, Node, TaskGroup, TaskState};
 use state::State;
 
-use super::reschedule::{self, Again};
+use super::reschedule::{self, RescheduleTime};
 
-/// What is known beside the allocation itself.
+/// The context for classifying allocations.
 #[derive(Clone, Copy)]
 pub struct View<'a> {
-    /// The cluster.
     pub state: &'a State,
-    /// The job as it is wanted.
+    /// The desired version of the job.
     pub job: &'a Job,
-    /// The evaluation in hand.
     pub eval_id: EvalId,
     /// Finished work is not done again.
     pub batch: bool,
-    /// The active deployment of this version: what failed in it comes back only when it is told to.
+    /// This version's active deployment. Its failed allocations are rescheduled only when marked for it.
     pub deployment: model::DeploymentId,
     /// Now, ns since 1970.
     pub now_ns: i64,
 }
 
-/// What an allocation is to its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bucket {
-    /// It counts for nothing; its name is free.
+    /// No longer counts toward the group; its name is free.
     Over,
-    /// It holds its place: it runs, or what it had to do is done, or it has failed for good.
+    /// Counts toward the group: running, completed or permanently failed.
     Stay,
-    /// It has to leave its node. False: and nothing takes its place.
+    /// Must leave its node. The flag says whether it is replaced.
     Migrate(bool),
     /// Its node is gone.
     Lost,
-    /// It failed and is placed anew now, after this delay, ns.
+    /// Failed and is rescheduled now. Holds the delay that applied, ns.
     RescheduleNow(i64),
-    /// It failed and is placed anew at this time, ns since 1970. Until then it holds its place.
+    /// Failed and keeps its slot until it is rescheduled at this time, ns since 1970.
     RescheduleLater(i64),
-    /// Its node has just fallen silent and may come back until then, ns since 1970.
+    /// Its node has just disconnected.
     Disconnect {
-        /// When it counts as lost.
+        /// When the allocation becomes lost, ns since 1970.
         until_ns: i64,
-        /// Another one runs meanwhile.
+        /// Run a replacement meanwhile.
         replace: bool,
     },
-    /// Its node is silent, and its time is not up. True: another one runs meanwhile.
+    /// Its node is still disconnected. The flag says whether a replacement runs meanwhile.
     Waiting(bool),
-    /// Its node is gone, but its tasks may run on until then, ns since 1970: nothing takes its place before.
+    /// Its node is gone, but its tasks may run until this time, ns since 1970. It is not replaced earlier.
     StopsOnClient(i64),
 }
 
@@ -56,7 +53,6 @@ impl<'a> View<'a> {
         alloc.job_create_index == self.job.create_index && alloc.job_version == self.job.version
     }
 
-    /// Sorts an allocation.
     pub fn bucket(&self, alloc: &Allocation) -> Bucket {
         let ended = alloc.client_status.terminal();
         if self.batch && ended && !self.current(alloc) {
@@ -75,7 +71,7 @@ impl<'a> View<'a> {
     }
 
     fn failed(&self, alloc: &Allocation) -> Bucket {
-        // Somebody stands in for it already.
+        // The allocation already has a replacement.
         if !alloc.next_allocation.is_nil() && self.state.alloc(alloc.next_allocation).is_some() {
             return Bucket::Over;
         }
@@ -90,10 +86,12 @@ impl<'a> View<'a> {
             return Bucket::Stay;
         }
         match reschedule::decide(alloc, self.now_ns) {
-            Again::Never => Bucket::Stay,
-            Again::Now(delay) => Bucket::RescheduleNow(delay),
-            Again::At(_, delay) if alloc.follow_up_eval == self.eval_id => Bucket::RescheduleNow(delay),
-            Again::At(at, _) => Bucket::RescheduleLater(at),
+            RescheduleTime::Never => Bucket::Stay,
+            RescheduleTime::Now(delay) => Bucket::RescheduleNow(delay),
+            RescheduleTime::At(_, delay) if alloc.follow_up_eval == self.eval_id => {
+                Bucket::RescheduleNow(delay)
+            }
+            RescheduleTime::At(at, _) => Bucket::RescheduleLater(at),
         }
     }
 
@@ -111,7 +109,7 @@ impl<'a> View<'a> {
         } else if alloc.desired_transition.force_reschedule == Some(true) {
             Bucket::RescheduleNow(0)
         } else if alloc.client_status == ClientStatus::Unknown {
-            // Its node is back, but has not said yet how it is.
+            // The node has reconnected but has not yet reported this allocation.
             Bucket::Waiting(self.stand_in(alloc).is_some())
         } else {
             Bucket::Stay
@@ -122,10 +120,10 @@ impl<'a> View<'a> {
         let (Some(node), Some(group)) = (node, alloc.group()) else {
             return Bucket::Lost;
         };
-        if let Some(patience) = group.lost_after_ns() {
+        if let Some(lost_after_ns) = group.lost_after_ns() {
             let replace = replaces(group);
             let since = alloc.status_changes.last().map_or(self.now_ns, |change| change.time_ns);
-            let until_ns = since.saturating_add(patience);
+            let until_ns = since.saturating_add(lost_after_ns);
             return match alloc.client_status {
                 ClientStatus::Unknown if self.now_ns >= until_ns => Bucket::Lost,
                 ClientStatus::Unknown => Bucket::Waiting(replace),
@@ -149,7 +147,7 @@ impl<'a> View<'a> {
         Bucket::StopsOnClient(until_ns)
     }
 
-    /// The allocation that stands in for this one while it still runs itself: its node was silent and came back.
+    /// The replacement that was placed while this allocation's node was disconnected.
     pub fn stand_in(&self, alloc: &Allocation) -> Option<AllocId> {
         let other = self.state.alloc(alloc.next_allocation)?;
         (!other.terminal() && other.task_group == alloc.task_group && self.current(other)).then_some(other.id)
@@ -165,7 +163,7 @@ fn stop_after(group: &TaskGroup) -> Option<i64> {
     block.or(group.stop_after_client_disconnect).map(|grace| grace.0)
 }
 
-/// Every task of a batch allocation ended well, and by itself: what was told to stop has not done its work.
+/// True if every task succeeded by itself. A killed task has not finished its work.
 fn ran_well(alloc: &Allocation) -> bool {
     let by_itself = |state: &TaskState| {
         state.successful() && !state.events.iter().any(|event| ["Killing", "Killed"].contains(&&*event.kind))

@@ -1,5 +1,4 @@
-//! One group of a service or batch job: what stays, what goes over in place, what is replaced now and what waits for
-//! its turn.
+//! Reconciles one group of a service or batch job: which allocations stay, update in place or are replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,22 +13,22 @@ use model::{
 use super::bucket::{Bucket, View};
 use super::names::Names;
 use super::{
-    GroupChanges, LOST, Later, MIGRATED, NOT_NEEDED, Question, RECONNECTED, RESCHEDULED, UNKNOWN, UPDATED,
-    Wanted, planned_stop, room_to_update, update,
+    FollowUp, GroupChanges, LOST, MIGRATED, NOT_NEEDED, PlacementRequest, RECONNECTED, RESCHEDULED,
+    ReconcileInput, UNKNOWN, UPDATED, planned_stop, update, update_limit,
 };
-use crate::feasible::Suits;
+use crate::feasible::NodeFilter;
 
-/// Failed allocations whose time comes within this span of each other share one evaluation, ns.
+/// Reschedules that are due within this window share one evaluation.
 const BATCH_NS: i64 = 5_000_000_000;
 
 /// Compares a group with its allocations.
 pub fn reconcile(
-    question: &Question<'_>,
+    input: &ReconcileInput<'_>,
     job: &Job,
     group: &TaskGroup,
     allocs: &[&Arc<Allocation>],
 ) -> GroupChanges {
-    let mut work = Work::new(question, job, group);
+    let mut work = GroupReconciler::new(input, job, group);
     work.sort(allocs);
     work.settle_reconnected();
     work.stop_excess();
@@ -43,55 +42,54 @@ pub fn reconcile(
 
 type Allocs<'a> = Vec<&'a Allocation>;
 
-/// An allocation that another one takes the place of.
-struct Gone<'a> {
+/// An allocation that needs a replacement.
+struct Vacancy<'a> {
     alloc: &'a Allocation,
     rescheduled: Option<Rescheduled>,
 }
 
-struct Work<'a> {
+struct GroupReconciler<'a> {
     view: View<'a>,
     group: &'a TaskGroup,
     count: usize,
-    /// Replaced step by step, watched by a deployment.
+    /// Set for rolling updates.
     max_parallel: Option<i64>,
     wanted_canaries: i64,
     progress: Option<&'a GroupDeployment>,
     deployment: DeploymentId,
     held: bool,
     failed: bool,
-    /// The version has proved itself. No deployment says any more whose turn it is, so what is left of earlier versions
-    /// goes at once.
+    /// This version's deployment has succeeded, so outdated allocations are replaced at once.
     rolled_out: bool,
     changes: GroupChanges,
     names: Names,
     stays: Allocs<'a>,
     canaries: Allocs<'a>,
     migrates: Vec<(&'a Allocation, bool)>,
-    gone: Vec<Gone<'a>>,
-    /// Their nodes are silent and nothing takes their place yet.
+    gone: Vec<Vacancy<'a>>,
+    /// Allocations on disconnected nodes that are not replaced yet.
     waiting: usize,
     destructive: Allocs<'a>,
-    /// What may still be replaced in this round.
+    /// Replacements still allowed in this evaluation.
     limit: usize,
 }
 
-impl<'a> Work<'a> {
-    fn new(question: &Question<'a>, job: &'a Job, group: &'a TaskGroup) -> Self {
+impl<'a> GroupReconciler<'a> {
+    fn new(input: &ReconcileInput<'a>, job: &'a Job, group: &'a TaskGroup) -> Self {
         let batch = job.kind == JobType::Batch;
-        let deployment = question.deployment;
+        let deployment = input.deployment;
         let status = deployment.map(|deployment| deployment.status);
         let update = group.update.as_ref().filter(|update| !batch && update.max_parallel > 0);
         let active = deployment.filter(|deployment| deployment.status.active());
         let view = View {
-            state: question.state,
+            state: input.state,
             job,
-            eval_id: question.eval_id,
+            eval_id: input.eval_id,
             batch,
             deployment: active.map_or(DeploymentId::NIL, |deployment| deployment.id),
-            now_ns: question.now_ns,
+            now_ns: input.now_ns,
         };
-        Work {
+        GroupReconciler {
             view,
             group,
             count: usize::try_from(group.count).unwrap_or(0),
@@ -101,7 +99,7 @@ impl<'a> Work<'a> {
             deployment: deployment.map_or(DeploymentId::NIL, |deployment| deployment.id),
             held: status == Some(DeploymentStatus::Paused),
             failed: status == Some(DeploymentStatus::Failed),
-            rolled_out: question.rolled_out,
+            rolled_out: input.rolled_out,
             changes: GroupChanges { name: group.name.clone(), ..GroupChanges::default() },
             names: Names::default(),
             stays: Vec::new(),
@@ -114,7 +112,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Canaries have been placed, or have to be, and nobody has promoted them.
+    /// True while canaries exist or are needed and have not been promoted.
     fn canarying(&self) -> bool {
         self.progress.is_some_and(|group| group.desired_canaries > 0 && !group.promoted)
     }
@@ -128,20 +126,20 @@ impl<'a> Work<'a> {
             match self.view.bucket(alloc) {
                 Bucket::Over => {}
                 Bucket::Stay => self.stay(alloc),
-                // Beside the count, it leaves nothing to the others: another canary takes its place.
+                // A canary is in addition to the count, so only another canary replaces it.
                 Bucket::Migrate(_) if self.canarying() && self.is_canary(alloc) => {
                     self.changes.stop(alloc, MIGRATED, None);
                     self.changes.updates.migrate += 1;
-                    self.gone.push(Gone { alloc, rescheduled: None });
+                    self.gone.push(Vacancy { alloc, rescheduled: None });
                 }
                 Bucket::Migrate(replace) => self.migrates.push((alloc, replace)),
                 Bucket::Lost => {
                     self.changes.stop(alloc, LOST, Some(ClientStatus::Lost));
-                    self.gone.push(Gone { alloc, rescheduled: None });
+                    self.gone.push(Vacancy { alloc, rescheduled: None });
                 }
                 Bucket::RescheduleNow(delay_ns) => {
                     let rescheduled = Some(Rescheduled { time_ns: self.view.now_ns, delay_ns });
-                    self.gone.push(Gone { alloc, rescheduled });
+                    self.gone.push(Vacancy { alloc, rescheduled });
                 }
                 Bucket::RescheduleLater(at) => {
                     if alloc.follow_up_eval.is_nil() {
@@ -156,7 +154,7 @@ impl<'a> Work<'a> {
                     if alloc.follow_up_eval.is_nil() {
                         let mark = Mark { alloc_id: alloc.id, ..Mark::default() };
                         let trigger = Trigger::MaxDisconnectTimeout;
-                        self.changes.later.push(Later { at_ns: until_ns, trigger, marks: vec![mark] });
+                        self.changes.later.push(FollowUp { at_ns: until_ns, trigger, marks: vec![mark] });
                     }
                     self.wait(alloc);
                 }
@@ -197,17 +195,17 @@ impl<'a> Work<'a> {
             self.changes.marks.push(mark);
         } else {
             let trigger = Trigger::MaxDisconnectTimeout;
-            self.changes.later.push(Later { at_ns: until_ns, trigger, marks: vec![mark] });
+            self.changes.later.push(FollowUp { at_ns: until_ns, trigger, marks: vec![mark] });
         }
         if replace {
-            self.gone.push(Gone { alloc, rescheduled: None });
+            self.gone.push(Vacancy { alloc, rescheduled: None });
         } else {
             self.waiting += 1;
             self.names.take(alloc.index().unwrap_or(0));
         }
     }
 
-    /// Canaries of a roll-out that was overtaken or has failed are of no use.
+    /// Stops a canary of a superseded or failed deployment.
     fn stop_stale_canary(&mut self, alloc: &Allocation) -> bool {
         let canary = alloc.deployment_status.is_some_and(|status: DeploymentHealth| status.canary);
         let stale = alloc.deployment_id != self.deployment || self.failed && self.canarying();
@@ -219,7 +217,7 @@ impl<'a> Work<'a> {
         true
     }
 
-    /// Where an allocation and its stand-in both run, one of them has to go: `disconnect.reconcile`.
+    /// Applies `disconnect.reconcile` when an allocation and its replacement both run.
     fn settle_reconnected(&mut self) {
         let pairs: Vec<(&Allocation, AllocId)> = self
             .stays
@@ -239,14 +237,13 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Stops what is too much: doubles of a name first, then what has to move anyway, then the highest numbers.
+    /// Stops surplus allocations: duplicate names first, then those that must move, then the highest indexes.
     fn stop_excess(&mut self) {
         let present = self.stays.len() + self.migrates.len() + self.waiting;
         let mut excess = present.saturating_sub(self.count);
         self.stays.sort_by_key(|alloc| (alloc.index().unwrap_or(0), alloc.create_index, alloc.id));
         for at in (0..self.stays.len()).rev() {
-            // No name runs twice: a promoted canary takes the place of the one whose name it has, even where that
-            // leaves fewer than are wanted.
+            // A promoted canary replaces the allocation with its name, even if that leaves too few.
             if let Some(double) = self.double_of(at) {
                 let alloc = self.stays.remove(double);
                 self.drop_excess(alloc);
@@ -265,8 +262,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Of the allocation at `at` and its neighbour of the same name, the one that goes: one that has ended, one of
-    /// another version, or else the younger one.
+    /// Picks which of two allocations with one name to stop: terminal first, then outdated, then younger.
     fn double_of(&self, at: usize) -> Option<usize> {
         let older = at.checked_sub(1)?;
         if self.stays[older].index() != self.stays[at].index() {
@@ -287,14 +283,14 @@ impl<'a> Work<'a> {
         self.changes.updates.stop += 1;
     }
 
-    /// Sorts what stays by what the new version asks of it.
+    /// Classifies the remaining allocations as current, updatable in place or outdated.
     fn compare_versions(&mut self, allocs: &[&'a Arc<Allocation>]) {
         let mut same = 0;
         for (alloc, _) in &self.migrates {
             self.names.take(alloc.index().unwrap_or(0));
         }
-        let asks = || Suits::new(self.view.state, self.view.job, self.group);
-        let mut suits = None;
+        let asks = || NodeFilter::new(self.view.state, self.view.job, self.group);
+        let mut node_filter = None;
         for alloc in std::mem::take(&mut self.stays) {
             self.names.take(alloc.index().unwrap_or(0));
             if self.view.current(alloc) {
@@ -309,7 +305,7 @@ impl<'a> Work<'a> {
                     same += 1;
                     self.stays.push(alloc);
                 }
-                Some(false) if suits.get_or_insert_with(asks).stays(alloc) => {
+                Some(false) if node_filter.get_or_insert_with(asks).stays(alloc) => {
                     self.changes.in_place.push(alloc.id);
                     self.stays.push(alloc);
                 }
@@ -336,7 +332,7 @@ impl<'a> Work<'a> {
         if required {
             self.changes.canaries = self.wanted_canaries;
         }
-        self.limit = self.room_to_update(required || self.canarying());
+        self.limit = self.update_limit(required || self.canarying());
         let missing = usize::try_from(self.wanted_canaries).unwrap_or(0).saturating_sub(self.canaries.len());
         if !required || self.held || self.failed {
             return;
@@ -351,18 +347,18 @@ impl<'a> Work<'a> {
         self.gone = gone;
         for gone in lost.iter().take(missing) {
             let mut wanted = self.replacement(gone.alloc, RESCHEDULED);
-            // What is lost or migrates is stopped in any case.
+            // Lost and migrating allocations stop even if their replacement does not fit.
             wanted.instead_of = wanted.instead_of.filter(|_| gone.rescheduled.is_some());
-            self.changes.wanted.push(Wanted { rescheduled: gone.rescheduled, ..wanted });
+            self.changes.wanted.push(PlacementRequest { rescheduled: gone.rescheduled, ..wanted });
         }
         for _ in lost.len()..missing {
             let index = free.pop().unwrap_or_else(|| self.names.lowest_free());
-            self.changes.wanted.push(Wanted { index, canary: true, ..Wanted::default() });
+            self.changes.wanted.push(PlacementRequest { index, canary: true, ..PlacementRequest::default() });
         }
     }
 
     /// How many allocations may be replaced in this round.
-    fn room_to_update(&self, canarying: bool) -> usize {
+    fn update_limit(&self, canarying: bool) -> usize {
         let Some(max_parallel) = self.max_parallel.filter(|_| !self.rolled_out) else {
             return usize::MAX;
         };
@@ -373,10 +369,10 @@ impl<'a> Work<'a> {
             !self.deployment.is_nil() && alloc.deployment_id == self.deployment && !alloc.terminal()
         };
         let there = self.stays.iter().chain(&self.canaries).copied();
-        room_to_update(max_parallel, there.filter(watched))
+        update_limit(max_parallel, there.filter(watched))
     }
 
-    /// Fills what is missing: first what others leave behind, then new names.
+    /// Requests missing allocations: replacements first, then new names.
     fn place(&mut self) {
         let canarying = self.changes.canaries > 0 && self.progress.is_none_or(|group| !group.promoted);
         let ready = !self.held && !self.failed && !canarying && !self.canarying();
@@ -408,14 +404,14 @@ impl<'a> Work<'a> {
             placed += missing;
             for _ in 0..missing {
                 let index = self.names.lowest_free();
-                self.changes.wanted.push(Wanted { index, ..Wanted::default() });
+                self.changes.wanted.push(PlacementRequest { index, ..PlacementRequest::default() });
             }
         }
         self.changes.updates.place += placed as u64;
         self.limit = self.limit.saturating_sub(placed);
     }
 
-    /// Replaces as many of the outdated ones as may be replaced now; the others wait for their turn.
+    /// Replaces outdated allocations up to the update limit.
     fn replace(&mut self) {
         let now = self.limit.min(self.destructive.len());
         // A promoted canary has the name of an outdated one: that name is not given a second time.
@@ -437,38 +433,38 @@ impl<'a> Work<'a> {
             self.changes.updates.migrate += 1;
             if replace {
                 let keeps_version = self.keeps_version(alloc);
-                let wanted = Wanted { instead_of: None, keeps_version, ..self.replacement(alloc, MIGRATED) };
+                let wanted =
+                    PlacementRequest { instead_of: None, keeps_version, ..self.replacement(alloc, MIGRATED) };
                 self.changes.wanted.push(wanted);
             }
         }
     }
 
-    /// While canaries of the new version wait for their promotion, what goes is replaced as it was.
+    /// Until canaries are promoted, replacements keep the old job version.
     fn keeps_version(&self, alloc: &Allocation) -> bool {
         let canarying = self.canarying() || self.changes.canaries > 0;
         let incarnation = alloc.job_create_index == self.view.job.create_index;
         canarying && incarnation && !self.view.current(alloc) && alloc.group().is_some()
     }
 
-    /// What takes the place of an allocation that is stopped once there is room for the new one.
-    fn replacement(&self, alloc: &Allocation, description: &str) -> Wanted {
+    /// Builds a replacement that stops `alloc` only if it is placed.
+    fn replacement(&self, alloc: &Allocation, description: &str) -> PlacementRequest {
         let failed_on = alloc.reschedule_events.iter().map(|event| event.previous_node);
         let failed = alloc.client_status == ClientStatus::Failed;
         let sticky = self.group.ephemeral_disk.sticky && !failed;
-        Wanted {
+        PlacementRequest {
             index: alloc.index().unwrap_or(0),
             previous: alloc.id,
             canary: self.is_canary(alloc),
             avoid: failed.then_some(alloc.node_id).into_iter().chain(failed_on).collect(),
             prefer: sticky.then_some(alloc.node_id),
             instead_of: Some(planned_stop(alloc, description, None)),
-            ..Wanted::default()
+            ..PlacementRequest::default()
         }
     }
 }
 
-/// Which of two that both run is kept, by the strategy of the block; the original unless something speaks for the
-/// other.
+/// Chooses between a reconnected allocation and its replacement by the group's strategy. Ties keep the former.
 fn prefers(group: &TaskGroup, original: &Allocation, other: &Allocation) -> bool {
     let strategy = group.disconnect.as_ref().and_then(|block| block.reconcile.as_deref());
     let started = |alloc: &Allocation| {
@@ -482,16 +478,16 @@ fn prefers(group: &TaskGroup, original: &Allocation, other: &Allocation) -> bool
     }
 }
 
-/// Failed allocations gathered into as few evaluations as their times allow.
-fn batches(later: BTreeMap<i64, Vec<AllocId>>) -> Vec<Later> {
-    let mut batches: Vec<Later> = Vec::new();
+/// Groups delayed reschedules into as few evaluations as possible.
+fn batches(later: BTreeMap<i64, Vec<AllocId>>) -> Vec<FollowUp> {
+    let mut batches: Vec<FollowUp> = Vec::new();
     for (at_ns, ids) in later {
         let marks = ids.into_iter().map(|alloc_id| Mark { alloc_id, ..Mark::default() });
         match batches.last_mut().filter(|batch| at_ns < batch.at_ns.saturating_add(BATCH_NS)) {
             Some(batch) => batch.marks.extend(marks),
             None => {
                 let trigger = Trigger::AllocFailure;
-                batches.push(Later { at_ns, trigger, marks: marks.collect() });
+                batches.push(FollowUp { at_ns, trigger, marks: marks.collect() });
             }
         }
     }

@@ -1,27 +1,26 @@
-//! The numbers in allocations' names: `job.group[0]` is the first, and a number that is free is used again.
+//! Allocates the indexes in allocation names such as `job.group[0]`, reusing free ones.
 
 use std::collections::BTreeSet;
 
-/// Numbers in use.
 #[derive(Debug, Clone, Default)]
 pub struct Names {
     used: BTreeSet<u64>,
-    /// Every number below is in use.
+    /// All indexes below this are in use.
     lowest: u64,
 }
 
 impl Names {
-    /// Takes note of a number in use.
+    /// Marks an index as used.
     pub fn take(&mut self, index: u64) {
         self.used.insert(index);
     }
 
-    /// This number if it is free, or else another one; which is then in use.
+    /// Takes this index if it is free, or else another.
     pub fn claim(&mut self, index: u64) -> u64 {
         if self.used.insert(index) { index } else { self.lowest_free() }
     }
 
-    /// The lowest number that is free, which is then in use.
+    /// Takes the lowest free index.
     pub fn lowest_free(&mut self) -> u64 {
         while self.used.contains(&self.lowest) {
             self.lowest += 1;

@@ -1,37 +1,40 @@
-//! When a failed allocation is placed anew: `reschedule` of the job file.
+//! Applies the `reschedule` policy to a failed allocation.
 
 use model::Allocation;
 use model::job::ReschedulePolicy;
 
-/// A failed allocation whose time is this close is placed anew at once, ns.
+/// A reschedule that is due within this time happens at once.
 const SOON_NS: i64 = 1_000_000_000;
 
-/// What becomes of a failed allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Again {
-    /// It stays as it is: there is no policy, or its attempts are used up.
+pub enum RescheduleTime {
+    /// There is no policy, or its attempts are used up.
     Never,
-    /// It is placed anew now, after this delay, ns.
+    /// Holds the delay that applied, ns.
     Now(i64),
-    /// It is placed anew at this time, ns since 1970, after this delay, ns.
+    /// Holds the due time, ns since 1970, and the delay, ns.
     At(i64, i64),
 }
 
-/// Decides about a failed allocation by the policy of the version that it runs.
-pub fn decide(alloc: &Allocation, now_ns: i64) -> Again {
+/// Uses the policy of the allocation's own job version.
+pub fn decide(alloc: &Allocation, now_ns: i64) -> RescheduleTime {
     let Some(policy) = alloc.group().and_then(|group| group.reschedule_policy.as_ref()) else {
-        return Again::Never;
+        return RescheduleTime::Never;
     };
     let failed_ns = failed_at(alloc);
     if !policy.unlimited && attempts_used(alloc, policy, failed_ns) >= policy.attempts.max(0) as usize {
-        return Again::Never;
+        return RescheduleTime::Never;
     }
     let delay_ns = next_delay(alloc, policy, failed_ns);
     let at_ns = failed_ns.saturating_add(delay_ns);
-    if at_ns <= now_ns.saturating_add(SOON_NS) { Again::Now(delay_ns) } else { Again::At(at_ns, delay_ns) }
+    if at_ns <= now_ns.saturating_add(SOON_NS) {
+        RescheduleTime::Now(delay_ns)
+    } else {
+        RescheduleTime::At(at_ns, delay_ns)
+    }
 }
 
-/// The end of its last task, or its last change where no task says.
+/// When the last task finished, or else the allocation's modify time.
 fn failed_at(alloc: &Allocation) -> i64 {
     let ends = alloc.task_states.values().map(|state| state.finished_at_ns);
     ends.max().filter(|&end| end > 0).unwrap_or(alloc.modify_time_ns)
@@ -104,10 +107,10 @@ mod tests {
     #[test]
     fn delays_grow_by_their_function() {
         let at = |function: &str, delays: &[i64]| decide(&failed(unlimited(function), delays), 100 * SECOND);
-        assert_eq!(at("constant", &[30, 30]), Again::At(130 * SECOND, 30 * SECOND));
-        assert_eq!(at("exponential", &[30, 60]), Again::At(220 * SECOND, 120 * SECOND));
-        assert_eq!(at("fibonacci", &[30, 30, 60]), Again::At(190 * SECOND, 90 * SECOND));
-        assert_eq!(at("exponential", &[3_600]), Again::At(3_700 * SECOND, 3_600 * SECOND));
+        assert_eq!(at("constant", &[30, 30]), RescheduleTime::At(130 * SECOND, 30 * SECOND));
+        assert_eq!(at("exponential", &[30, 60]), RescheduleTime::At(220 * SECOND, 120 * SECOND));
+        assert_eq!(at("fibonacci", &[30, 30, 60]), RescheduleTime::At(190 * SECOND, 90 * SECOND));
+        assert_eq!(at("exponential", &[3_600]), RescheduleTime::At(3_700 * SECOND, 3_600 * SECOND));
     }
 
     #[test]
@@ -119,7 +122,7 @@ mod tests {
             delay_function: "constant".into(),
             ..ReschedulePolicy::default()
         };
-        assert_eq!(decide(&failed(policy.clone(), &[]), 105 * SECOND), Again::Now(5 * SECOND));
-        assert_eq!(decide(&failed(policy, &[5]), 105 * SECOND), Again::Never);
+        assert_eq!(decide(&failed(policy.clone(), &[]), 105 * SECOND), RescheduleTime::Now(5 * SECOND));
+        assert_eq!(decide(&failed(policy, &[5]), 105 * SECOND), RescheduleTime::Never);
     }
 }

@@ -1,14 +1,13 @@
-//! Which change of a job leaves a running allocation alone, and which needs another one.
+//! Decides whether a job change is in-place or destructive.
 //!
-//! An allocation goes over to a new version in place when nothing of what its tasks were started with, or of what
-//! they were given on their node, has changed.
+//! An update is in-place if it changes neither how the tasks were started nor their assigned resources.
 
 use std::collections::BTreeMap;
 
 use model::job::{Connect, Resources, Service};
 use model::{Job, Task, TaskGroup};
 
-/// True when allocations of the group have to be stopped and placed anew.
+/// True if the group's allocations must be replaced.
 pub fn destructive(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGroup) -> bool {
     old.tasks.len() != new.tasks.len()
         || old.ephemeral_disk != new.ephemeral_disk
@@ -46,18 +45,18 @@ fn task_changed(old: &Task, new: &Task) -> bool {
         || old.restart_policy.render_templates != new.restart_policy.render_templates
 }
 
-/// What a task is given of its node; what old clients send beside it means nothing.
+/// A task's resources without the obsolete fields that old clients send.
 fn resources(resources: &Resources) -> Resources {
     Resources { iops: 0, disk_mb: 0, ..resources.clone() }
 }
 
-/// What a task sees in its environment: the job's metadata, the group's over it, its own over both.
+/// The task's effective metadata: task overrides group, which overrides job.
 fn meta<'a>(job: &'a Job, group: &'a TaskGroup, task: &'a Task) -> BTreeMap<&'a str, &'a str> {
     let layers = [&job.meta, &group.meta, &task.meta];
     layers.into_iter().flatten().map(|(key, value)| (key.as_str(), value.as_str())).collect()
 }
 
-/// Services whose change reaches into a proxy that runs beside the tasks.
+/// The Connect settings of services, which affect a sidecar proxy.
 fn meshed(services: &[Service]) -> Vec<(&str, &Option<Connect>)> {
     services
         .iter()

@@ -1,4 +1,4 @@
-//! A cluster without processes: a state that commands are applied to, and a scheduler that is asked by hand.
+//! A test cluster without processes: commands are applied to a state, and the scheduler is called directly.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use serde_json::Value;
 use state::{Command, Envelope, Outcome, State};
 use uuid::Uuid;
 
-/// The state with a clock and a mint of its own.
+/// A state with a fake clock and id source.
 pub(crate) struct Cluster {
     pub(crate) state: State,
     pub(crate) now_ns: i64,
@@ -128,7 +128,7 @@ impl Cluster {
         }
     }
 
-    /// Registers a job and lets everything follow that follows at once.
+    /// Registers a job and processes the evaluations that are due.
     pub(crate) fn register(&mut self, job: Job) -> JobKey {
         let key = job.key();
         let eval = Box::new(self.eval(&job));
@@ -162,7 +162,7 @@ impl Cluster {
         panic!("evaluations beget evaluations without end");
     }
 
-    /// Everything that was placed runs now.
+    /// Marks all placed allocations as running.
     pub(crate) fn settle(&mut self) {
         for _ in 0..100 {
             let starting: Vec<_> = self
@@ -189,7 +189,7 @@ impl Cluster {
         self.work();
     }
 
-    /// What registering a job would do, as annotations count it; what is 0 is left out.
+    /// The non-zero plan annotations for registering a job.
     pub(crate) fn plan(&mut self, job: Job) -> BTreeMap<String, BTreeMap<String, u64>> {
         let before = self.state.clone();
         let eval = self.eval(&job);
@@ -202,7 +202,7 @@ impl Cluster {
             submission,
         };
         self.apply(command);
-        // A job that is a template of others has no evaluation, but is planned like any other.
+        // A periodic or parameterized job has no evaluation, but is planned like any other.
         let eval = self.state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
         let decision = self.decide(&eval);
         self.state = before;

@@ -1,6 +1,6 @@
-//! Random histories: jobs come, change and go, nodes fall silent and come back, allocations run, fail and end. Whatever
-//! happened, nothing is over-committed (P3), no name runs twice (P2), what is missing has an evaluation that says why
-//! (P2), the same question has the same answer, and a job that has what it wants is left alone.
+//! Random histories of job, node and allocation events. After each: no node is overcommitted, no name runs twice,
+//! missing allocations have an evaluation that explains them, decisions are deterministic, and satisfied jobs do not
+//! change.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ fn command() -> impl Strategy<Value = String> {
         3 => Just("healthy all".to_owned()),
         2 => Just("stopped".to_owned()),
         2 => on_node("fail"),
-        // A service that ends by itself is not looked at: it would begin and end without a pause.
+        // Only batch allocations complete here; a service would restart endlessly.
         1 => (0..2_u32).prop_map(|index| format!("complete work.g[{index}]")),
         2 => on_node("down"),
         3 => on_node("up"),
@@ -46,7 +46,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
     #[test]
-    fn whatever_happens_the_promises_hold(commands in prop::collection::vec(command(), 1..40)) {
+    fn invariants_hold_for_random_histories(commands in prop::collection::vec(command(), 1..40)) {
         let mut play = Play::default();
         for node in 0..NODES {
             play.command(&format!("node n{node} cpu={}", 200 + node * 50));
@@ -72,7 +72,7 @@ impl Play {
         self.cluster.state.job(&JobKey::new("default", id)).is_some()
     }
 
-    /// All nodes are back, everything runs and is well, and every delay is over.
+    /// Restores all nodes, makes all allocations healthy and lets every delay pass.
     fn calm(&mut self) {
         for node in 0..NODES {
             self.command(&format!("up n{node}"));
@@ -142,7 +142,7 @@ impl Play {
         }
     }
 
-    /// Looking at every job again changes nothing, except that a system job starts again where it has failed.
+    /// Re-evaluating every job changes nothing, except that failed system allocations are replaced.
     fn nothing_more_is_done(&mut self) {
         let keys: Vec<JobKey> = self.cluster.state.jobs().map(|(key, ..)| key.clone()).collect();
         for key in keys {

@@ -1,4 +1,4 @@
-//! What is decided: the recorded updates, and scenarios as text.
+//! Scheduler decisions, checked against recorded updates and text scenarios.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod cluster;

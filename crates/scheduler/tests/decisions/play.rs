@@ -1,4 +1,4 @@
-//! Carries the commands of a scenario out and tells what came of them.
+//! Runs a scenario's commands and prints their effects.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -18,7 +18,7 @@ use state::{Command, DeploymentAction, Operation};
 use crate::cluster::{Cluster, job, one_node};
 use crate::request;
 
-/// What was told of an allocation before.
+/// The last printed state of an allocation.
 #[derive(PartialEq)]
 struct Told {
     version: u64,
@@ -38,7 +38,7 @@ pub(crate) struct Play {
 }
 
 impl Play {
-    /// One command; answers what came of it.
+    /// Runs one command and returns its effects.
     pub(crate) fn command(&mut self, text: &str) -> String {
         let (verb, rest) = text.split_once(' ').unwrap_or((text, ""));
         match verb {
@@ -71,7 +71,7 @@ impl Play {
         self.tell()
     }
 
-    /// P2 and P3 hold whatever was played: the state's own check.
+    /// Runs the state's invariant check, which covers duplicate names and overcommitted nodes.
     pub(crate) fn check(&self) {
         self.cluster.state.check().unwrap();
     }
@@ -116,7 +116,7 @@ impl Play {
         }
     }
 
-    /// The living allocations that are meant: `all`, a node's, or those of a name.
+    /// Selects live allocations: `all`, by node or by name.
     fn meant(&self, what: &str) -> Vec<Arc<Allocation>> {
         let meant = |alloc: &&Arc<Allocation>| {
             let here = self.nodes.get(what) == Some(&alloc.node_id);
@@ -158,7 +158,7 @@ impl Play {
         });
     }
 
-    /// Client agents have done what they were told to stop.
+    /// Simulates client agents finishing the requested stops.
     fn stopped(&mut self) {
         let stopping = |alloc: &&Arc<Allocation>| alloc.terminal() && alloc.occupies();
         let stopping: Vec<_> = self.cluster.state.allocs().filter(stopping).cloned().collect();
@@ -228,8 +228,7 @@ impl Play {
         self.cluster.apply(Command::Operate { operation });
     }
 
-    /// Everything that follows at once: evaluations, those that wait for room, and what the leader does about
-    /// deployments.
+    /// Processes due and unblocked evaluations and deployment effects.
     fn settle(&mut self) {
         let blocked: Vec<Evaluation> = self
             .cluster
@@ -350,7 +349,7 @@ impl Play {
     }
 }
 
-/// A description without the id that another one has in every run.
+/// Strips the id from a description, because it differs between runs.
 fn words(description: &str) -> &str {
     description.split(" alloc ID ").next().unwrap_or(description)
 }

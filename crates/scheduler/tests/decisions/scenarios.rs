@@ -1,8 +1,7 @@
-//! Scenarios as text: a cluster, jobs and events, and what was decided. Each file cites what it comes from.
+//! Text scenarios with their expected decisions. Each file cites its source.
 //!
-//! A line that begins with `>` is a command, the lines after it are what came of it: `+` a new allocation, `-` one that
-//! is to stop, `~` one that went over to another version in place, `!` one whose status the servers changed, and what
-//! became of deployments and evaluations.
+//! A line starting with `>` is a command, followed by its effects: `+` placed, `-` stopped, `~` updated in place, `!`
+//! status changed by the servers, and changes to deployments and evaluations.
 
 use crate::play::Play;
 
@@ -20,7 +19,7 @@ scenarios! {
     rescheduling, rolling, spreads, system,
 }
 
-/// Plays every scenario of a file: they are parted by lines that begin with `##` and name them.
+/// Runs every scenario in a file. Each starts with a `##` title line.
 fn check(text: &str) {
     let mut wrong = Vec::new();
     for scenario in text.split("\n## ").skip(1) {

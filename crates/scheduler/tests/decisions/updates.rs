@@ -1,4 +1,4 @@
-//! Which changes of a running job the original makes in place, which it makes one by one, and what it counts where.
+//! Compares in-place and destructive updates with Nomad's recorded plan annotations.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 
 const CASES: &str = include_str!("../../../../tests/vectors/jobdiff.json");
 
-/// Cases in which ours is another answer, and why.
+/// Cases in which Drover differs, with the reason.
 const DIFFERENT: [(&str, &str); 2] = [
     ("update canary more than count", "one placement more is counted there than is made"),
     ("sysbatch constraint away", "the count there falls below zero"),
@@ -29,7 +29,7 @@ fn recorded(case: &Value) -> Counts {
 }
 
 #[test]
-fn changes_are_made_as_the_original_makes_them() {
+fn update_annotations_match_nomad() {
     let cases: Vec<Value> = serde_json::from_str(CASES).expect("the vectors are JSON");
     let mut bad = Vec::new();
     let mut looked_at = 0;

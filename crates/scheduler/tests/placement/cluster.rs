@@ -51,7 +51,7 @@ impl Cluster {
         self.apply(Command::Operate { operation });
     }
 
-    /// Registers a job; answers its evaluation.
+    /// Registers a job and returns its evaluation.
     pub(crate) fn register(&mut self, job: &Job) -> Evaluation {
         let eval = Evaluation {
             id: EvalId(self.mint()),
@@ -95,7 +95,7 @@ impl Cluster {
         );
     }
 
-    /// What a plan of the job would say of groups that find no place.
+    /// Plans a job and returns the metrics of groups that cannot be placed.
     pub(crate) fn plan(&mut self, job: &Job) -> ByGroup<Box<AllocMetric>> {
         let before = self.state.clone();
         let eval = self.register(job);
@@ -104,7 +104,7 @@ impl Cluster {
         failed
     }
 
-    /// Places so many allocations of the job's first group; the scores are those seen at the first.
+    /// Places allocations of the job's first group. The scores are those of the first placement.
     pub(crate) fn place(
         &self,
         job: &Job,

@@ -1,4 +1,4 @@
-//! Every case of `constraint.json`: recorded answers of a plan for a node with what the case says.
+//! Checks constraints against Nomad's recorded results in `constraint.json`.
 
 use model::Node;
 use model::job::Constraint;
@@ -8,7 +8,7 @@ use crate::cluster::Cluster;
 use crate::resources::{self, job};
 use crate::vectors;
 
-/// The name under which a case's left value stands in the node's metadata.
+/// The node metadata key for a case's left operand.
 const LEFT: &str = "left";
 
 /// Cases that registration refuses: no node ever sees them.
@@ -46,7 +46,7 @@ fn eligible(case: &Value) -> bool {
 }
 
 #[test]
-fn every_recorded_case() {
+fn constraints_match_recordings() {
     let cases = vectors(include_str!("../../../../tests/vectors/constraint.json"));
     let read = cases.iter().filter(|case| !refused(case));
     let wrong: Vec<String> =

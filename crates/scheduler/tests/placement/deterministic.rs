@@ -1,4 +1,4 @@
-//! The same question has the same answer, to the byte.
+//! Equal inputs give byte-identical plans.
 
 use model::codec::encode;
 

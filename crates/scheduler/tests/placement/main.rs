@@ -1,4 +1,4 @@
-//! Placement: the recorded cases, a brute-force oracle, and the same answer to the same question.
+//! Placement tests: recorded cases, a brute-force oracle and determinism.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod cluster;

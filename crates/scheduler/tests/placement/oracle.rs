@@ -1,5 +1,5 @@
-//! A brute-force oracle: it looks at every node for every placement, counts everything anew, and has to agree on who is
-//! feasible, what fits and what the best score is, on a thousand random small clusters.
+//! Compares the stack with a brute-force oracle that recomputes every node for every placement. They must agree on
+//! feasibility, fit and best score on a thousand small random clusters.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use scheduler::stack::{PlacementHints, Stack};
 
 use crate::cluster::{Cluster, driver, seed};
 
-/// Numbers that are the same at every run.
+/// A deterministic random number generator.
 pub(crate) struct Dice(pub(crate) u64);
 
 impl Dice {
@@ -262,7 +262,7 @@ fn random_cluster(dice: &mut Dice) -> Cluster {
 }
 
 #[test]
-fn a_thousand_random_clusters() {
+fn stack_agrees_with_oracle_on_random_clusters() {
     let mut dice = Dice(42);
     let (mut placed, mut refused) = (0, 0);
     for round in 0..1000 {

@@ -1,4 +1,4 @@
-//! Less important work makes way where the scheduler's configuration lets it, and nowhere else.
+//! Preemption evicts lower-priority allocations, but only when it is enabled.
 
 use model::Job;
 use model::job::{NetworkAsk, PortAsk};
@@ -31,7 +31,7 @@ fn preempted(cluster: &mut Cluster, job: &Job) -> Result<Vec<String>, Refused> {
 }
 
 #[test]
-fn the_least_important_first_and_only_what_is_needed() {
+fn evicts_lowest_priority_and_only_what_is_needed() {
     let take = |cpu, priority| preempted(&mut cluster(true), &important(cpu, priority));
     assert_eq!(take(100, 70), Ok(vec![]), "there is room");
     assert_eq!(take(300, 70), Ok(vec!["a".into()]));
@@ -41,12 +41,12 @@ fn the_least_important_first_and_only_what_is_needed() {
 }
 
 #[test]
-fn nothing_makes_way_where_that_is_switched_off() {
+fn disabled_preemption_evicts_nothing() {
     assert_eq!(preempted(&mut cluster(false), &important(300, 70)), Err(Refused::Exhausted));
 }
 
 #[test]
-fn whoever_holds_the_port_makes_way() {
+fn holder_of_a_static_port_is_evicted() {
     let with_port = |job: Job| {
         let mut job = job;
         let port = PortAsk { label: "http".into(), value: 80, ..PortAsk::default() };

@@ -1,4 +1,4 @@
-//! Every case of `placement.json`: what a recorded plan said of groups that found no place.
+//! Checks failure metrics against Nomad's recorded plans in `placement.json`.
 
 use std::collections::BTreeMap;
 
@@ -97,7 +97,7 @@ fn answer(case: &Value) -> Value {
     if failed.is_empty() { Value::Null } else { Value::Object(shown.collect()) }
 }
 
-/// Every key of the recording is there and equal; nothing is as good as empty.
+/// Every recorded key must match. A missing value equals an empty one.
 fn compare(want: &Value, got: &Value, at: &str, out: &mut Vec<String>) {
     let empty = |value: &Value| match value {
         Value::Null => true,
@@ -110,7 +110,7 @@ fn compare(want: &Value, got: &Value, at: &str, out: &mut Vec<String>) {
             for (key, value) in want {
                 compare(value, got.get(key).unwrap_or(&Value::Null), &format!("{at}.{key}"), out);
             }
-            // What was filtered or exhausted has to be all of it.
+            // Filter and exhaustion counts must have no extra keys.
             let counted = at.ends_with("Filtered") || at.ends_with("Exhausted");
             let more = got.keys().filter(|key| counted && !want.contains_key(*key));
             out.extend(more.map(|key| format!("{at}.{key}: not recorded")));
@@ -121,7 +121,7 @@ fn compare(want: &Value, got: &Value, at: &str, out: &mut Vec<String>) {
 }
 
 #[test]
-fn every_recorded_case() {
+fn failure_metrics_match_recordings() {
     let cases = vectors(include_str!("../../../../tests/vectors/placement.json"));
     let mut wrong = Vec::new();
     for case in &cases {

@@ -1,4 +1,4 @@
-//! What an allocation is given: cores, devices, memory beyond what it reserves; and which node is preferred.
+//! Assignment of cores, devices and oversubscribed memory, and node preferences.
 
 use model::id::NodeId;
 use model::job::{RequestedDevice, Resources, Spread};
@@ -97,7 +97,7 @@ fn devices_are_given_by_their_ids() {
 }
 
 #[test]
-fn memory_beyond_the_reserved_only_where_operators_allow_it() {
+fn memory_oversubscription_needs_to_be_enabled() {
     let mut greedy = job("greedy", 1, 10, 100);
     greedy.task_groups[0].tasks[0].resources.memory_max_mb = 1000;
     let max = |cluster: &mut Cluster| {
@@ -113,7 +113,7 @@ fn memory_beyond_the_reserved_only_where_operators_allow_it() {
 }
 
 #[test]
-fn the_algorithm_of_the_pool_before_that_of_the_cluster() {
+fn pool_algorithm_overrides_the_clusters() {
     let mut cluster = Cluster::new();
     for _ in 0..2 {
         cluster.add(Node { node_pool: "own".into(), ..node(1000, 1000) });
@@ -130,7 +130,7 @@ fn the_algorithm_of_the_pool_before_that_of_the_cluster() {
 }
 
 #[test]
-fn wishes_for_nodes() {
+fn hints_prefer_and_avoid_nodes() {
     let mut cluster = Cluster::new();
     let (big, small) = (cluster.add(node(4000, 4000)), cluster.add(node(1000, 1000)));
     let probe = job("probe", 1, 500, 500);
@@ -147,7 +147,7 @@ fn wishes_for_nodes() {
 }
 
 #[test]
-fn the_best_five_are_told_with_their_parts() {
+fn five_best_scores_are_reported_with_their_parts() {
     let mut cluster = Cluster::new();
     for rack in 0..8 {
         let mut node = node(1000 + 100 * rack, 4000);

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::vectors;
 
-/// What our code makes of a case, as the file tells it; `None` where it agrees.
+/// Describes how a result differs from the recording; `None` if it matches.
 fn difference(case: &Value) -> Option<String> {
     let text = |name: &str| case[name].as_str().unwrap_or_default();
     if let Some(pair) = case["compare"].as_array() {
@@ -37,7 +37,7 @@ fn difference(case: &Value) -> Option<String> {
 }
 
 #[test]
-fn every_case() {
+fn versions_match_recordings() {
     let cases = vectors(include_str!("../../../../tests/vectors/version.json"));
     let wrong: Vec<String> =
         cases.iter().filter_map(|case| Some(format!("{case}: {}", difference(case)?))).collect();
@@ -47,13 +47,13 @@ fn every_case() {
 #[test]
 fn prereleases_are_ordered_by_what_follows() {
     for (left, right, order) in [
-        // What ends first is older than a number and newer than a word.
+        // A shorter prerelease sorts before a number and after a word.
         ("1.0-a", "1.0-a.1", -1),
         ("1.0-a", "1.0-a.b", 1),
         ("1.0-a.b", "1.0-a", -1),
         ("1.0-2", "1.0-10", -1),
         ("1.0-10", "1.0-a", -1),
-        // With another number of parts nothing else counts.
+        // With different numbers of parts, the prerelease is ignored.
         ("1.0.0.0", "1.0.0-a", 0),
         ("1.0.0.0-a", "1.0.0.0-b", -1),
     ] {

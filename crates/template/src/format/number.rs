@@ -1,9 +1,9 @@
-//! Whole and floating point numbers.
+//! Formats integers and floats.
 
 use super::spec::Spec;
 use crate::limits::Buffer;
 
-/// Writes a whole number; false where the verb is none for it.
+/// Writes an integer. Returns false if the verb does not apply.
 pub(super) fn whole(number: i128, verb: char, spec: &Spec, out: &mut Buffer) -> Result<bool, String> {
     let size = number.unsigned_abs();
     let (digits, prefix) = match verb {
@@ -22,7 +22,7 @@ pub(super) fn whole(number: i128, verb: char, spec: &Spec, out: &mut Buffer) -> 
                 _ if spec.sharp && gotext::is_printed(letter) => format!("U+{size:04X} '{letter}'"),
                 _ => format!("U+{size:04X}"),
             };
-            // Zeros do not stand before characters.
+            // Characters are not zero-padded.
             spec.pad_plain(text.as_bytes(), out)?;
             return Ok(true);
         }
@@ -56,7 +56,7 @@ fn sign(negative: bool, spec: &Spec) -> &'static str {
     }
 }
 
-/// Writes a floating point number; false where the verb is none for it.
+/// Writes a float. Returns false if the verb does not apply.
 pub(super) fn float(number: f64, verb: char, spec: &Spec, out: &mut Buffer) -> Result<bool, String> {
     let size = number.abs();
     let digits = match verb {
@@ -95,7 +95,7 @@ fn scientific(text: &str) -> String {
     format!("{digits}e{sign}{:02}", power.abs())
 }
 
-/// With so many digits that count, without zeros at the end.
+/// Formats with `precision` significant digits and no trailing zeros.
 fn general(size: f64, precision: usize) -> String {
     let text = format!("{size:.*e}", precision - 1);
     let (digits, power) = text.split_once('e').unwrap_or((&text, "0"));
@@ -123,7 +123,7 @@ fn hexadecimal(size: f64) -> String {
     if size == 0.0 {
         power = 0;
     } else if power == -1023 {
-        // Below the smallest normal number, the first digit is found by shifting.
+        // Normalize a subnormal number.
         let shift = mantissa.leading_zeros() - (63 - DIGITS);
         mantissa = (mantissa << shift) & ((1 << DIGITS) - 1);
         power = -1022 - i64::from(shift);

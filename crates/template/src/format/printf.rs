@@ -1,4 +1,4 @@
-//! `printf`: a text with verbs that stand for values. Mistakes are told within the text, as Go does.
+//! Go's `printf`. As in Go, format errors appear in the output.
 
 use super::spec::Spec;
 use super::value;
@@ -7,9 +7,8 @@ use crate::limits::Buffer;
 use crate::value::{Text, Value};
 
 /// The greatest width and precision.
-const WIDE_MOST: usize = 1_000_000;
+const WIDE_MAX: usize = 1_000_000;
 
-/// The text that a format makes of the values.
 pub(crate) fn printf(format: &Text, values: &[Value]) -> Outcome {
     let format = format.chars();
     let mut printer = Printer { values, next: 0, reordered: false, sound: true, out: Buffer::default() };
@@ -25,17 +24,17 @@ pub(crate) fn printf(format: &Text, values: &[Value]) -> Outcome {
 
 struct Printer<'v> {
     values: &'v [Value],
-    /// The value that the next verb stands for.
+    /// Index of the next argument.
     next: usize,
-    /// Whether a verb named its value.
+    /// A verb used an explicit argument index.
     reordered: bool,
-    /// Whether the name of the value made sense.
+    /// The explicit argument index was valid.
     sound: bool,
     out: Buffer,
 }
 
 impl Printer<'_> {
-    /// Writes what a verb stands for and tells what is left of the format.
+    /// Formats one verb and returns the rest of the format.
     fn verb<'f>(&mut self, mut rest: &'f str) -> Result<&'f str, String> {
         let mut spec = Spec::default();
         self.sound = true;
@@ -80,7 +79,7 @@ impl Printer<'_> {
         Ok(&rest[verb.len_utf8()..])
     }
 
-    /// The value that the verb names, as `[2]` does.
+    /// Parses an argument index such as `[2]`.
     fn chosen<'f>(&mut self, rest: &'f str) -> &'f str {
         let Some(inner) = rest.strip_prefix('[') else {
             return rest;
@@ -107,7 +106,7 @@ impl Printer<'_> {
         let Some(after) = rest.strip_prefix('*') else {
             let after = rest.trim_start_matches(|digit: char| digit.is_ascii_digit());
             let digits = &rest[..rest.len() - after.len()];
-            let number = digits.parse().ok().filter(|number| *number <= WIDE_MOST);
+            let number = digits.parse().ok().filter(|number| *number <= WIDE_MAX);
             if number.is_none() && !digits.is_empty() {
                 self.out.push(problem)?;
             }
@@ -116,7 +115,7 @@ impl Printer<'_> {
         let value = self.values.get(self.next).and_then(Value::as_whole);
         self.next += 1;
         let size = value.and_then(|value| usize::try_from(value.unsigned_abs()).ok());
-        match (value, size.filter(|size| *size <= WIDE_MOST), left) {
+        match (value, size.filter(|size| *size <= WIDE_MAX), left) {
             (Some(0..), Some(size), _) => Ok((Some(size), after)),
             (Some(_), Some(size), Some(left)) => {
                 *left = true;
@@ -129,7 +128,7 @@ impl Printer<'_> {
         }
     }
 
-    /// Values that no verb stood for are told at the end.
+    /// Appends the error marker for unused arguments.
     fn left_over(&mut self) -> Result<(), String> {
         if self.reordered || self.next >= self.values.len() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! What stands between `%` and the verb, and the padding that it asks for.
+//! The flags, width and precision of a format verb.
 
 use crate::limits::Buffer;
 
@@ -18,12 +18,12 @@ pub(super) struct Spec {
     pub(super) precision: Option<usize>,
     /// `%+v`: with the names of fields.
     pub(super) names: bool,
-    /// `%#v`: as it would be written in a program.
+    /// `%#v`: Go syntax.
     pub(super) syntax: bool,
 }
 
 impl Spec {
-    /// Writes a text at least as wide as asked for.
+    /// Writes bytes padded to the width.
     pub(super) fn pad(&self, bytes: &[u8], out: &mut Buffer) -> Result<(), String> {
         let length = String::from_utf8_lossy(bytes).chars().count();
         let missing = self.width.unwrap_or(0).saturating_sub(length);
@@ -35,7 +35,7 @@ impl Spec {
         out.push(bytes)
     }
 
-    /// The same, never with zeros.
+    /// Like `pad`, but never pads with zeros.
     pub(super) fn pad_plain(&self, bytes: &[u8], out: &mut Buffer) -> Result<(), String> {
         Self { zero: false, ..self.clone() }.pad(bytes, out)
     }

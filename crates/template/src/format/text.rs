@@ -1,4 +1,4 @@
-//! Texts: as they are, in quotes or as hexadecimal digits.
+//! Formats strings: plain, quoted or hexadecimal.
 
 use super::spec::Spec;
 use crate::limits::Buffer;

@@ -1,4 +1,4 @@
-//! Any value by any verb; what does not fit together is told within the text.
+//! Formats any value with any verb. A mismatch produces Go's error marker in the output.
 
 use super::spec::Spec;
 use super::{number, text};
@@ -7,7 +7,6 @@ use crate::value::{List, Map, MapKind, Record, Value};
 
 type Written = Result<(), String>;
 
-/// Writes a value.
 pub(super) fn write(value: &Value, verb: char, spec: &Spec, out: &mut Buffer) -> Written {
     match verb {
         'T' => spec.pad(value.type_name().as_bytes(), out),
@@ -16,7 +15,7 @@ pub(super) fn write(value: &Value, verb: char, spec: &Spec, out: &mut Buffer) ->
     }
 }
 
-/// Writes a value that is perhaps within others.
+/// Writes a value at a nesting depth.
 fn inner(value: &Value, verb: char, spec: &Spec, out: &mut Buffer, depth: usize) -> Written {
     limits::depth(depth)?;
     let fits = match value {

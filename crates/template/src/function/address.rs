@@ -1,13 +1,13 @@
 //! `sockaddr`: addresses of this machine, for the expressions that templates use most.
 
 use super::Kind::Text;
-use super::{Function, Outcome, World, function, string};
+use super::{Function, Outcome, RenderContext, function, string};
 use crate::source::Address;
 use crate::value::Value;
 
 pub(super) const TABLE: &[Function] = &[function("sockaddr", &[Text], sockaddr)];
 
-fn sockaddr(given: &[Value], world: &mut World<'_>) -> Outcome {
+fn sockaddr(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     let written = string(given, 0);
     let wanted = match written.split_whitespace().collect::<Vec<_>>().as_slice() {
         ["GetPrivateIP"] => Address::Private,
@@ -15,10 +15,10 @@ fn sockaddr(given: &[Value], world: &mut World<'_>) -> Outcome {
         ["GetInterfaceIP", name] => Address::Interface(name.trim_matches(['"', '`'])),
         _ => {
             return Err(format!(
-                "{} is not offered: only GetPrivateIP, GetPublicIP and GetInterfaceIP \"name\" are",
+                "{} is not supported: only GetPrivateIP, GetPublicIP and GetInterfaceIP \"name\" are",
                 gotext::quote(&written)
             ));
         }
     };
-    Ok(Value::text(world.source.and_then(|source| source.address(wanted)).unwrap_or_default()))
+    Ok(Value::text(context.source.and_then(|source| source.address(wanted)).unwrap_or_default()))
 }

@@ -1,12 +1,12 @@
-//! Go's own functions, but for comparisons and escapes.
+//! Go's built-in functions, except comparisons and escapes.
 
 use super::Kind::{Any, Text as AText};
-use super::{Function, Outcome, World, function, text, variadic};
+use super::{Function, Outcome, RenderContext, function, text, variadic};
 use crate::format;
 use crate::value::{List, MapKind, Value};
 
 pub(super) const TABLE: &[Function] = &[
-    // Both are decided where arguments are evaluated, because they look no further than they must.
+    // `and` and `or` short-circuit, so `run/call.rs` evaluates them.
     variadic("and", &[Any], Any, |given, _| Ok(given[0].clone())),
     variadic("or", &[Any], Any, |given, _| Ok(given[0].clone())),
     function("not", &[Any], |given, _| Ok(Value::Bool(!given[0].truth()))),
@@ -24,7 +24,7 @@ pub(super) fn count(count: usize) -> Value {
     Value::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-fn len(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn len(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     match &given[0] {
         Value::Text(text) => Ok(count(text.bytes().len())),
         Value::List(list) => Ok(count(list.items.len())),
@@ -47,7 +47,7 @@ fn position(index: &Value, length: usize) -> Result<usize, String> {
     }
 }
 
-fn index(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn index(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut value = given[0].clone();
     if value.is_nothing() {
         return Err("index of untyped nil".to_owned());
@@ -74,7 +74,7 @@ fn index(given: &[Value], _: &mut World<'_>) -> Outcome {
     Ok(value)
 }
 
-fn slice(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn slice(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let (item, indexes) = (&given[0], &given[1..]);
     let length = match item {
         Value::Text(text) if indexes.len() < 3 => text.bytes().len(),
@@ -107,8 +107,8 @@ fn slice(given: &[Value], _: &mut World<'_>) -> Outcome {
     })
 }
 
-/// No value of a template is a function.
-fn call(given: &[Value], _: &mut World<'_>) -> Outcome {
+/// Always fails, because template values are never functions.
+fn call(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let first = &given[0];
     if first.is_nothing() {
         return Err("call of nil".to_owned());

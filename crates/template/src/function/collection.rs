@@ -1,10 +1,10 @@
-//! Lists and maps: what is in them, how they are joined and taken apart.
+//! List and map functions: membership, merging and splitting.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::Kind::{Any, List as AList, Map as AMap, Text};
-use super::{Function, Outcome, World, function, insert, items, map, string, variadic};
+use super::{Function, Outcome, RenderContext, function, insert, items, map, string, variadic};
 use crate::format;
 use crate::limits;
 use crate::value::{MapKind, Value};
@@ -35,7 +35,7 @@ pub(super) const TABLE: &[Function] = &[
     variadic("mergeMapWithOverride", &[AMap, AMap], Any, |given, _| merged(&given[0], &given[1], true, 0)),
 ];
 
-/// Whether a list has an item, or a text a part.
+/// Whether a list contains an item or a string contains a substring.
 pub(super) fn is_in(whole: &Value, part: &Value) -> bool {
     if let (Some(whole), Some(part)) = (whole.as_text(), part.as_text()) {
         return whole.chars().contains(&*part.chars());
@@ -50,7 +50,7 @@ pub(super) fn is_in(whole: &Value, part: &Value) -> bool {
     })
 }
 
-fn count(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn count(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let number = |value: &Value| match (value.as_whole(), value.as_text()) {
         (Some(number), _) => Ok(number),
         (None, Some(text)) => {
@@ -67,7 +67,7 @@ fn count(given: &[Value], _: &mut World<'_>) -> Outcome {
     }
 }
 
-fn split_to_map(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn split_to_map(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let between = string(given, 1);
     let pairs = super::text::split(&string(given, 0), &string(given, 2)).into_iter().map(|pair| {
         let (key, value) = pair.split_once(&between).unwrap_or((&pair, ""));
@@ -77,7 +77,7 @@ fn split_to_map(given: &[Value], _: &mut World<'_>) -> Outcome {
 }
 
 /// The pairs that `ls` and `tree` give, as maps within maps.
-fn explode(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn explode(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let pairs = items(&given[0]).iter().filter_map(|item| match item {
         Value::Record(pair) => Some((pair.get("Key")?.as_text()?.chars().into_owned(), pair.get("Value")?)),
         _ => None,
@@ -85,7 +85,7 @@ fn explode(given: &[Value], _: &mut World<'_>) -> Outcome {
     exploded(pairs.collect()).map_err(|problem| format!("explode: {problem}"))
 }
 
-/// Takes keys apart at their slashes.
+/// Splits keys at slashes into nested maps.
 fn exploded(pairs: Vec<(String, Value)>) -> Outcome {
     let root = Rc::new(crate::value::Map { entries: Default::default(), kind: MapKind::Any });
     for (key, value) in pairs {
@@ -119,7 +119,7 @@ fn exploded(pairs: Vec<(String, Value)>) -> Outcome {
     Ok(Value::Map(root))
 }
 
-/// Both maps in a new one. What both have is the first one's, or the second one's if that `overrides`.
+/// Merges two maps into a new one. On a conflict the first wins, or the second with `overrides`.
 pub(super) fn merged(first: &Value, second: &Value, overrides: bool, depth: usize) -> Outcome {
     limits::depth(depth)?;
     let (Some(left), Some(right)) = (map(first), map(second)) else {
@@ -131,7 +131,7 @@ pub(super) fn merged(first: &Value, second: &Value, overrides: bool, depth: usiz
             Some(known @ Value::Map(_)) if matches!(value, Value::Map(_)) => {
                 merged(known, &value, overrides, depth + 1)?
             }
-            // An empty value gives way, and never takes the place of another.
+            // An empty value never replaces another and is always replaced.
             Some(known) if (known.truth() && !overrides) || !value.truth() => known.clone(),
             _ => value,
         };

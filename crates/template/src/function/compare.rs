@@ -1,9 +1,9 @@
-//! Comparisons: numbers of one kind, texts, truths.
+//! Comparison functions for numbers, strings and booleans.
 
 use std::cmp::Ordering;
 
 use super::Kind::Any;
-use super::{Function, Outcome, World, function, variadic};
+use super::{Function, Outcome, RenderContext, function, variadic};
 use crate::format;
 use crate::value::Value;
 
@@ -16,7 +16,7 @@ pub(super) const TABLE: &[Function] = &[
     function("ge", &[Any, Any], |given, _| order(given, Ordering::is_ge)),
 ];
 
-fn eq(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn eq(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     if given.len() < 2 {
         return Err("missing argument for comparison".to_owned());
     }
@@ -73,7 +73,7 @@ fn integer(value: &Value) -> Option<i128> {
     }
 }
 
-/// Whether two values are the same through and through, types included.
+/// Deep equality, including types.
 pub(super) fn deep_equal(left: &Value, right: &Value) -> Result<bool, String> {
     Ok(format::syntax(left)? == format::syntax(right)?)
 }

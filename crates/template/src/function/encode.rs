@@ -24,7 +24,7 @@ pub(super) const TABLE: &[Function] = &[
 ];
 
 fn decode(engine: &impl Engine, name: &str, text: &crate::value::Text) -> Outcome {
-    // Line ends are ignored, as files have them.
+    // Ignore line breaks.
     let letters: Vec<u8> =
         text.bytes().iter().copied().filter(|byte| !matches!(byte, b'\r' | b'\n')).collect();
     match engine.decode(&letters) {
@@ -40,7 +40,7 @@ fn decode(engine: &impl Engine, name: &str, text: &crate::value::Text) -> Outcom
     }
 }
 
-/// A digest that only those can make who know the key (RFC 2104).
+/// HMAC as defined in RFC 2104.
 fn hmac(key: &[u8], message: &[u8]) -> Vec<u8> {
     const BLOCK: usize = 64;
     let mut padded = if key.len() > BLOCK { Sha256::digest(key).to_vec() } else { key.to_vec() };

@@ -1,7 +1,7 @@
-//! Texts within pages, scripts and addresses.
+//! Escapes strings for HTML, JavaScript and URLs.
 
 use super::Kind::Any;
-use super::{Function, Outcome, World, variadic};
+use super::{Function, Outcome, RenderContext, variadic};
 use crate::format;
 use crate::limits::Buffer;
 use crate::value::Value;
@@ -35,7 +35,7 @@ fn plain(letter: char, escaped: &mut Buffer) -> Result<(), String> {
     escaped.push(letter.encode_utf8(&mut [0; 4]))
 }
 
-fn html(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn html(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     mapped(given, |letter, escaped| match letter {
         '"' => escaped.push("&#34;"),
         '\'' => escaped.push("&#39;"),
@@ -47,7 +47,7 @@ fn html(given: &[Value], _: &mut World<'_>) -> Outcome {
     })
 }
 
-fn js(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn js(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     mapped(given, |letter, escaped| match letter {
         '\\' => escaped.push("\\\\"),
         '\'' => escaped.push("\\'"),
@@ -58,7 +58,7 @@ fn js(given: &[Value], _: &mut World<'_>) -> Outcome {
     })
 }
 
-fn urlquery(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn urlquery(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     mapped(given, |letter, escaped| match letter {
         ' ' => escaped.push("+"),
         'a'..='z' | 'A'..='Z' | '0'..='9' | '-' | '_' | '.' | '~' => plain(letter, escaped),

@@ -1,4 +1,4 @@
-//! Calculating. The last argument is the first operand, so that pipelines read well: `5 | subtract 2` is 3.
+//! Arithmetic. The last argument is the first operand, to suit pipelines: `5 | subtract 2` is 3.
 
 use super::Kind::Any;
 use super::{Function, Outcome, function};
@@ -50,7 +50,7 @@ fn calculate(name: &str, given: &[Value], whole: fn(i64, i64) -> i64, float: fn(
     Ok(Value::Float(float(first, operand(second)?)))
 }
 
-/// The number, whole or not.
+/// Converts an integer or float to `f64`.
 #[expect(clippy::cast_precision_loss, reason = "Go converts in the same way")]
 pub(super) fn real(value: &Value) -> Option<f64> {
     match value {

@@ -1,4 +1,4 @@
-//! From texts to truths, numbers and trees.
+//! Parses strings into booleans, numbers, JSON and YAML.
 
 mod yaml;
 
@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::num::IntErrorKind;
 
 use super::Kind::Text;
-use super::{Function, Outcome, World, function, string};
+use super::{Function, Outcome, RenderContext, function, string};
 use crate::value::{MapKind, Value};
 
 pub(super) const TABLE: &[Function] = &[
@@ -40,7 +40,7 @@ fn nothing() -> Value {
     Value::map(BTreeMap::new(), MapKind::Any)
 }
 
-fn parse_bool(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn parse_bool(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let text = string(given, 0);
     match text.as_str() {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Ok(Value::Bool(true)),
@@ -57,7 +57,7 @@ fn number(kind: &str, text: &str, error: &IntErrorKind) -> String {
     format!("parse{kind}: strconv.Parse{kind}: parsing {}: {what}", gotext::quote(text))
 }
 
-fn parse_float(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn parse_float(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let text = string(given, 0);
     if text.is_empty() {
         return Ok(Value::Float(0.0));
@@ -71,7 +71,7 @@ fn parse_float(given: &[Value], _: &mut World<'_>) -> Outcome {
     }
 }
 
-/// JSON as a tree, or Go's words for where it ends to be JSON.
+/// Parses JSON, with Go's error messages.
 pub(super) fn json(text: &str) -> Outcome {
     let error = match serde_json::from_str::<serde_json::Value>(text) {
         Ok(value) => return Ok(Value::from_json(&value)),

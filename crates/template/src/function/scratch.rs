@@ -1,4 +1,4 @@
-//! `scratch`: notes that a template makes for itself while it is rendered.
+//! `scratch`: a key-value store that lasts for one render.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ pub(super) const TABLE: &[Function] = &[function("scratch", &[], |_, _| Ok(Value
 /// Values by name.
 pub(crate) type Notes = BTreeMap<String, Value>;
 
-/// Calls a method of the notes.
+/// Calls a method of `scratch`.
 pub(crate) fn call(method: &str, given: &[Value], notes: &mut Notes) -> Outcome {
     let want = match method {
         "Key" | "Get" | "MapValues" => 1,

@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use sha2::{Digest, Sha256};
 
 use super::Kind::{Any, List as AList, Text};
-use super::{Function, Outcome, World, function, items, string, variadic, whole};
+use super::{Function, Outcome, RenderContext, function, items, string, variadic, whole};
 use crate::source::{Instance, Query};
 use crate::value::{MapKind, Value};
 
 pub(super) const TABLE: &[Function] = &[
     variadic("nomadService", &[Any], Any, nomad_service),
-    variadic("nomadServices", &[], Any, |_, world| {
-        services(world, "nomad.services", "*dependency.NomadServicesSnippet")
+    variadic("nomadServices", &[], Any, |_, context| {
+        services(context, "nomad.services", "*dependency.NomadServicesSnippet")
     }),
     variadic("service", &[Text], Text, service),
-    variadic("services", &[], Any, |_, world| {
-        services(world, "catalog.services", "*dependency.CatalogSnippet")
+    variadic("services", &[], Any, |_, context| {
+        services(context, "catalog.services", "*dependency.CatalogSnippet")
     }),
     function("byTag", &[AList], |given, _| Ok(grouped(&given[0], |instance| list_of(instance, "Tags")))),
     function("byPort", &[AList], |given, _| Ok(grouped(&given[0], |instance| list_of(instance, "Port")))),
@@ -27,7 +27,7 @@ pub(super) const TABLE: &[Function] = &[
     function("byKey", &[AList], by_key),
 ];
 
-impl World<'_> {
+impl RenderContext<'_> {
     fn instances(&mut self, name: &str) -> Option<Vec<Instance>> {
         let namespace = self.namespace.to_owned();
         self.asked.insert(Query::Service { namespace: namespace.clone(), name: name.to_owned() });
@@ -35,8 +35,8 @@ impl World<'_> {
     }
 }
 
-/// `nomadService "name"`, or `nomadService 2 "key" "name"` for the same two instances as long as they are there.
-fn nomad_service(given: &[Value], world: &mut World<'_>) -> Outcome {
+/// `nomadService "name"`, or `nomadService 2 "key" "name"` for a stable choice of two instances.
+fn nomad_service(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     let (count, key, at) = match given.len() {
         1 => (None, String::new(), 0),
         3 => (Some(whole(given, 0)), string(given, 1), 2),
@@ -47,14 +47,14 @@ fn nomad_service(given: &[Value], world: &mut World<'_>) -> Outcome {
     if name.is_empty() || name.contains(char::is_whitespace) {
         return Err(format!("nomad.service: invalid format: {}", gotext::quote(&written)));
     }
-    world.own_region(region)?;
-    let found = world.instances(name);
+    context.own_region(region)?;
+    let found = context.instances(name);
     if found.is_none() {
-        world.missing.insert(format!("nomad.service({name})"));
+        context.missing.insert(format!("nomad.service({name})"));
     }
     let mut instances = found.unwrap_or_default();
     if let Some(count) = count {
-        // Each key ranks the instances in an order of its own, which others coming and going do not change.
+        // Rendezvous hashing: each key has its own order, which is stable when instances come and go.
         instances.sort_by_cached_key(|instance| Sha256::digest(format!("{key}\0{}", instance.id)).to_vec());
         instances.truncate(usize::try_from(count).unwrap_or(0));
     }
@@ -80,7 +80,7 @@ fn nomad_record(instance: &Instance) -> Value {
 }
 
 /// `service "tag.name@datacenter|status,…"` as of Consul; without a status, healthy instances.
-fn service(given: &[Value], world: &mut World<'_>) -> Outcome {
+fn service(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     let written = string(given, 0);
     let (query, statuses) = match (written.split_once('|'), given.get(1)) {
         (Some((query, statuses)), _) => (query, statuses.to_owned()),
@@ -107,10 +107,10 @@ fn service(given: &[Value], world: &mut World<'_>) -> Outcome {
             gotext::quote(&written)
         ));
     }
-    let found = world.instances(name);
+    let found = context.instances(name);
     if found.is_none() {
         let tag = tag.map(|tag| format!("{tag}.")).unwrap_or_default();
-        world.missing.insert(format!("health.service({tag}{name}|{})", statuses.join(",")));
+        context.missing.insert(format!("health.service({tag}{name}|{})", statuses.join(",")));
     }
     let wanted = |instance: &&Instance| {
         (datacenter.is_empty() || instance.datacenter == datacenter)
@@ -145,12 +145,12 @@ fn consul_record(instance: &Instance) -> Value {
     )
 }
 
-fn services(world: &mut World<'_>, query: &str, of: &'static str) -> Outcome {
-    let namespace = world.namespace.to_owned();
-    world.asked.insert(Query::Services { namespace: namespace.clone() });
-    let found = world.source.and_then(|source| source.services(&namespace));
+fn services(context: &mut RenderContext<'_>, query: &str, of: &'static str) -> Outcome {
+    let namespace = context.namespace.to_owned();
+    context.asked.insert(Query::Services { namespace: namespace.clone() });
+    let found = context.source.and_then(|source| source.services(&namespace));
     if found.is_none() {
-        world.missing.insert(query.to_owned());
+        context.missing.insert(query.to_owned());
     }
     let listed = found.unwrap_or_default().into_iter();
     let record = |(name, tags): (String, Vec<String>)| {
@@ -159,7 +159,7 @@ fn services(world: &mut World<'_>, query: &str, of: &'static str) -> Outcome {
     Ok(Value::list(listed.map(record).collect()))
 }
 
-/// The items of a list by names that each of them has.
+/// Groups list items under each of their names.
 fn grouped(list: &Value, names: impl Fn(&Value) -> Vec<String>) -> Value {
     let mut groups: BTreeMap<String, Vec<Value>> = BTreeMap::new();
     for item in items(list) {
@@ -194,7 +194,7 @@ fn by_meta(instance: &Value, names: &str) -> String {
 }
 
 /// Pairs of `tree` by the first part of their key, then by the rest.
-fn by_key(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn by_key(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut groups: BTreeMap<String, BTreeMap<String, Value>> = BTreeMap::new();
     for item in items(&given[0]) {
         let Value::Record(pair) = item else { continue };

@@ -1,5 +1,5 @@
-//! The functions of the sprig library, each named `sprig_…`. Those that need chance or the host are not among them, as in
-//! consul-template.
+//! The sprig functions, prefixed with `sprig_`. As in consul-template, those that need randomness or the host are
+//! excluded.
 
 mod convert;
 mod dict;

@@ -1,10 +1,10 @@
-//! Texts: letters, parts, replacements.
+//! String functions: case, splitting and replacement.
 
 use gotext::regexp::Regex;
 
 use super::Kind::{Int, Text, Texts};
-use super::{Function, Outcome, World, function, items, string, text, whole};
-use crate::limits::{Buffer, PATTERN_STEPS, PATTERNS_MOST};
+use super::{Function, Outcome, RenderContext, function, items, string, text, whole};
+use crate::limits::{Buffer, PATTERN_STEPS, PATTERNS_MAX};
 use crate::value::Value;
 
 pub(super) const TABLE: &[Function] = &[
@@ -29,11 +29,11 @@ pub(super) const TABLE: &[Function] = &[
     function("replaceAll", &[Text, Text, Text], |given, _| {
         replace(&string(given, 2), &string(given, 0), &string(given, 1))
     }),
-    function("regexReplaceAll", &[Text, Text, Text], |given, world| {
-        regex_replace(&regex(&string(given, 0), world)?, &string(given, 2), &string(given, 1))
+    function("regexReplaceAll", &[Text, Text, Text], |given, context| {
+        regex_replace(&regex(&string(given, 0), context)?, &string(given, 2), &string(given, 1))
     }),
-    function("regexMatch", &[Text, Text], |given, world| {
-        Ok(Value::Bool(regex(&string(given, 0), world)?.is_match(&string(given, 1))))
+    function("regexMatch", &[Text, Text], |given, context| {
+        Ok(Value::Bool(regex(&string(given, 0), context)?.is_match(&string(given, 1))))
     }),
     function("split", &[Text, Text], |given, _| {
         Ok(Value::texts(split(&string(given, 0), &string(given, 1))))
@@ -42,7 +42,7 @@ pub(super) const TABLE: &[Function] = &[
     function("indent", &[Int, Text], indent),
 ];
 
-/// The letter that begins each word in upper case. `within` do not end a word that goes on behind them.
+/// Capitalizes each word. The characters in `within` do not split a word.
 pub(super) fn title(text: &str, within: &[char]) -> String {
     let mut titled = String::with_capacity(text.len());
     let is_word = |letter: char| letter.is_alphanumeric() || letter == '_';
@@ -58,7 +58,7 @@ pub(super) fn title(text: &str, within: &[char]) -> String {
     titled
 }
 
-/// Replaces a text wherever it stands; an empty one stands between all letters.
+/// Replaces all occurrences. An empty `old` matches between all characters.
 pub(super) fn replace(whole: &str, old: &str, new: &str) -> Outcome {
     let mut out = Buffer::default();
     for (at, part) in whole.split(old).enumerate() {
@@ -70,16 +70,16 @@ pub(super) fn replace(whole: &str, old: &str, new: &str) -> Outcome {
     Ok(Value::text(out.take()))
 }
 
-/// The compiled pattern; a mistake is told as Go's own library tells it.
-pub(super) fn regex(pattern: &str, world: &mut World<'_>) -> Result<Regex, String> {
-    if let Some(known) = world.patterns.get(pattern) {
+/// Compiles a pattern, with Go's error messages.
+pub(super) fn regex(pattern: &str, context: &mut RenderContext<'_>) -> Result<Regex, String> {
+    if let Some(known) = context.patterns.get(pattern) {
         return Ok(known.clone());
     }
-    world.steps = world.steps.saturating_add(PATTERN_STEPS);
+    context.steps = context.steps.saturating_add(PATTERN_STEPS);
     let compiled =
         gotext::regexp::compile(pattern).map_err(|problem| format!("error parsing regexp: {problem}"))?;
-    if world.patterns.len() < PATTERNS_MOST {
-        world.patterns.insert(pattern.to_owned(), compiled.clone());
+    if context.patterns.len() < PATTERNS_MAX {
+        context.patterns.insert(pattern.to_owned(), compiled.clone());
     }
     Ok(compiled)
 }
@@ -100,7 +100,7 @@ pub(super) fn regex_replace(pattern: &Regex, whole: &str, new: &str) -> Outcome 
     Ok(Value::text(out.take()))
 }
 
-/// The parts between marks; none where there is only space.
+/// Splits at a separator. A blank string gives no parts.
 pub(super) fn split(mark: &str, whole: &str) -> Vec<String> {
     let whole = whole.trim();
     if whole.is_empty() {
@@ -112,7 +112,7 @@ pub(super) fn split(mark: &str, whole: &str) -> Vec<String> {
     whole.split(mark).map(str::to_owned).collect()
 }
 
-fn join(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn join(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut out = Buffer::default();
     for (at, item) in items(&given[1]).iter().enumerate() {
         if at > 0 {
@@ -123,7 +123,7 @@ fn join(given: &[Value], _: &mut World<'_>) -> Outcome {
     Ok(Value::text(out.take()))
 }
 
-fn indent(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn indent(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let Ok(spaces) = usize::try_from(whole(given, 0)) else {
         return Err("indent value must be a positive integer".to_owned());
     };

@@ -1,18 +1,18 @@
-//! The time, written as an example shows: `2006-01-02` is a day in Go.
+//! Formats and parses times with Go layouts such as `2006-01-02`.
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
 use super::Kind::Any;
-use super::{Function, Outcome, World, string, variadic};
+use super::{Function, Outcome, RenderContext, string, variadic};
 use crate::value::Value;
 
 pub(super) const TABLE: &[Function] = &[variadic("timestamp", &[], Any, timestamp)];
 
 const RFC3339: &str = "2006-01-02T15:04:05Z07:00";
 
-/// What an example's parts stand for, longer ones first, in the terms of `strftime`.
+/// Layout elements and their `strftime` equivalents, longest first.
 const PARTS: [(&str, &str); 32] = [
     ("January", "%B"),
     ("Jan", "%b"),
@@ -48,8 +48,8 @@ const PARTS: [(&str, &str); 32] = [
     ("%", "%%"),
 ];
 
-fn timestamp(given: &[Value], world: &mut World<'_>) -> Outcome {
-    let now = world.source.map_or(Timestamp::UNIX_EPOCH, |source| source.now());
+fn timestamp(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
+    let now = context.source.map_or(Timestamp::UNIX_EPOCH, |source| source.now());
     match given.len() {
         0 => Ok(Value::text(written(now, RFC3339))),
         1 if string(given, 0) == "unix" => Ok(Value::text(now.as_second().to_string())),
@@ -58,7 +58,7 @@ fn timestamp(given: &[Value], world: &mut World<'_>) -> Outcome {
     }
 }
 
-/// An example in the terms of `strftime`.
+/// Converts a Go layout to a `strftime` format.
 fn pattern(example: &str) -> String {
     let mut pattern = String::new();
     let mut rest = example;
@@ -77,12 +77,12 @@ fn pattern(example: &str) -> String {
     pattern
 }
 
-/// A time in UTC as the example shows it.
+/// Formats a time in UTC with a Go layout.
 pub(super) fn written(time: Timestamp, example: &str) -> String {
     time.to_zoned(TimeZone::UTC).strftime(&pattern(example)).to_string()
 }
 
-/// The time that a text means, if it looks like the example. What the example lacks is zero.
+/// Parses a time with a Go layout. Omitted fields are zero.
 pub(super) fn read(text: &str, example: &str) -> Option<Timestamp> {
     let parsed = jiff::fmt::strtime::parse(pattern(example), text).ok()?;
     let date = parsed.to_datetime().or_else(|_| parsed.to_date().map(|date| date.at(0, 0, 0, 0)));
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_look_like_the_example() {
+    fn times_follow_go_layouts() {
         let time = Timestamp::from_second(1_136_214_245).unwrap();
         for example in
             [RFC3339, "Mon Jan _2 15:04:05 MST 2006", "02/01/06 3:04 PM", "Monday, 2 January 2006 100%"]

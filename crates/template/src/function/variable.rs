@@ -1,4 +1,4 @@
-//! Variables. What a template reads of them never appears in a message.
+//! The `nomadVar` functions. Variable values never appear in error messages.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -6,44 +6,44 @@ use std::rc::Rc;
 use jiff::Timestamp;
 
 use super::Kind::Text;
-use super::{Function, World, function, string, variadic};
+use super::{Function, RenderContext, function, string, variadic};
 use crate::source::{Query, Variable};
 use crate::value::{MapKind, Record, Value};
 
 pub(super) const TABLE: &[Function] = &[
-    function("nomadVar", &[Text], |given, world| {
-        let name = Name::read(&string(given, 0), "nomad.var.get", world)?;
+    function("nomadVar", &[Text], |given, context| {
+        let name = Name::read(&string(given, 0), "nomad.var.get", context)?;
         if name.path.is_empty() {
             return Ok(Value::map(BTreeMap::new(), MapKind::Any));
         }
-        let found = world.variable(&name.namespace, &name.path);
+        let found = context.variable(&name.namespace, &name.path);
         let Some(variable) = found.flatten() else {
-            world.lacks("nomad.var.block", &name);
+            context.lacks("nomad.var.block", &name);
             let about =
                 about(&Variable { path: name.path, namespace: name.namespace, ..Variable::default() });
             return Ok(Value::map(BTreeMap::new(), MapKind::Variable(about)));
         };
         Ok(items(&variable))
     }),
-    function("nomadVarExists", &[Text], |given, world| {
-        let name = Name::read(&string(given, 0), "nomad.var.get", world)?;
+    function("nomadVarExists", &[Text], |given, context| {
+        let name = Name::read(&string(given, 0), "nomad.var.get", context)?;
         if name.path.is_empty() {
             return Ok(Value::Bool(false));
         }
-        let found = world.variable(&name.namespace, &name.path);
+        let found = context.variable(&name.namespace, &name.path);
         if found.is_none() {
-            world.lacks("nomad.var.get", &name);
+            context.lacks("nomad.var.get", &name);
         }
         Ok(Value::Bool(found.flatten().is_some()))
     }),
-    variadic("nomadVarList", &[], Text, |given, world| {
-        list("nomadVarList", given, world).map(|(list, _)| list)
+    variadic("nomadVarList", &[], Text, |given, context| {
+        list("nomadVarList", given, context).map(|(list, _)| list)
     }),
-    variadic("nomadVarListSafe", &[], Text, |given, world| {
-        let (list, name) = list("nomadVarListSafe", given, world)?;
+    variadic("nomadVarListSafe", &[], Text, |given, context| {
+        let (list, name) = list("nomadVarListSafe", given, context)?;
         // An empty list counts as missing data.
         if !list.truth() {
-            world.lacks("nomad.var.list", &name);
+            context.lacks("nomad.var.list", &name);
         }
         Ok(list)
     }),
@@ -56,25 +56,25 @@ pub(super) struct Name {
 }
 
 impl Name {
-    fn read(written: &str, function: &str, world: &World<'_>) -> Result<Self, String> {
+    fn read(written: &str, function: &str, context: &RenderContext<'_>) -> Result<Self, String> {
         let (path, place) = written.split_once('@').unwrap_or((written, ""));
         let (namespace, region) = place.split_once('.').unwrap_or((place, ""));
         if path.contains(char::is_whitespace) || place.contains('@') {
             return Err(format!("{function}: invalid format: {}", gotext::quote(written)));
         }
-        world.own_region(region)?;
-        let namespace = if namespace.is_empty() { world.namespace } else { namespace };
+        context.own_region(region)?;
+        let namespace = if namespace.is_empty() { context.namespace } else { namespace };
         Ok(Self { namespace: namespace.to_owned(), path: path.trim_matches('/').to_owned() })
     }
 }
 
-impl World<'_> {
+impl RenderContext<'_> {
     /// A template reads only what is in the region of its task.
     pub(super) fn own_region(&self, region: &str) -> Result<(), String> {
         if region.is_empty() || region == self.region {
             return Ok(());
         }
-        Err(format!("data of another region ({region}) is not offered: this one is {}", self.region))
+        Err(format!("data of another region ({region}) is not supported: this one is {}", self.region))
     }
 
     /// A variable, `None` while there is no answer.
@@ -98,23 +98,23 @@ impl World<'_> {
     }
 }
 
-fn list(function: &str, given: &[Value], world: &mut World<'_>) -> Result<(Value, Name), String> {
+fn list(function: &str, given: &[Value], context: &mut RenderContext<'_>) -> Result<(Value, Name), String> {
     if given.len() > 1 {
         let shown = crate::format::shown(&Value::list(given.to_vec()))?;
         return Err(format!(
             "{function} takes either a single \"prefix\" parameter or none for all available variables; got: {shown}"
         ));
     }
-    let name = Name::read(&string(given, 0), "nomad.var.list", world)?;
-    let found = world.variables(&name.namespace, &name.path);
+    let name = Name::read(&string(given, 0), "nomad.var.list", context)?;
+    let found = context.variables(&name.namespace, &name.path);
     if found.is_none() {
-        world.lacks("nomad.var.list", &name);
+        context.lacks("nomad.var.list", &name);
     }
     let records = found.unwrap_or_default().iter().map(|variable| Value::Record(about(variable))).collect();
     Ok((Value::list(records), name))
 }
 
-/// What is known of a variable besides its items; printed as its path.
+/// A variable's metadata, which prints as its path.
 fn about(variable: &Variable) -> Rc<Record> {
     let whole = |index: u64| Value::Uint64(index);
     let time = |nanoseconds: i64| {
@@ -135,7 +135,7 @@ fn about(variable: &Variable) -> Rc<Record> {
     })
 }
 
-/// The items of a variable, each with what is known of the whole.
+/// A variable's items, each with the variable's metadata.
 fn items(variable: &Variable) -> Value {
     let about = about(variable);
     let item = |(key, value): (&String, &String)| {

@@ -1,9 +1,9 @@
-//! Functions whose data Drover does not have. Each says so by its name; none is silently empty.
+//! Functions that need Vault or Consul, or are disabled. Each returns an error instead of an empty result.
 
 use super::Kind::Any;
 use super::{Function, variadic};
 
-/// A function that says why it cannot be called.
+/// Declares functions that always fail with a message.
 macro_rules! refused {
     ($($name:literal: $why:expr),* $(,)?) => {
         &[$(variadic($name, &[], Any, |_, _| Err($why.to_owned()))),*]

@@ -1,4 +1,4 @@
-//! From trees to texts: JSON, YAML and TOML.
+//! Serializes values as JSON, YAML and TOML.
 
 mod json;
 mod toml;

@@ -1,4 +1,4 @@
-//! Functions get what they ask for, or the template is wrong.
+//! Calls functions, checking the number and types of their arguments.
 
 use super::{At, Ran, Run};
 use crate::function::{self, Function, Kind};
@@ -6,7 +6,7 @@ use crate::syntax::{Word, WordKind};
 use crate::value::Value;
 
 impl<'t> Run<'t, '_> {
-    /// Calls a function. `place` is where its own mistakes are told to be.
+    /// Calls a function. Its errors are attributed to `place`.
     pub(super) fn function(
         &mut self,
         name: &str,
@@ -35,17 +35,17 @@ impl<'t> Run<'t, '_> {
             given.push(self.fitting(value, kind)?);
         }
         self.step(Function::cost(&given))?;
-        if self.world.denied.iter().any(|denied| denied == name) {
+        if self.context.denied.iter().any(|denied| denied == name) {
             self.at = place;
             return self.fail(format!("error calling {name}: function is disabled"));
         }
-        (function.run)(&given, self.world).or_else(|problem| {
+        (function.run)(&given, self.context).or_else(|problem| {
             self.at = place;
             self.fail(format!("error calling {name}: {problem}"))
         })
     }
 
-    /// `and` and `or` look no further than they must.
+    /// Evaluates `and` or `or` with short-circuiting.
     fn decide(&mut self, until: bool, dot: &Value, words: &'t [Word], piped: Option<Value>) -> Ran<Value> {
         let mut last = Value::Missing;
         for word in words {

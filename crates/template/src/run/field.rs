@@ -5,7 +5,7 @@ use crate::function::scratch;
 use crate::syntax::Word;
 use crate::value::{MapKind, Value};
 
-/// What a method is given: the dot, the words behind it and what the pipeline gave before.
+/// A method's inputs: dot, its arguments and the piped value.
 type Arguments<'a, 't> = (&'a Value, &'t [Word], Option<Value>);
 
 impl<'t> Run<'t, '_> {
@@ -43,7 +43,7 @@ impl<'t> Run<'t, '_> {
         }
         given.extend(piped);
         self.at = At::Word(word);
-        method(receiver, name, &given, &mut self.world.scratch)
+        method(receiver, name, &given, &mut self.context.scratch)
             .or_else(|problem| self.fail(format!("error calling {name}: {problem}")))
     }
 
@@ -76,7 +76,7 @@ impl<'t> Run<'t, '_> {
         }
     }
 
-    /// What a map gives for a key that it lacks.
+    /// Handles a missing map key.
     fn lacking(&self, name: &str, value: Value) -> Ran<Value> {
         if self.strict {
             return self.fail(format!("map has no entry for key {}", gotext::quote(name)));
@@ -111,7 +111,7 @@ fn method(receiver: &Value, name: &str) -> Option<Method> {
     }
 }
 
-/// What is known of a variable besides its items; it goes before an item of the same name, as methods do in Go.
+/// Looks up a variable's metadata. Like a Go method, it takes precedence over an item of the same name.
 fn variable(items: &Value, about: &Value, name: &str) -> Option<Value> {
     let Value::Map(map) = items else {
         return None;

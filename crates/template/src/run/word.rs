@@ -1,11 +1,11 @@
-//! The value of a pipeline, of a command and of a word.
+//! Evaluates pipelines, commands and operands.
 
 use super::{At, Ran, Run};
 use crate::syntax::{Command, Pipe, Word, WordKind};
 use crate::value::Value;
 
 impl<'t> Run<'t, '_> {
-    /// The value of a pipeline, which goes into its variables, too.
+    /// Evaluates a pipeline and assigns its variables.
     pub(super) fn pipe(&mut self, pipe: &'t Pipe, dot: &Value) -> Ran<Value> {
         let value = self.ranged(pipe, dot)?;
         for name in &pipe.variables {
@@ -21,7 +21,7 @@ impl<'t> Run<'t, '_> {
         Ok(value)
     }
 
-    /// The value of a pipeline whose variables are not set by it: those of `range` get one item after the other.
+    /// Evaluates a pipeline without assigning its variables, which `range` sets per item.
     pub(super) fn ranged(&mut self, pipe: &'t Pipe, dot: &Value) -> Ran<Value> {
         self.at = At::Pipe(pipe);
         let mut last = None;
@@ -65,7 +65,7 @@ impl<'t> Run<'t, '_> {
         self.fail(format!("can't give argument to non-function {first}"))
     }
 
-    /// The value of a word that stands alone.
+    /// Evaluates an operand without arguments.
     pub(super) fn value(&mut self, word: &'t Word, dot: &Value) -> Ran<Value> {
         self.at = At::Word(word);
         match &word.kind {
@@ -91,7 +91,7 @@ impl<'t> Run<'t, '_> {
         }
     }
 
-    /// The value of fields: of the dot, of a variable or of what a word gives.
+    /// Evaluates a field chain on dot, a variable or another operand.
     fn reach(&mut self, word: &'t Word, dot: &Value, rest: &'t [Word], piped: Option<Value>) -> Ran<Value> {
         self.at = At::Word(word);
         let (receiver, names) = match &word.kind {

@@ -1,4 +1,4 @@
-//! Pipelines: what stands in an action besides its keyword.
+//! Parses the pipeline of an action.
 
 use super::literal;
 use super::node::{Command, Pipe, Word, WordKind};

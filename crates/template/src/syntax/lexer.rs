@@ -1,4 +1,4 @@
-//! Cuts a template into tokens. Trim markers are applied, comments are gone.
+//! Splits a template into tokens, applying trim markers and dropping comments.
 
 use super::token::{Kind, Token};
 
@@ -6,7 +6,7 @@ const KEYWORDS: [&str; 10] =
     ["block", "break", "continue", "define", "else", "end", "if", "range", "template", "with"];
 const COMMENT: (&str, &str) = ("/*", "*/");
 
-/// The tokens of a template. The last one is [`Kind::End`] or [`Kind::Error`]; messages live in `messages`.
+/// Returns the tokens, ending in [`Kind::End`] or [`Kind::Error`], and the error's message.
 pub(super) fn tokens<'s>(text: &'s str, delimiters: (&'s str, &'s str)) -> (Vec<Token<'s>>, Option<String>) {
     let mut lexer = Lexer { text, delimiters, at: 0, line: 1, tokens: Vec::new() };
     let problem = lexer.run().err();
@@ -83,7 +83,7 @@ impl<'s> Lexer<'s> {
         }
     }
 
-    /// The length of the right delimiter that stands here, and of the trim marker in it.
+    /// The lengths of the right delimiter at this position and of its trim marker.
     fn right_delimiter(&self) -> Option<(usize, usize)> {
         let rest = self.rest();
         if rest.starts_with(self.delimiters.1) {
@@ -190,7 +190,7 @@ impl<'s> Lexer<'s> {
         Err(problem.to_owned())
     }
 
-    /// A word, or one that begins with `$` or `.`; what follows must end it.
+    /// Scans an identifier, variable or field, which must be followed by a terminator.
     fn name(&mut self, kind: Kind) -> Lexed {
         let rest = self.rest();
         let marked = usize::from(kind != Kind::Identifier);
@@ -232,7 +232,7 @@ impl<'s> Lexer<'s> {
     }
 }
 
-/// How far a number goes, and whether it is one.
+/// Returns a number's length and whether it is valid.
 fn scan_number(text: &str) -> (usize, bool) {
     let mut rest = text.strip_prefix(['+', '-']).unwrap_or(text);
     let mut digits = "0123456789_";
@@ -268,7 +268,7 @@ fn scan_number(text: &str) -> (usize, bool) {
     }
 }
 
-/// A character as Go's messages show one that is out of place.
+/// Formats an unexpected character as Go's errors do.
 fn code(letter: char) -> String {
     let number = u32::from(letter);
     if letter.is_control() { format!("U+{number:04X}") } else { format!("U+{number:04X} '{letter}'") }

@@ -1,8 +1,8 @@
-//! Numbers and texts as they are written in a template.
+//! Parses number and string literals.
 
 use crate::value::Value;
 
-/// What a text in double quotes or backquotes stands for; `None` where an escape is none of Go's.
+/// Decodes a quoted or raw string; `None` for an invalid escape.
 pub(super) fn unquote(written: &str) -> Option<Vec<u8>> {
     if let Some(raw) = written.strip_prefix('`') {
         return Some(raw.strip_suffix('`')?.replace('\r', "").into_bytes());
@@ -37,7 +37,7 @@ enum Letter {
     Character(char),
 }
 
-/// The first character of a text, or what an escape stands for, and the rest.
+/// Decodes the first character or escape and returns the rest.
 fn letter(text: &str, quote: char) -> Option<(Letter, &str)> {
     let mut letters = text.chars();
     let first = letters.next()?;
@@ -71,14 +71,14 @@ fn letter(text: &str, quote: char) -> Option<(Letter, &str)> {
     Some((Letter::Character(plain), rest))
 }
 
-/// The value of a number; `Err` says what is wrong with it in Go's words.
+/// Parses a number, with Go's error messages.
 pub(super) fn number(written: &str) -> Result<Value, String> {
     if written.starts_with('\'') {
         let code = character(written).ok_or_else(|| format!("malformed character constant: {written}"))?;
         return Ok(Value::Int(code));
     }
     if written.ends_with('i') {
-        return Err(format!("complex numbers such as {written} are not offered"));
+        return Err(format!("complex numbers such as {written} are not supported"));
     }
     let plain = written.replace('_', "");
     let (negative, digits) = match plain.strip_prefix('-') {
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_gos() {
+    fn numbers_parse_as_in_go() {
         for (written, shown) in [
             ("0x1.8p3", "Float(12.0)"),
             ("-0b11", "Int(-3)"),
@@ -144,7 +144,7 @@ mod tests {
         }
         for (written, problem) in [
             ("99999999999999999999", "integer overflow: \"99999999999999999999\""),
-            ("1i", "complex numbers such as 1i are not offered"),
+            ("1i", "complex numbers such as 1i are not supported"),
         ] {
             assert_eq!(number(written).unwrap_err(), problem);
         }

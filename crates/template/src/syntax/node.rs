@@ -28,9 +28,9 @@ pub(crate) struct Branch {
 #[derive(Debug)]
 pub(crate) struct Pipe {
     pub(crate) offset: usize,
-    /// With their `$`.
+    /// Names including the `$`.
     pub(crate) variables: Vec<String>,
-    /// Whether the variables are there already.
+    /// True for `=`, false for `:=`.
     pub(crate) assigns: bool,
     pub(crate) commands: Vec<Command>,
 }
@@ -52,7 +52,7 @@ pub(crate) struct Word {
 pub(crate) enum WordKind {
     Dot,
     Nil,
-    /// A constant, and how it is written.
+    /// A constant and its source text.
     Constant(Value, String),
     /// `.a.b`
     Field(Vec<String>),
@@ -60,7 +60,7 @@ pub(crate) enum WordKind {
     Variable(String, Vec<String>),
     Function(String),
     Pipe(Pipe),
-    /// Fields of what the word gives.
+    /// Field access on another operand's result.
     Chain(Box<Word>, Vec<String>),
 }
 

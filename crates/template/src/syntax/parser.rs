@@ -1,15 +1,15 @@
-//! From tokens to the tree. Mistakes are told in the order and the words in which Go finds them.
+//! Builds the syntax tree from tokens. Errors have Go's order and wording.
 
 use std::collections::BTreeMap;
 
-use super::Mistake;
+use super::SyntaxError;
 use super::lexer::tokens;
 use super::literal;
 use super::node::{Branch, Node};
 use super::token::{Kind, Token};
-use crate::limits::NESTING_MOST;
+use crate::limits::NESTING_MAX;
 
-/// The templates that a text defines, by name; the text itself has none.
+/// Templates by name. The top-level template has an empty name.
 pub(crate) type Definitions = BTreeMap<String, Vec<Node>>;
 
 /// What ends a list of nodes.
@@ -19,7 +19,7 @@ enum Stop {
     Else,
 }
 
-pub(super) type Parsed<T> = Result<T, Mistake>;
+pub(super) type Parsed<T> = Result<T, SyntaxError>;
 
 /// Reads a template. `is_function` says which functions there are.
 pub(crate) fn parse(
@@ -45,7 +45,7 @@ pub(crate) fn parse(
 pub(super) struct Parser<'p, 's> {
     tokens: &'p [Token<'s>],
     pub(super) at: usize,
-    /// What the last token says where it is a mistake.
+    /// The lexer's error message, if the last token is an error.
     problem: String,
     pub(super) is_function: &'p dyn Fn(&str) -> bool,
     pub(super) variables: Vec<String>,
@@ -79,14 +79,14 @@ impl<'s> Parser<'_, 's> {
 
     pub(super) fn fail<T>(&self, problem: String) -> Parsed<T> {
         let last = self.at.saturating_sub(1).min(self.tokens.len() - 1);
-        Err(Mistake { line: self.tokens[last].line, problem })
+        Err(SyntaxError { line: self.tokens[last].line, problem })
     }
 
     pub(super) fn unexpected<T>(&self, token: Token<'_>, context: &str) -> Parsed<T> {
         if token.kind == Kind::Error {
-            return Err(Mistake { line: token.line, problem: self.problem.clone() });
+            return Err(SyntaxError { line: token.line, problem: self.problem.clone() });
         }
-        Err(Mistake { line: token.line, problem: format!("unexpected {token} in {context}") })
+        Err(SyntaxError { line: token.line, problem: format!("unexpected {token} in {context}") })
     }
 
     fn expect(&mut self, kind: Kind, context: &str) -> Parsed<Token<'s>> {
@@ -96,8 +96,8 @@ impl<'s> Parser<'_, 's> {
 
     pub(super) fn nested<T>(&mut self, inner: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
         self.nesting += 1;
-        if self.nesting > NESTING_MOST {
-            return self.fail(format!("more than {NESTING_MOST} levels of nesting"));
+        if self.nesting > NESTING_MAX {
+            return self.fail(format!("more than {NESTING_MAX} levels of nesting"));
         }
         let inner = inner(self);
         self.nesting -= 1;
@@ -124,7 +124,7 @@ impl<'s> Parser<'_, 's> {
         self.define(String::new(), nodes)
     }
 
-    /// An empty definition gives way to another of its name.
+    /// Adds a definition. An empty one may be replaced.
     fn define(&mut self, name: String, nodes: Vec<Node>) -> Parsed<()> {
         let is_empty = |nodes: &[Node]| {
             nodes.iter().all(|node| matches!(node, Node::Text(text) if text.trim().is_empty()))
@@ -152,7 +152,7 @@ impl<'s> Parser<'_, 's> {
         self.define(name, nodes)
     }
 
-    /// A template's body, which sees no variable of what is around it.
+    /// Parses a template body in a fresh variable scope.
     fn apart(&mut self, context: &str) -> Parsed<Vec<Node>> {
         let variables = std::mem::replace(&mut self.variables, vec!["$".to_owned()]);
         let ranges = std::mem::take(&mut self.ranges);
@@ -247,7 +247,7 @@ impl<'s> Parser<'_, 's> {
         Ok(Branch { pipe, body, otherwise })
     }
 
-    /// What stands behind `else`; `else if` is one more branch with the same end.
+    /// Parses an `else` branch. `else if` shares the outer `end`.
     fn otherwise(&mut self, context: &str) -> Parsed<Vec<Node>> {
         let next = self.peek();
         if next.is_keyword(context) && context != "range" {

@@ -1,10 +1,10 @@
-//! The words that an action is made of.
+//! The tokens of a template.
 
 use std::fmt::{self, Display, Formatter};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// The template ends with a mistake; the token's text says which.
+    /// Lexing stopped at an error.
     Error,
     End,
     /// Text between actions.
@@ -40,9 +40,9 @@ pub(super) enum Kind {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Token<'s> {
     pub(super) kind: Kind,
-    /// Where it begins, in bytes.
+    /// Start position, in bytes.
     pub(super) offset: usize,
-    /// From 1.
+    /// One-based.
     pub(super) line: usize,
     pub(super) text: &'s str,
 }
@@ -53,7 +53,7 @@ impl Token<'_> {
     }
 }
 
-/// As messages show it.
+/// Formats a token for error messages.
 impl Display for Token<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self.kind {

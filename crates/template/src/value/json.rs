@@ -1,11 +1,11 @@
-//! JSON as values, in the two ways that Go's programs have it.
+//! Converts JSON to template values, as untyped data or as API structs.
 
 use std::rc::Rc;
 
 use super::{List, MapKind, Value};
 
 impl Value {
-    /// A text that was read as JSON: every number is a floating point number.
+    /// Converts untyped JSON, in which every number is a float.
     pub(crate) fn from_json(json: &serde_json::Value) -> Self {
         match json {
             serde_json::Value::Null => Self::Nil,
@@ -20,7 +20,7 @@ impl Value {
         }
     }
 
-    /// An answer of the API, of a type with this name; empty where it is not known.
+    /// Converts an API response. `name` is its Go type; it may be empty.
     pub(crate) fn from_answer(json: &serde_json::Value, name: &str) -> Self {
         match json {
             serde_json::Value::Null => Self::Null,

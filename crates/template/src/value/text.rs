@@ -1,4 +1,4 @@
-//! Texts as Go has them: bytes that are nearly always UTF-8.
+//! Go strings: bytes that are usually, but not always, UTF-8.
 
 use std::borrow::Cow;
 use std::fmt::{self, Debug, Formatter};
@@ -12,7 +12,7 @@ impl Text {
         &self.0
     }
 
-    /// As characters; what is none becomes a question mark.
+    /// Decodes as UTF-8, replacing invalid bytes.
     pub(crate) fn chars(&self) -> Cow<'_, str> {
         String::from_utf8_lossy(&self.0)
     }

@@ -1,4 +1,4 @@
-//! Templates that would take the machine's time, memory or stack end with a message, and broken ones never panic.
+//! Templates that exhaust time, memory or stack fail with an error, and malformed ones never panic.
 
 use serde_json::{Value, json};
 use template::{Template, render};
@@ -21,7 +21,7 @@ fn mistake(template: &str) -> String {
 }
 
 #[test]
-fn what_takes_too_much_ends() {
+fn resource_limits_stop_rendering() {
     for (template, problem) in [
         (
             r#"{{ define "r" }}{{ template "r" }}{{ end }}{{ template "r" }}"#,

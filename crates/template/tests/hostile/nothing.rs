@@ -1,4 +1,4 @@
-//! A source that knows nothing.
+//! A source without any data.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! YAML, read as Go's second library for it does: `yes` and `on` are true.
+//! Parses YAML as Go's yaml.v2 does: `yes` and `on` are true.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +10,8 @@ use crate::value::{MapKind, Value};
 
 type Read<T> = Result<T, String>;
 
-/// The most values that aliases may make of a document.
-const WEIGHT_MOST: usize = 1_000_000;
+/// Limit on the number of values after alias expansion.
+const WEIGHT_MAX: usize = 1_000_000;
 
 /// Reads the first document of a text.
 pub(super) fn read(text: &str) -> Read<Value> {
@@ -29,7 +29,7 @@ pub(super) fn read(text: &str) -> Read<Value> {
 
 struct Reader<'t> {
     events: Box<dyn Iterator<Item = Read<Event<'t>>> + 't>,
-    /// Values with how many they consist of.
+    /// Anchored values with their expanded sizes.
     anchors: BTreeMap<usize, (Value, usize)>,
     weight: usize,
 }
@@ -39,7 +39,7 @@ impl<'t> Reader<'t> {
         self.events.next().unwrap_or(Ok(Event::StreamEnd))
     }
 
-    /// A value and how many it consists of.
+    /// Parses a value and returns it with its expanded size.
     fn value(&mut self, event: Event<'t>, depth: usize) -> Read<(Value, usize)> {
         limits::depth(depth)?;
         let before = self.weight;
@@ -64,7 +64,7 @@ impl<'t> Reader<'t> {
             Event::MappingStart(anchor, _) => (self.mapping(depth)?, anchor),
             _ => return Err("did not find expected node content".to_owned()),
         };
-        if self.weight > WEIGHT_MOST {
+        if self.weight > WEIGHT_MAX {
             return Err("document contains excessive aliasing".to_owned());
         }
         let weight = self.weight - before;
@@ -119,7 +119,7 @@ fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Read<Value> {
     }
 }
 
-/// What a bare word means.
+/// Resolves the type of an unquoted scalar.
 pub(in crate::function) fn resolve(text: &str) -> Value {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return Value::Nil,

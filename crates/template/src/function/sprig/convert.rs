@@ -66,10 +66,10 @@ pub(super) const TABLE: &[Function] = &[
     function("sprig_toDate", &[Text, Text], |given, _| date(&string(given, 0), &string(given, 1))),
     function("sprig_mustToDate", &[Text, Text], |given, _| date(&string(given, 0), &string(given, 1))),
     function("sprig_duration", &[Any], |given, _| Ok(Value::text(duration(integer(&given[0]))))),
-    function("sprig_randInt", &[Int, Int], |_, _| Err("numbers by chance are not offered".to_owned())),
+    function("sprig_randInt", &[Int, Int], |_, _| Err("random numbers are not supported".to_owned())),
 ];
 
-/// A whole number, from whatever looks like one.
+/// Converts a value to an integer, leniently.
 pub(super) fn integer(value: &Value) -> i64 {
     match value {
         #[expect(clippy::cast_possible_truncation, reason = "the fraction is meant to go")]
@@ -102,7 +102,7 @@ fn kind(value: &Value) -> String {
     }
 }
 
-/// A copy whose maps can change without the others.
+/// A deep copy.
 fn copy(value: &Value) -> Outcome {
     match value {
         Value::Map(_) => {

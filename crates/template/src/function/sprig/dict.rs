@@ -1,10 +1,10 @@
-//! Maps: made of names and values in turn, read and changed in place.
+//! Sprig's dictionary functions.
 
 use std::collections::BTreeMap;
 
 use crate::function::Kind::{Any, Int, Map as AMap, Text};
 use crate::function::collection::merged;
-use crate::function::{Function, Outcome, World, function, insert, map, string, variadic, whole};
+use crate::function::{Function, Outcome, RenderContext, function, insert, map, string, variadic, whole};
 use crate::value::{MapKind, Value};
 
 pub(super) const TABLE: &[Function] = &[
@@ -56,7 +56,7 @@ pub(super) const TABLE: &[Function] = &[
     }),
 ];
 
-fn dict(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn dict(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut entries = BTreeMap::new();
     for pair in given.chunks(2) {
         let key = crate::format::shown(&pair[0])?;
@@ -84,8 +84,8 @@ fn merge(given: &[Value], overrides: bool) -> Outcome {
     Ok(given[0].clone())
 }
 
-/// A value deep within maps; the last two arguments are what is given otherwise, and the map.
-fn dig(given: &[Value], _: &mut World<'_>) -> Outcome {
+/// Looks up a nested key. The last two arguments are the default and the map.
+fn dig(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let [names @ .., default, first] = given else {
         return Err("dig needs at least three arguments".to_owned());
     };

@@ -1,4 +1,4 @@
-//! Encodings and digests; what needs chance is refused by name.
+//! Sprig's encodings and digests. Functions that need randomness return an error.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -9,7 +9,7 @@ use crate::function::Kind::{Any, Text};
 use crate::function::{Function, function, text, variadic};
 use crate::value::Value;
 
-const CHANCE: &str = "what is made by chance would change with every rendering; it is not offered";
+const CHANCE: &str = "random values are not supported: they would change on every render";
 
 pub(super) const TABLE: &[Function] = &[
     function("sprig_b64enc", &[Text], |given, _| Ok(Value::text(STANDARD.encode(text(given, 0).bytes())))),

@@ -1,15 +1,15 @@
-//! Lists: ends, parts, members.
+//! Sprig's list functions.
 
 use std::rc::Rc;
 
 use crate::format;
 use crate::function::Kind::{Any, Int, List as AList, Text};
 use crate::function::compare::deep_equal;
-use crate::function::{Function, Outcome, World, function, items, string, variadic, whole};
+use crate::function::{Function, Outcome, RenderContext, function, items, string, variadic, whole};
 use crate::limits::{self, Buffer};
 use crate::value::{List, Value};
 
-/// A function and its sibling that promises to fail aloud; here both do.
+/// Declares a function and its `must` variant. Both return errors here.
 macro_rules! both {
     ($($plain:literal $must:literal ($($kind:expr),*) $run:expr;)*) => {
         &[$(function($plain, &[$($kind),*], $run), function($must, &[$($kind),*], $run)),*]
@@ -88,7 +88,7 @@ fn has(wanted: &Value, items: &[Value]) -> Result<bool, String> {
     Ok(false)
 }
 
-fn unique(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn unique(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut seen = std::collections::BTreeSet::new();
     let mut kept = Vec::new();
     for item in items(&given[0]) {
@@ -99,7 +99,7 @@ fn unique(given: &[Value], _: &mut World<'_>) -> Outcome {
     Ok(Value::list(kept))
 }
 
-fn without(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn without(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut kept = Vec::new();
     for item in items(&given[0]) {
         if !has(item, &given[1..])? {
@@ -109,7 +109,7 @@ fn without(given: &[Value], _: &mut World<'_>) -> Outcome {
     Ok(Value::list(kept))
 }
 
-fn slice(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn slice(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let length = items(&given[0]).len();
     let border = |at: usize, default: usize| match given.get(at) {
         Some(_) => usize::try_from(whole(given, at)).ok().filter(|border| *border <= length),
@@ -121,7 +121,7 @@ fn slice(given: &[Value], _: &mut World<'_>) -> Outcome {
     }
 }
 
-/// The items as texts, without those that are nothing.
+/// Converts items to strings, skipping nil.
 fn texts(value: &Value) -> Result<Vec<String>, String> {
     match value {
         Value::List(list) => list.items.iter().filter(|item| !item.is_nothing()).map(format::shown).collect(),
@@ -130,7 +130,7 @@ fn texts(value: &Value) -> Result<Vec<String>, String> {
     }
 }
 
-fn join(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn join(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let mut out = Buffer::default();
     for (at, text) in texts(&given[1])?.into_iter().enumerate() {
         if at > 0 {

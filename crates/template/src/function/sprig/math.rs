@@ -1,8 +1,8 @@
-//! Numbers. Unlike consul-template's own functions, these take their operands in the order in which people say them.
+//! Sprig's arithmetic. Unlike consul-template's functions, these take operands in their natural order.
 
 use super::convert::{integer, real};
 use crate::function::Kind::{Any, Int};
-use crate::function::{Function, Outcome, World, function, variadic, whole};
+use crate::function::{Function, Outcome, RenderContext, function, variadic, whole};
 use crate::limits;
 use crate::value::Value;
 
@@ -62,7 +62,7 @@ fn steps(from: i64, to: i64, step: i64) -> Outcome {
     Ok(Value::list(numbers(from, to, step)?.into_iter().map(Value::Int).collect()))
 }
 
-/// Numbers from the first up to the second, which is left out.
+/// The half-open range from `from` to `to`.
 fn numbers(from: i64, to: i64, step: i64) -> Result<Vec<i64>, String> {
     let mut numbers = Vec::new();
     let mut at = from;
@@ -75,7 +75,7 @@ fn numbers(from: i64, to: i64, step: i64) -> Result<Vec<i64>, String> {
 }
 
 /// Numbers as the `seq` program prints them, the last one included.
-fn seq(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn seq(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let number = |at| whole(given, at);
     let (from, step, to) = match given.len() {
         1 => (1, if number(0) < 1 { -1 } else { 1 }, number(0)),

@@ -1,9 +1,9 @@
-//! Paths of files and addresses of pages.
+//! Sprig's path and URL functions.
 
 use std::collections::BTreeMap;
 
 use crate::function::Kind::{Map as AMap, Text};
-use crate::function::{Function, Outcome, World, function, map, string};
+use crate::function::{Function, Outcome, RenderContext, function, map, string};
 use crate::value::{MapKind, Value};
 
 pub(super) const TABLE: &[Function] = &[
@@ -38,7 +38,7 @@ fn extension(path: &str) -> String {
     name.rfind('.').map_or("", |at| &name[at..]).to_owned()
 }
 
-/// The shortest path to the same place.
+/// Normalizes a path, as Go's `path.Clean` does.
 fn clean(path: &str) -> String {
     let absolute = path.starts_with('/');
     let mut parts: Vec<&str> = Vec::new();
@@ -58,8 +58,8 @@ fn clean(path: &str) -> String {
     }
 }
 
-/// The parts of an address by name.
-fn parse(given: &[Value], _: &mut World<'_>) -> Outcome {
+/// Splits a URL into a map of its parts.
+fn parse(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let text = string(given, 0);
     let (rest, fragment) = text.split_once('#').unwrap_or((&text, ""));
     let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -86,7 +86,7 @@ fn parse(given: &[Value], _: &mut World<'_>) -> Outcome {
     Ok(Value::map(entries, MapKind::Any))
 }
 
-fn join(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn join(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let part = |name: &str, before: &str, after: &str| {
         let part = map(&given[0]).and_then(|map| map.get(name)).and_then(|value| value.as_text());
         let part =

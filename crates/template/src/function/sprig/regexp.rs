@@ -1,8 +1,8 @@
-//! Regular expressions. The plain names and those with `must` do the same: a bad pattern is told.
+//! Sprig's regular expression functions. Both the plain and the `must` variants report an invalid pattern.
 
 use crate::function::Kind::{Int, Text};
 use crate::function::text::{regex, regex_replace};
-use crate::function::{Function, Outcome, World, function, string, whole};
+use crate::function::{Function, Outcome, RenderContext, function, string, whole};
 use crate::value::Value;
 
 pub(super) const TABLE: &[Function] = &[
@@ -30,36 +30,40 @@ pub(super) const TABLE: &[Function] = &[
     }),
 ];
 
-fn is_match(given: &[Value], world: &mut World<'_>) -> Outcome {
-    Ok(Value::Bool(regex(&string(given, 0), world)?.is_match(&string(given, 1))))
+fn is_match(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
+    Ok(Value::Bool(regex(&string(given, 0), context)?.is_match(&string(given, 1))))
 }
 
-fn find(given: &[Value], world: &mut World<'_>) -> Outcome {
+fn find(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     let text = string(given, 1);
-    Ok(Value::text(regex(&string(given, 0), world)?.find(&text).map_or("", |found| found.as_str())))
+    Ok(Value::text(regex(&string(given, 0), context)?.find(&text).map_or("", |found| found.as_str())))
 }
 
-/// How many at most; a negative number means all.
+/// The match limit; a negative argument means no limit.
 fn most(given: &[Value]) -> usize {
     usize::try_from(whole(given, 2)).unwrap_or(usize::MAX)
 }
 
-fn find_all(given: &[Value], world: &mut World<'_>) -> Outcome {
+fn find_all(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     let text = string(given, 1);
-    let pattern = regex(&string(given, 0), world)?;
+    let pattern = regex(&string(given, 0), context)?;
     Ok(Value::texts(pattern.find_iter(&text).take(most(given)).map(|found| found.as_str())))
 }
 
-fn replace_all(given: &[Value], world: &mut World<'_>) -> Outcome {
-    regex_replace(&regex(&string(given, 0), world)?, &string(given, 1), &string(given, 2))
+fn replace_all(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
+    regex_replace(&regex(&string(given, 0), context)?, &string(given, 1), &string(given, 2))
 }
 
-fn replace_literal(given: &[Value], world: &mut World<'_>) -> Outcome {
-    regex_replace(&regex(&string(given, 0), world)?, &string(given, 1), &string(given, 2).replace('$', "$$"))
+fn replace_literal(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
+    regex_replace(
+        &regex(&string(given, 0), context)?,
+        &string(given, 1),
+        &string(given, 2).replace('$', "$$"),
+    )
 }
 
-fn split(given: &[Value], world: &mut World<'_>) -> Outcome {
+fn split(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     let text = string(given, 1);
-    let pattern = regex(&string(given, 0), world)?;
+    let pattern = regex(&string(given, 0), context)?;
     Ok(Value::texts(pattern.splitn(&text, most(given))))
 }

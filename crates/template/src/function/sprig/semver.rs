@@ -1,9 +1,9 @@
-//! Versions.
+//! Sprig's semantic version functions.
 
 use semver::{Version, VersionReq};
 
 use crate::function::Kind::Text;
-use crate::function::{Function, Outcome, World, function, string};
+use crate::function::{Function, Outcome, RenderContext, function, string};
 use crate::value::{Record, Value};
 
 pub(super) const TABLE: &[Function] = &[
@@ -29,7 +29,7 @@ pub(super) const TABLE: &[Function] = &[
     function("sprig_semverCompare", &[Text, Text], compare),
 ];
 
-/// Reads a version; `v1.2` will do.
+/// Parses a version, accepting short forms such as `v1.2`.
 fn version(text: &str) -> Result<Version, String> {
     let plain = text.trim_start_matches('v');
     let end = plain.find(['-', '+']).unwrap_or(plain.len());
@@ -39,10 +39,10 @@ fn version(text: &str) -> Result<Version, String> {
 }
 
 /// Whether a version meets one of the constraints between `||`.
-fn compare(given: &[Value], _: &mut World<'_>) -> Outcome {
+fn compare(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let (constraints, version) = (string(given, 0), version(&string(given, 1))?);
     for constraint in constraints.split("||") {
-        // Parts are parted by commas or by space; a bare version means exactly that one.
+        // Commas or spaces separate comparisons. A bare version means equality.
         let parts = constraint.replace(',', " ").replace("> ", ">").replace("< ", "<").replace("= ", "=");
         let parts = parts.split_whitespace().map(|part| {
             let part = part.replace(">v", ">").replace("=v", "=");

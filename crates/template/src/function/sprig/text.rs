@@ -1,4 +1,4 @@
-//! Texts: parts, margins, quotes.
+//! Sprig's substring, trimming and quoting functions.
 
 use crate::format;
 use crate::function::Kind::{Any, Int, Text};
@@ -103,7 +103,7 @@ fn indent(spaces: i64, text: &str, before: &str) -> Outcome {
     Ok(Value::text(out.take()))
 }
 
-/// The values that are something, with spaces between.
+/// Quotes the non-nil values and joins them with spaces.
 fn quoted(given: &[Value], quote: fn(&str) -> String) -> Outcome {
     let mut out = Buffer::default();
     for (at, value) in given.iter().filter(|value| !value.is_nothing()).enumerate() {

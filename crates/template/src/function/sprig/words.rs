@@ -1,4 +1,4 @@
-//! Texts as words: their shape, their beginnings, lines that they fill.
+//! Sprig's case conversion, abbreviation and wrapping functions.
 
 use crate::function::Kind::{Int, Text};
 use crate::function::{Function, function, string, whole};
@@ -66,7 +66,7 @@ fn capital(word: &str) -> String {
     letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
 }
 
-/// Puts words on lines of a width; `cuts` words that are longer.
+/// Wraps text at `width`. With `cuts`, longer words are split.
 fn wrapped(width: i64, end: &str, text: &str, cuts: bool) -> String {
     let width = usize::try_from(width).unwrap_or(1).max(1);
     let mut lines: Vec<String> = Vec::new();

@@ -4,12 +4,12 @@ use crate::function::Outcome;
 use crate::limits::{self, Buffer};
 use crate::value::{MapKind, Value};
 
-/// How it looks.
+/// JSON output options.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::function) struct Form {
-    /// On many lines, two spaces a level.
+    /// Indent by two spaces per level.
     pretty: bool,
-    /// With `<`, `>` and `&` spelled out, so that it can stand within a page.
+    /// Escape `<`, `>` and `&` for embedding in HTML.
     escaped: bool,
 }
 

@@ -27,7 +27,7 @@ fn is_table(value: &Value) -> bool {
     }
 }
 
-/// Plain values first, then what has headings.
+/// Writes plain values first, then subtables.
 fn table(value: &Value, path: &mut Vec<String>, out: &mut Buffer) -> Written {
     limits::depth(path.len())?;
     let Value::Map(map) = value else {

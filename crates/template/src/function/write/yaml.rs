@@ -1,4 +1,4 @@
-//! YAML as Go's second library for it writes it.
+//! Writes YAML as Go's yaml.v2 does.
 
 use crate::format;
 use crate::function::Outcome;
@@ -12,7 +12,7 @@ pub(super) fn write(value: &Value) -> Outcome {
     Ok(Value::text(text.strip_suffix(b"\n").unwrap_or(&text)))
 }
 
-/// Writes a value and the end of its line. `fresh` says that it may begin on the line where it stands.
+/// Writes a value and a newline. With `fresh`, the value may start on the current line.
 fn inner(value: &Value, out: &mut Buffer, indent: usize, depth: usize, fresh: bool) -> Result<(), String> {
     limits::depth(depth)?;
     let items: Vec<(Option<String>, Value)> = match value {
@@ -51,7 +51,7 @@ fn inner(value: &Value, out: &mut Buffer, indent: usize, depth: usize, fresh: bo
         if !is_group {
             out.push(" ")?;
         }
-        // Lists stand right below their key.
+        // Lists are not indented below their key.
         inner(&item, out, if is_list { indent } else { indent + 2 }, depth + 1, !is_group)?;
     }
     Ok(())
@@ -79,7 +79,7 @@ fn scalar(value: &Value, indent: usize) -> Result<String, String> {
     })
 }
 
-/// A text, in quotes where it would mean something else without.
+/// Formats a string, quoting it if necessary.
 fn text(text: &str, indent: usize) -> String {
     if text.contains('\n')
         && !text.starts_with([' ', '\n'])
@@ -104,7 +104,7 @@ fn text(text: &str, indent: usize) -> String {
     if is_plain(text) { format!("\"{text}\"") } else { format!("'{}'", text.replace('\'', "''")) }
 }
 
-/// Whether a text could stand without quotes, if it meant no number or truth.
+/// Whether the syntax allows the string unquoted, regardless of whether it would resolve to another type.
 fn is_plain(text: &str) -> bool {
     let marks =
         ['-', '?', ':', ',', '[', ']', '{', '}', '#', '&', '*', '!', '|', '>', '\'', '"', '%', '@', '`', ' '];
