@@ -1,7 +1,7 @@
-//! How a server finds its cluster: forms one with its peers, joins one that exists, or continues.
+//! Forms a cluster with the peers, joins an existing one, or resumes.
 //!
-//! A task of its own until the server stops. Afterwards it keeps the membership right: a server whose
-//! address or version changed says so to the leader, a learner asks to become a voter.
+//! The task runs until the server stops and keeps the membership current: it reports a changed address or version to
+//! the leader, and asks to be promoted while the server is a learner.
 
 pub(crate) mod address;
 pub(crate) mod formation;
@@ -14,22 +14,23 @@ use std::time::Duration;
 use openraft::error::{InitializeError, RaftError};
 
 use self::formation::Step;
-use crate::handle::Inner;
-use crate::known::Direct;
+use crate::inner::Inner;
+use crate::known_peers::Direct;
 use crate::leadership::member_of;
 use crate::member::Member;
 use crate::membership;
-use crate::network::client::{Method, call};
 use crate::network::frame::JoinReply;
+use crate::network::method::Method;
+use crate::network::peers::call;
 
-/// Between rounds while there is no cluster yet.
+/// Interval between rounds while there is no cluster.
 const FORMING: Duration = Duration::from_millis(150);
-/// The same for a server that forms a cluster alone: it has nobody to wait for.
+/// Interval for a single server, which waits for no peer.
 const ALONE: Duration = Duration::from_millis(5);
-/// Between looks at the membership afterwards.
+/// Interval between checks of the membership once the server is a member.
 const SETTLED: Duration = Duration::from_millis(500);
 const JOIN_LIMIT: Duration = Duration::from_secs(15);
-/// Leaders that are asked one after the other when each names another one.
+/// The most redirects from one supposed leader to the next.
 const MAX_REDIRECTS: usize = 4;
 
 /// Runs until it is aborted.
@@ -41,11 +42,11 @@ pub(crate) async fn run(inner: Arc<Inner>) {
     }
 }
 
-/// One look around; true when there is nothing to be done.
+/// Runs one round. Returns true if the membership needs no change.
 async fn step(inner: &Inner) -> bool {
     if inner.identity.has_left() {
         // Coming back by itself would undo the operator's removal.
-        if inner.may_complain(inner.me.id) {
+        if inner.may_log(inner.me.id) {
             tracing::warn!("this server was removed from its cluster; wipe its data directory to join again");
         }
         return false;
@@ -66,7 +67,7 @@ async fn step(inner: &Inner) -> bool {
         if !right {
             join(inner, leader).await;
         } else if let Some(leader) = leader_without(inner) {
-            tracing::info!(leader = leader.name, "the cluster went on without this server");
+            tracing::info!(leader = leader.name, "the cluster dropped this server; joining again");
             join(inner, Some(leader)).await;
         }
         return false;
@@ -90,7 +91,7 @@ async fn form_or_adopt(inner: &Inner) {
         .filter_map(|direct| direct.cluster)
         .collect();
     if clusters.len() > 1 {
-        if inner.may_complain(inner.me.id) {
+        if inner.may_log(inner.me.id) {
             tracing::error!(?clusters, "the seeds are of different clusters; this server joins none");
         }
         return;
@@ -108,8 +109,8 @@ async fn form_or_adopt(inner: &Inner) {
         Step::Wait => {}
         Step::Promise(set) => make_promise(inner, &set),
         Step::Form(set) => {
-            let cluster = crate::world::mint().to_string();
-            tracing::info!(cluster, servers = set.len(), "all have promised; starting the cluster");
+            let cluster = disk::host::mint().to_string();
+            tracing::info!(cluster, servers = set.len(), "all first members agree; starting the cluster");
             match inner.identity.adopt(&cluster, true) {
                 Ok(()) => initialize(inner).await,
                 Err(error) => (inner.options.fatal)(&error.to_string()),
@@ -129,8 +130,8 @@ fn make_promise(inner: &Inner, set: &[u64]) {
     let members: Option<Vec<Member>> = set.iter().map(|id| known.get(id).cloned()).collect();
     let Some(members) = members else { return };
     match inner.identity.make_promise(&members) {
-        Ok(true) => tracing::info!(?set, "promised the first members of the cluster"),
-        Ok(false) => tracing::error!(?set, "other members were promised before"),
+        Ok(true) => tracing::info!(?set, "agreed on the first members of the cluster"),
+        Ok(false) => tracing::error!(?set, "this server has already agreed on other first members"),
         Err(error) => (inner.options.fatal)(&error.to_string()),
     }
 }
@@ -147,9 +148,9 @@ async fn initialize(inner: &Inner) {
     }
 }
 
-/// Asks the leader to take this server as it is now. Tried again by the caller until it is so.
+/// Asks the leader to add or update this server. The caller retries.
 async fn join(inner: &Inner, leader: Option<Member>) {
-    let mut next = leader.or_else(|| leader_by_hearsay(inner));
+    let mut next = leader.or_else(|| reported_leader(inner));
     for _redirect in 0..MAX_REDIRECTS {
         let Some(leader) = next.take() else { return };
         let reply = if leader.id == inner.me.id {
@@ -165,7 +166,7 @@ async fn join(inner: &Inner, leader: Option<Member>) {
             Ok(JoinReply::NotLeader { leader: Some(other) }) if other.id != leader.id => next = Some(other),
             Ok(JoinReply::NotLeader { .. } | JoinReply::Busy) => {}
             Ok(JoinReply::Refused { why }) => {
-                if inner.may_complain(leader.id) {
+                if inner.may_log(leader.id) {
                     tracing::error!(leader = leader.name, why, "the leader refuses this server");
                 }
             }
@@ -174,7 +175,7 @@ async fn join(inner: &Inner, leader: Option<Member>) {
     }
 }
 
-/// A leader of this cluster that has no such member any more: this server was away, and was given up meanwhile.
+/// The leader of this cluster, if it dropped this server while it was away.
 fn leader_without(inner: &Inner) -> Option<Member> {
     let cluster = inner.identity.cluster_id()?;
     let direct = inner.known.all().into_iter().filter_map(|peer| peer.direct);
@@ -188,7 +189,7 @@ fn leader_without(inner: &Inner) -> Option<Member> {
 }
 
 /// The leader that others of this cluster named last.
-fn leader_by_hearsay(inner: &Inner) -> Option<Member> {
+fn reported_leader(inner: &Inner) -> Option<Member> {
     let cluster = inner.identity.cluster_id()?;
     let direct = inner.known.all().into_iter().filter_map(|peer| peer.direct);
     let ours = direct.filter(|direct| direct.is_fresh() && direct.cluster.as_ref() == Some(&cluster));

@@ -1,111 +1,34 @@
-//! What the server crate holds: one handle to propose, read, watch and list.
+//! The handle through which a server proposes, reads, watches and manages members.
 
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use disk::{host, lock};
 use model::injected_faults::{self, Bug};
 use proto::v1::raft_server::RaftServer;
 use state::{Envelope, State};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
-use tokio::time::Instant;
 
 use crate::bootstrap::greet;
-use crate::contact::Contact;
-use crate::election::Patience;
-use crate::identity::{Identity, RECOVERED};
-use crate::known::Known;
-use crate::leadership::{Leadership, leadership_of, members_of};
-use crate::lock::lock;
+use crate::identity::RECOVERED;
+use crate::inner::Inner;
+use crate::leadership::{Leadership, members_of};
 use crate::member::Member;
-use crate::membership::{self, MemberError};
+use crate::membership;
+use crate::membership::MemberError;
 use crate::network::MESSAGE_BYTES;
-use crate::network::client::Peers;
-use crate::network::service::RaftService;
-use crate::options::Options;
-use crate::proposer::{Committed, ProposeError, Proposer, is_leader};
-use crate::read::{ReadError, Reads};
-use crate::stats::{Started, Stats};
-use crate::store::ahead::Ahead;
-use crate::store::archive::SavedSnapshot;
-use crate::store::log::SavedVote;
-use crate::store::machine::Machine;
+use crate::proposal::{Committed, ProposeError};
+use crate::read::ReadError;
+use crate::service::RaftService;
+use crate::snapshot::archive::SavedSnapshot;
+use crate::stats::Stats;
 use crate::subscription::Subscription;
-use crate::thread::Thread;
-use crate::type_config::RaftCore;
-use crate::wal::Wal;
-use crate::world;
+use crate::type_config::is_leader;
 
-/// The same complaint about a peer is logged this often.
-const COMPLAIN_EVERY: Duration = Duration::from_secs(10);
 /// How long each part of a shutdown may take.
 const STOP_LIMIT: Duration = Duration::from_secs(3);
-
-/// Everything behind a [`Raft`].
-pub(crate) struct Inner {
-    pub(crate) options: Options,
-    pub(crate) identity: Arc<Identity>,
-    /// This server as the others are to know it.
-    pub(crate) me: Member,
-    pub(crate) core: RaftCore,
-    pub(crate) wal: Wal,
-    pub(crate) machine: Arc<Machine>,
-    pub(crate) peers: Arc<Peers>,
-    pub(crate) known: Known,
-    pub(crate) proposer: Proposer,
-    pub(crate) reads: Reads,
-    pub(crate) vote: SavedVote,
-    pub(crate) ahead: Arc<Ahead>,
-    pub(crate) leadership: watch::Receiver<Leadership>,
-    pub(crate) contact: Arc<Contact>,
-    pub(crate) patience: Patience,
-    /// This leader has fallen silent so that another can take over.
-    pub(crate) handing_over: AtomicBool,
-    /// Held while the membership changes.
-    pub(crate) change: tokio::sync::Mutex<()>,
-    pub(crate) started: Started,
-    pub(crate) stopping: Arc<AtomicBool>,
-    pub(crate) thread: Arc<Thread>,
-    pub(crate) tasks: Mutex<Vec<JoinHandle<()>>>,
-    pub(crate) complaints: Mutex<BTreeMap<u64, Instant>>,
-}
-
-impl Inner {
-    pub(crate) fn is_stopping(&self) -> bool {
-        self.stopping.load(Ordering::Acquire)
-    }
-
-    /// Who leads, as far as this server hears.
-    pub(crate) fn leader(&self) -> Option<Member> {
-        let missing = *self.patience.missing().borrow();
-        leadership_of(&self.core.metrics().borrow(), self.me.id, missing).leader
-    }
-
-    /// Has a task ended with this server.
-    pub(crate) fn until_stop(&self, task: JoinHandle<()>) {
-        let mut tasks = lock(&self.tasks);
-        tasks.retain(|task| !task.is_finished());
-        // The stop takes them all once.
-        match self.is_stopping() {
-            true => task.abort(),
-            false => tasks.push(task),
-        }
-    }
-
-    /// Whether it is time to log about `peer` again.
-    pub(crate) fn may_complain(&self, peer: u64) -> bool {
-        let mut complaints = lock(&self.complaints);
-        complaints.retain(|_, last| last.elapsed() < COMPLAIN_EVERY);
-        if complaints.contains_key(&peer) {
-            return false;
-        }
-        complaints.insert(peer, Instant::now());
-        true
-    }
-}
 
 /// A server's consensus core. Clones share it.
 #[derive(Clone)]
@@ -157,7 +80,7 @@ impl Raft {
             .max_encoding_message_size(MESSAGE_BYTES)
     }
 
-    /// Answers what another server asks over a connection of its own, see [`proto::peer_connection`].
+    /// Serves raft requests on a [`proto::peer_connection`].
     pub fn converse(&self, peer: TcpStream) {
         RaftService::new(Arc::clone(&self.inner)).converse(peer);
     }
@@ -167,11 +90,10 @@ impl Raft {
         self.inner.machine.publisher.state()
     }
 
-    /// How long ago this server heard from the leader. One that never heard of any counts from its start. A leader is
-    /// in touch with itself for as long as its lease lasts; then it counts from the last word of a quorum, because
-    /// another one may lead.
+    /// The time since this server heard from the leader, or since its start. A leader returns zero during its lease,
+    /// and after it the time since a quorum answered.
     pub fn last_contact(&self) -> Duration {
-        // Not what the core said last of it: a core that waits for its disk says nothing more, and time goes on.
+        // The core's own figure stands still while the core waits for its disk.
         let since = self.inner.contact.elapsed();
         if !self.inner.leadership.borrow().is_leader {
             return since;
@@ -204,8 +126,8 @@ impl Raft {
         self.inner.proposer.propose(envelope).await
     }
 
-    /// Waits until this server has applied everything that was acknowledged before the call, wherever
-    /// it was; answers the clients' index it has reached.
+    /// Waits until this server has applied every write that any server acknowledged before the call. Returns the
+    /// state's index.
     ///
     /// # Errors
     /// See [`ReadError`]. Nothing was changed; it may be tried again.
@@ -219,7 +141,7 @@ impl Raft {
         self.inner.reads.barrier(self.inner.machine.publisher.progress()).await
     }
 
-    /// Who leads, and every change of it.
+    /// Watches the leadership.
     pub fn leadership(&self) -> watch::Receiver<Leadership> {
         self.inner.leadership.clone()
     }
@@ -251,7 +173,7 @@ impl Raft {
         membership::drop_member(&self.inner, id).await
     }
 
-    /// Has another voter lead. Only the leader can; it takes about a second, in which nothing is written.
+    /// Transfers the leadership to another voter. Only the leader can. Writes pause for about a second.
     ///
     /// # Errors
     /// See [`MemberError`].
@@ -267,32 +189,31 @@ impl Raft {
         self.inner.core.trigger().snapshot().await.map_err(|_fatal| ReadError::Stopped)
     }
 
-    /// Writes the newest state here to a file that has no name, with the cluster's id and what `sealed_keys` answers for
-    /// that state. Not linearizable by itself: see [`Raft::read_barrier`].
+    /// Writes the local state to an anonymous file, with the cluster's id and the result of `sealed_keys`. Call
+    /// [`Raft::read_barrier`] first for a linearizable backup.
     ///
     /// # Errors
-    /// Whatever the file system or `sealed_keys` says.
+    /// An error of the file system or of `sealed_keys`.
     pub async fn save_snapshot(
         &self,
         sealed_keys: impl FnOnce(&State) -> std::io::Result<Vec<String>> + Send + 'static,
     ) -> std::io::Result<SavedSnapshot> {
         let (machine, cluster) = (Arc::clone(&self.inner.machine), self.cluster_id());
-        world::blocking(move || machine.save(cluster, sealed_keys)).await.map_err(std::io::Error::other)?
+        host::blocking(move || machine.save(cluster, sealed_keys)).await.map_err(std::io::Error::other)?
     }
 
     /// True when the log waits for room, or the disk has less than the smallest segment takes.
     pub fn is_disk_full(&self) -> bool {
         let options = &self.inner.options;
-        let room = options.disk().room(&options.raft_dir());
+        let room = options.disk().free_bytes(&options.raft_dir());
         self.inner.wal.is_space_low() || room.is_ok_and(|bytes| bytes < 1 << 20)
     }
 
-    /// A reading of the core.
     pub fn stats(&self) -> Stats {
         self.inner.stats()
     }
 
-    /// Stops: ends the core, writes what waits, closes the files. Proposals under way end as unknown.
+    /// Stops the core, finishes queued writes and closes the files. Proposals in flight end as unknown.
     pub async fn shutdown(&self) {
         let inner = &self.inner;
         if inner.stopping.swap(true, Ordering::AcqRel) {
@@ -311,10 +232,25 @@ impl Raft {
             tracing::warn!("the log did not close in time");
         }
         let machine = Arc::clone(&inner.machine);
-        if world::blocking(move || machine.tables.close()).await.is_err() {
+        if host::blocking(move || machine.tables.close()).await.is_err() {
             tracing::warn!("the tables could not be closed");
         }
         inner.identity.release();
         inner.thread.end();
+    }
+}
+
+#[cfg(feature = "simulation")]
+impl Raft {
+    /// Handles a message that the simulated network delivered.
+    ///
+    /// # Errors
+    /// The service's refusal.
+    pub async fn receive(
+        &self,
+        method: crate::simulation::Method,
+        payload: proto::v1::Payload,
+    ) -> Result<proto::v1::Payload, tonic::Status> {
+        RaftService::new(Arc::clone(&self.inner)).receive(method, payload).await
     }
 }

@@ -1,22 +1,20 @@
-//! Who this server is, durably: its raft id, its cluster, and the one member set it promised.
+//! The identity file: this server's raft id, its cluster, and the member set that it promised.
 //!
-//! The id is minted with the directory and never again; whoever wipes the directory becomes another
-//! server. A cluster id, once written, changes only by `peers.json`. The directory is locked against a second process.
+//! The id is created with the directory, so a wiped server is a new server. Only `peers.json` changes a cluster id. The
+//! directory is locked against a second process.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use disk::{Disk, host, lock};
 use serde::{Deserialize, Serialize};
 
-use crate::disk::Disk;
-use crate::lock::lock;
 use crate::member::Member;
-use crate::world;
 
 const FORMAT: u32 = 1;
-/// Stands before what each recovery adds to a cluster id.
+/// Separates a cluster id from the suffix that each recovery adds.
 pub(crate) const RECOVERED: char = '+';
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -27,7 +25,7 @@ struct Stored {
     /// This server minted the cluster id and initializes the cluster.
     minted: bool,
     promise: Option<Vec<Member>>,
-    /// A log was created; from then on a missing log is a loss, not a beginning.
+    /// A log was created, so a missing log now means lost data.
     log_begun: bool,
     /// An operator took this server out of the cluster.
     #[serde(default)]
@@ -42,36 +40,16 @@ struct Stored {
 pub enum IdentityError {
     /// A file could not be read or written.
     #[error("identity file {path}: {source}")]
-    Io {
-        /// The file.
-        path: PathBuf,
-        /// What the system said.
-        source: io::Error,
-    },
+    Io { path: PathBuf, source: io::Error },
     /// The file is damaged or of a newer format.
     #[error("identity file {path} cannot be used: {why}")]
-    Damaged {
-        /// The file.
-        path: PathBuf,
-        /// What is wrong with it.
-        why: String,
-    },
+    Damaged { path: PathBuf, why: String },
     /// Another process uses the directory.
     #[error("data directory {dir} is in use by another process")]
-    InUse {
-        /// The directory.
-        dir: PathBuf,
-    },
+    InUse { dir: PathBuf },
     /// The directory belongs to another cluster, or promised other members.
     #[error("data directory {dir} belongs to cluster {mine}, not to {theirs}")]
-    OtherCluster {
-        /// The directory.
-        dir: PathBuf,
-        /// What it belongs to.
-        mine: String,
-        /// What was to be written.
-        theirs: String,
-    },
+    OtherCluster { dir: PathBuf, mine: String, theirs: String },
 }
 
 /// The identity file of a data directory.
@@ -80,7 +58,7 @@ pub(crate) struct Identity {
     dir: PathBuf,
     durable: bool,
     stored: Mutex<Stored>,
-    /// Holds the lock on the directory; given back at the end, before late messages let go of this.
+    /// The directory's lock. Shutdown releases it explicitly, because late messages may keep this struct alive.
     in_use: Mutex<Option<File>>,
 }
 
@@ -96,7 +74,7 @@ impl Identity {
                 let stored =
                     decode(&bytes).map_err(|why| IdentityError::Damaged { path: path.clone(), why })?;
                 if durable {
-                    // A process that ended behind the rename left this file where only memory finds it.
+                    // The last process may have ended between the rename and the sync of the directory.
                     disk.sync_dir(dir).map_err(fail)?;
                 }
                 stored
@@ -125,7 +103,7 @@ impl Identity {
             Err(error) => return Err(fail(error)),
         };
         if stored.log_begun && !has_log(disk, dir) {
-            // With the log went this server's votes: as itself it might vote twice.
+            // The log held this server's votes. Under its old id it might vote twice.
             let why = "the log it belongs to is gone; remove the data directory to join again".to_owned();
             return Err(IdentityError::Damaged { path, why });
         }
@@ -148,7 +126,6 @@ impl Identity {
         self.change(|stored, _dir| Ok(!std::mem::replace(&mut stored.left, true)))
     }
 
-    /// Whether it was.
     pub(crate) fn has_left(&self) -> bool {
         lock(&self.stored).left
     }
@@ -169,7 +146,7 @@ impl Identity {
         self.change(|stored, _dir| Ok(std::mem::take(&mut stored.recovering)))
     }
 
-    /// Lets another process, or the next start in this one, have the directory.
+    /// Unlocks the directory.
     pub(crate) fn release(&self) {
         lock(&self.in_use).take();
     }
@@ -261,9 +238,9 @@ fn has_log(disk: &Disk, dir: &Path) -> bool {
     segments.iter().any(|path| path.extension().is_some_and(|extension| extension == "seg"))
 }
 
-/// 53 bits, so that every JSON reader keeps them; never zero, which means nobody.
+/// A random id of 53 bits, which every JSON reader keeps exactly. Zero is reserved for "unknown server".
 fn mint_id() -> u64 {
-    let (high, low) = world::mint().as_u64_pair();
+    let (high, low) = host::mint().as_u64_pair();
     ((high ^ low) & ((1 << 53) - 1)).max(1)
 }
 
@@ -274,7 +251,7 @@ fn sync_parents(disk: &Disk, dir: &Path) -> io::Result<()> {
     }
     for parent in std::path::absolute(dir)?.ancestors().skip(1).take(3) {
         match disk.sync_dir(parent) {
-            // This process did not make one that it cannot read or that cannot be written.
+            // This process cannot have created an unreadable or read-only directory.
             Err(error)
                 if matches!(
                     error.kind(),
@@ -323,7 +300,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_promise_and_cluster_stand() {
+    fn the_first_promise_and_cluster_id_are_final() {
         let dir = tempfile::tempdir().unwrap();
         let member = |id| Member { id, ..Member::default() };
         let first = Identity::open(&Disk::Real, dir.path(), true).unwrap();

@@ -1,24 +1,24 @@
-//! Who leads, as the rest of the server is told; and the watch over the core's life.
+//! Publishes the leadership to the rest of the server, and ends the process if the core dies.
 //!
-//! This server is announced as the leader only after it has applied an entry of its own term: before
-//! that its state may lack what the leader before it acknowledged.
+//! This server counts as the leader only after it has applied an entry of its own term. Before that its state may lack
+//! writes that the previous leader acknowledged.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::{RaftMetrics, ServerState};
 use tokio::sync::watch;
+use wal::FatalHook;
 
-use crate::contact::Contact;
+use crate::last_contact::LastContact;
 use crate::member::Member;
-use crate::options::FatalHook;
 use crate::store::publish::Progress;
 use crate::type_config::RaftCore;
 
-/// Metrics change with every entry; more often than this nobody needs to know.
+/// Minimum interval between checks. The metrics change with every entry.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// Who leads.
+/// The leadership as this server sees it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Leadership {
     /// The current raft term.
@@ -63,12 +63,12 @@ pub(crate) fn members_of(metrics: &Metrics) -> Vec<Member> {
     ids.filter_map(|id| member_of(metrics, id)).collect()
 }
 
-/// Keeps `announce` true until the core ends; ends the process when that was not asked for.
+/// Keeps `announce` current until the core ends. An unexpected end is fatal.
 pub(crate) async fn watch_core(
     core: RaftCore,
     me: u64,
     (mut progress, mut missing): (watch::Receiver<Progress>, watch::Receiver<bool>),
-    (announce, contact): (watch::Sender<Leadership>, Arc<Contact>),
+    (announce, contact): (watch::Sender<Leadership>, Arc<LastContact>),
     stopping: impl Fn() -> bool,
     fatal: FatalHook,
 ) {
@@ -77,7 +77,7 @@ pub(crate) async fn watch_core(
         let (leadership, problem) = {
             let metrics = metrics.borrow_and_update();
             if let Some(ago_ms) = metrics.millis_since_quorum_ack {
-                crate::timers::LAST_CONTACT.observe(Duration::from_millis(ago_ms));
+                crate::metrics::LAST_CONTACT.observe(Duration::from_millis(ago_ms));
                 contact.heard_before(Duration::from_millis(ago_ms));
             }
             let mut leadership = leadership_of(&metrics, me, *missing.borrow_and_update());

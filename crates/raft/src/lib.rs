@@ -1,61 +1,56 @@
-//! Consensus for Drover's servers: the only crate that names openraft, and sled for servers.
+//! Consensus for Drover's servers, and the only crate that uses openraft.
 //!
-//! A server calls [`start`], mounts [`Raft::service`] on its gRPC listeners, and from then on proposes
-//! commands, waits for read points and watches states through one [`Raft`] handle. Nothing here knows
-//! what a command means; that is `state`'s.
+//! A server calls [`start`], mounts [`Raft::service`] on its gRPC listeners, and then proposes commands, waits for read
+//! points and watches states through a [`Raft`] handle. The crate `state` decides what a command means.
 
+mod apply;
 mod bootstrap;
-mod contact;
-mod disk;
 mod election;
-#[cfg(test)]
-#[path = "../../../tests/suites/fuzz/database.rs"]
-mod fuzz_database;
-#[cfg(test)]
-#[path = "../../../tests/suites/fuzz/harness.rs"]
-mod fuzz_harness;
+mod election_timer;
 mod handle;
 mod identity;
-mod known;
+mod inner;
+mod known_peers;
+mod last_contact;
 mod leadership;
-mod lock;
-mod look;
+mod log_types;
 mod member;
 mod membership;
+mod metrics;
 mod network;
 mod options;
-mod proposer;
+mod proposal;
 mod purge;
 mod read;
 mod recovery;
+mod service;
 #[cfg(feature = "simulation")]
 pub mod simulation;
+mod snapshot;
 mod start;
 mod stats;
 mod store;
 mod subscription;
-mod thread;
-mod timers;
 mod transfer;
 mod type_config;
 mod voters;
-mod wal;
-mod world;
+mod wait_until;
+mod write_path;
 
 pub use handle::Raft;
 pub use identity::IdentityError;
 pub use leadership::Leadership;
 pub use member::Member;
 pub use membership::MemberError;
-pub use network::service::RaftService;
 pub use network::tune;
-pub use options::{FatalHook, Options, SyncHook};
-pub use proposer::{Committed, ProposeError};
+pub use options::Options;
+pub use proposal::{Committed, ProposeError};
 pub use read::ReadError;
+pub use service::RaftService;
+pub use snapshot::archive::{SavedSnapshot, SnapshotArchive, SnapshotInfo, SnapshotRows, TableInfo};
+pub use snapshot::format::SnapshotError;
 pub use start::{StartError, start};
 pub use stats::Stats;
-pub use store::archive::{SavedSnapshot, SnapshotArchive, SnapshotInfo, SnapshotRows, TableInfo};
 pub use store::load::{LoadError, StateSource};
-pub use store::snapshot_format::SnapshotError;
 pub use subscription::{Batch, Subscription, SubscriptionError};
-pub use wal::WalError;
+pub use wal::{FatalHook, SyncHook, WalError};

@@ -8,13 +8,14 @@ use openraft::error::{ChangeMembershipError, ClientWriteError, RaftError};
 use tokio::time::Instant;
 use tonic::Status;
 
-use crate::handle::Inner;
 use crate::identity::IdentityError;
+use crate::inner::Inner;
 use crate::leadership::{member_of, members_of};
 use crate::member::Member;
-use crate::network::client::{Method, call};
 use crate::network::frame::{Frame, Greeting, JoinReply};
-use crate::proposer::is_leader;
+use crate::network::method::Method;
+use crate::network::peers::call;
+use crate::type_config::is_leader;
 
 /// How long a learner may take to catch up within one request; it asks again afterwards.
 const CATCH_UP: Duration = Duration::from_secs(8);
@@ -22,8 +23,8 @@ const CATCH_UP: Duration = Duration::from_secs(8);
 const CHANGE: Duration = Duration::from_secs(10);
 /// A learner this close to the end of the log becomes a voter.
 const CLOSE_ENOUGH: u64 = 1_000;
-/// How long a server that was removed may take to hear of it.
-const TELL: Duration = Duration::from_millis(800);
+/// Time limit for notifying a removed server.
+const LEAVE_TIMEOUT: Duration = Duration::from_millis(800);
 const POLL: Duration = Duration::from_millis(20);
 
 /// Why a server could not be removed.
@@ -85,7 +86,7 @@ pub(crate) async fn join(inner: &Inner, member: Member) -> JoinReply {
         Err(MemberError::NotLeader) => JoinReply::NotLeader { leader: inner.leader() },
         Err(MemberError::Busy) => JoinReply::Busy,
         Err(error) => {
-            tracing::warn!(%error, "a server could not be taken into the cluster yet");
+            tracing::warn!(%error, "cannot add a server to the cluster yet");
             JoinReply::Busy
         }
     }
@@ -112,7 +113,7 @@ async fn name_taken(inner: &Inner, member: &Member) -> Option<String> {
     None
 }
 
-/// True when it votes now.
+/// Adds or updates the member. Returns true if it is a voter now.
 async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     let id = member.id;
     let present = member_of(&inner.core.metrics().borrow(), id);
@@ -153,8 +154,8 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     Ok(true)
 }
 
-/// Ends a change whose leader did not live to end it: openraft leaves the membership between the old voters and the
-/// new ones until somebody asks for either, and a dead old voter would be needed for ever.
+/// Finishes a membership change that the previous leader left open. openraft stays in the joint configuration until it
+/// is asked to leave it, and would need a dead old voter forever.
 pub(crate) async fn end_change(inner: &Inner) {
     let goal = {
         let metrics = inner.core.metrics();
@@ -163,11 +164,11 @@ pub(crate) async fn end_change(inner: &Inner) {
         if steps.len() < 2 { None } else { steps.last().cloned() }
     };
     let Some(goal) = goal.filter(|_| is_leader(&inner.core)) else { return };
-    // Whoever holds it is in the middle of a change and will end it.
+    // The lock's holder will finish its own change.
     let Ok(_one_at_a_time) = inner.change.try_lock() else { return };
-    tracing::info!(voters = ?goal, "ending a change of the membership that was left in the middle");
+    tracing::info!(voters = ?goal, "finishing an interrupted membership change");
     if let Err(error) = within(inner.core.change_membership(goal, false)).await {
-        tracing::warn!(%error, "a change of the membership could not be ended yet");
+        tracing::warn!(%error, "cannot finish the membership change yet");
     }
 }
 
@@ -188,19 +189,19 @@ async fn caught_up(inner: &Inner, id: u64) -> bool {
     false
 }
 
-/// Removes a server for good: it is told, and stays out until its directory is wiped. One that cannot be told comes
-/// back when it is started again.
+/// Removes a server and notifies it; it stays out until its directory is wiped. A server that misses the notice rejoins
+/// at its next start.
 pub(crate) async fn remove(inner: &Inner, id: u64) -> Result<(), MemberError> {
     let member = member_of(&inner.core.metrics().borrow(), id);
     drop_member(inner, id).await?;
-    // It hears of it only so: to a server outside of the membership nothing is replicated.
+    // Nothing is replicated to a removed server, so it needs its own message.
     let told: Result<(), Status> = match member {
         Some(_) if id == inner.me.id => leave(inner).map_err(|error| Status::internal(error.to_string())),
-        Some(member) => call(&inner.peers, &member.rpc_addr, id, Method::Leave, (), TELL).await,
+        Some(member) => call(&inner.peers, &member.rpc_addr, id, Method::Leave, (), LEAVE_TIMEOUT).await,
         None => Ok(()),
     };
     if let Err(status) = told {
-        tracing::info!(id, %status, "a server was removed and could not be told");
+        tracing::info!(id, %status, "cannot notify a removed server");
     }
     Ok(())
 }
@@ -215,7 +216,7 @@ pub(crate) async fn drop_member(inner: &Inner, id: u64) -> Result<(), MemberErro
     if !is_leader(&inner.core) {
         return Err(MemberError::NotLeader);
     }
-    // Who joins asks again, who removes does not: it waits until it is its turn.
+    // A joining server retries but an operator does not, so wait for the lock.
     let turn = tokio::time::timeout(CHANGE, inner.change.lock()).await;
     let _one_at_a_time = turn.map_err(|_elapsed| MemberError::Busy)?;
     let members = members_of(&inner.core.metrics().borrow());

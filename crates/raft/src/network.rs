@@ -1,15 +1,13 @@
-//! How raft peers talk: one gRPC channel per address and one connection for what is asked often, messages that name their
-//! cluster and their receiver.
+//! Sends messages to raft peers: frequent ones over a peer connection, the rest over gRPC.
 //!
-//! It carries bytes. Whether a message is welcome is decided by [`service`], what it means by openraft.
+//! Every message names its cluster and its receiver. [`crate::service`] is the receiving side.
 
-pub(crate) mod client;
-pub(crate) mod commits;
 pub(crate) mod frame;
-pub(crate) mod majority;
-mod needed;
-mod reminder;
-pub(crate) mod service;
+pub(crate) mod method;
+pub(crate) mod peers;
+pub(crate) mod replication;
+pub(crate) mod snapshot_catchup;
+pub(crate) mod snapshot_heartbeat;
 
 /// No message may be larger. Replication stops at 2 MiB, one entry at 8 MiB, a snapshot chunk at 3 MiB.
 pub(crate) const MESSAGE_BYTES: usize = 16 << 20;

@@ -1,15 +1,11 @@
-//! What a server tells its consensus core at start. Plain data and two hooks; nothing reads the environment.
+//! The options of the consensus core.
 
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::disk::Disk;
-
-/// Ends the process; called with the reason when going on would risk what was promised.
-pub type FatalHook = Arc<dyn Fn(&str) + Send + Sync>;
-/// Called by the log's writer before each sync; tests make it hang.
-pub type SyncHook = Arc<dyn Fn() + Send + Sync>;
+use disk::Disk;
+use wal::{FatalHook, SyncHook};
 
 /// Options of [`crate::start`]. Times are milliseconds, sizes bytes.
 #[derive(Clone)]
@@ -18,26 +14,23 @@ pub struct Options {
     pub data_dir: PathBuf,
     /// Name of this server, unique in its region.
     pub name: String,
-    /// Its region.
     pub region: String,
-    /// Its datacenter.
     pub datacenter: String,
     /// `ip:port` where the others reach its gRPC service.
     pub rpc_advertise: String,
     /// `ip:port` where its HTTP API is reached.
     pub http_advertise: String,
-    /// The version it runs.
     pub version: String,
     /// How many servers form the cluster: 1 forms at once, 0 only ever joins.
     pub bootstrap_expect: usize,
     /// Seeds: ip or name, with or without port. 4648 is understood as 4647.
     pub retry_join: Vec<String>,
-    /// How often a leader is heard.
+    /// Interval of the leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// How long a server that was voted for has to make itself known. What `election_max_ms` is above it, attempts to be
-    /// elected are drawn apart.
+    /// The time that a candidate has to announce itself. The difference to `election_max_ms` is the range of the random
+    /// election delay.
     pub election_min_ms: u64,
-    /// How long a silent leader is waited for: its lease.
+    /// The leader's lease: how long followers wait for a silent leader.
     pub election_max_ms: u64,
     /// Size of a log segment; the first one is at most 1 MiB.
     pub segment_bytes: u64,
@@ -61,7 +54,7 @@ pub struct Options {
     pub sync_hook: Option<SyncHook>,
     /// Without it nothing is synced to disk: for `-dev` only.
     pub durable: bool,
-    /// What to do when going on is unsafe. By default: log and exit with code 70.
+    /// Called when continuing is unsafe. The default logs and exits with code 70.
     pub fatal: FatalHook,
     /// Disk and network of a simulation, in place of the system's.
     #[cfg(feature = "simulation")]
@@ -74,7 +67,6 @@ impl Options {
         self.data_dir.join("raft")
     }
 
-    /// What the files lie on.
     pub(crate) fn disk(&self) -> Disk {
         #[cfg(feature = "simulation")]
         if let Some(simulated) = &self.simulated {
@@ -134,7 +126,7 @@ impl fmt::Debug for Options {
 /// The exit code is sysexits' "internal software error"; a supervisor starts the process again.
 fn exit_on_fatal() -> FatalHook {
     Arc::new(|reason| {
-        tracing::error!(reason, "going on is unsafe, the process ends");
+        tracing::error!(reason, "exiting, because continuing is unsafe");
         std::process::exit(70);
     })
 }

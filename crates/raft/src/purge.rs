@@ -1,25 +1,25 @@
-//! Lets go of the log's old end.
+//! Purges old log entries.
 //!
-//! openraft would do it by itself whenever it has taken a snapshot, also while an older one is on its way to a follower.
-//! Whoever took longer over it than the log was kept needed a newer one then, and so on for ever (`docs/adr/0021`).
+//! openraft would purge after every snapshot, even while an older one is being sent. A slow follower would then need
+//! one snapshot after another and never catch up.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use wal::Wal;
 
-use crate::network::client::Peers;
-use crate::type_config::{LogId, RaftCore};
-use crate::wal::Wal;
+use crate::log_types::LogId;
+use crate::network::peers::Peers;
+use crate::type_config::RaftCore;
 
-/// Between looks.
+/// Interval between checks.
 const EVERY: Duration = Duration::from_millis(100);
-/// While a follower is brought up, so many entries go at a time: each purge is a record of its own in the log.
+/// The smallest purge while a follower catches up. Each purge is a record in the log.
 const BATCH: u64 = 256;
-/// So much of it stays at most for followers that are brought up: minutes, at the rate of a busy cluster.
+/// The most entries kept for lagging followers: minutes of a busy cluster.
 const HELD: u64 = 100_000;
-/// Between snapshots that a full disk asks for: one is written whole, to the disk that is short of room, and entries go on
-/// coming.
+/// Minimum interval between snapshots on a full disk. Each one needs space itself.
 const SNAPSHOT_EVERY: Duration = Duration::from_secs(5);
 
 /// The last entry that may go when a snapshot covers everything up to `covered`, of which `keep` entries stay, and a
@@ -30,10 +30,10 @@ fn last_to_go(covered: u64, keep: u64, needed: Option<u64>) -> u64 {
     needed.map_or(usual, |needed| usual.min(needed.max(longest)))
 }
 
-/// Has the log purged behind each snapshot, except for `keep` entries.
+/// Purges the log after each snapshot, except for `keep` entries.
 ///
-/// On a disk that is short of room, only what no snapshot covers stays: a log that takes no more entries would wait for
-/// ever for the next snapshot, on a disk that it has filled itself.
+/// On a full disk it purges all that a snapshot covers and asks for a new snapshot. Otherwise a log that accepts no
+/// entries would never reach its next snapshot.
 pub(crate) async fn run(core: RaftCore, wal: Wal, peers: Arc<Peers>, keep: u64) {
     let mut short = false;
     let mut next_snapshot = Instant::now();
@@ -47,7 +47,7 @@ pub(crate) async fn run(core: RaftCore, wal: Wal, peers: Arc<Peers>, keep: u64) 
         };
         let before = std::mem::replace(&mut short, wal.is_space_low());
         if short && !before {
-            tracing::warn!("the disk is short of room: of the log only what is needed stays");
+            tracing::warn!("disk space is low; purging the log up to the last snapshot");
         }
         let last = if short { covered } else { last_to_go(covered, keep, peers.needed.after()) };
         let mut asked = Ok(());
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn log_stays_behind_a_snapshot_and_longer_for_who_needs_it() {
+    fn a_purge_keeps_trailing_entries_and_what_followers_need() {
         assert_eq!(last_to_go(5, 10, None), 0);
         assert_eq!(last_to_go(1_000, 10, None), 990);
         assert_eq!(last_to_go(1_000, 10, Some(995)), 990);

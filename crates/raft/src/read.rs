@@ -1,23 +1,24 @@
-//! Linearizable reads: a read point that a quorum confirmed, then waiting until it is applied here.
+//! Linearizable reads: get a read point that a quorum confirmed, then wait until it is applied here.
 //!
-//! One question to the quorum answers every read that arrived before it was asked. A follower asks the leader, and the
-//! leader asks voters whether they have voted for anybody after it (`docs/adr/0015`). Asking again is always safe, so a
-//! lost answer is asked for again until the time is up.
+//! One confirmation serves every read that arrived before it began. A follower asks the leader, and the leader asks the
+//! voters whether they have voted for a later candidate. A retry is always safe, so failures are retried until the
+//! deadline.
 
 mod confirm;
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use disk::host;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-use crate::network::client::{Method, Peers, call};
 use crate::network::frame::ReadReply;
+use crate::network::method::Method;
+use crate::network::peers::{Peers, call};
 use crate::store::log::SavedVote;
 use crate::store::publish::Progress;
 use crate::type_config::RaftCore;
-use crate::world;
 
 /// Reads that may wait for a point.
 const QUEUE: usize = 65_536;
@@ -47,8 +48,8 @@ pub enum ReadError {
 
 pub(crate) type Point = Result<Option<u64>, ReadError>;
 
-/// What finding a read point takes.
-pub(crate) struct Asker {
+/// Gets read points from the leader or, as the leader, from a quorum.
+pub(crate) struct PointFinder {
     pub(crate) core: RaftCore,
     pub(crate) me: u64,
     pub(crate) peers: Arc<Peers>,
@@ -56,20 +57,20 @@ pub(crate) struct Asker {
     pub(crate) progress: watch::Receiver<Progress>,
 }
 
-/// The way to a read point.
+/// The queue of reads that wait for a read point.
 pub(crate) struct Reads {
     queue: mpsc::Sender<oneshot::Sender<Point>>,
     timeout: Duration,
 }
 
 impl Reads {
-    /// Starts the task that asks.
-    pub(crate) fn start(asker: Asker, timeout: Duration) -> (Reads, tokio::task::JoinHandle<()>) {
+    /// Starts the task that serves the queue.
+    pub(crate) fn start(finder: PointFinder, timeout: Duration) -> (Reads, tokio::task::JoinHandle<()>) {
         let (queue, mut waiting) = mpsc::channel::<oneshot::Sender<Point>>(QUEUE);
-        let task = world::spawn(async move {
+        let task = host::spawn(async move {
             let mut readers = Vec::new();
             while waiting.recv_many(&mut readers, QUEUE).await > 0 {
-                let point = asker.find_point(Instant::now() + timeout).await;
+                let point = finder.find_point(Instant::now() + timeout).await;
                 for reader in readers.drain(..) {
                     // The reader may have given up.
                     let _ = reader.send(point.clone());
@@ -79,8 +80,7 @@ impl Reads {
         (Reads { queue, timeout }, task)
     }
 
-    /// Waits until this server has applied everything that was committed when it was called; answers
-    /// the clients' index then.
+    /// Waits until this server has applied everything that was committed before the call. Returns the state's index.
     pub(crate) async fn barrier(&self, mut progress: watch::Receiver<Progress>) -> Result<u64, ReadError> {
         let reached = async {
             let point = self.point().await?;
@@ -90,7 +90,7 @@ impl Reads {
         tokio::time::timeout(self.timeout, reached).await.unwrap_or(Err(ReadError::Timeout))
     }
 
-    /// A read point: raft index up to which whoever reads must have applied.
+    /// The raft index that a server must have applied before it serves a read.
     pub(crate) async fn point(&self) -> Point {
         let (reader, point) = oneshot::channel();
         self.queue.try_send(reader).map_err(|error| match error {
@@ -101,7 +101,7 @@ impl Reads {
     }
 }
 
-impl Asker {
+impl PointFinder {
     async fn find_point(&self, deadline: Instant) -> Point {
         loop {
             let error = match self.ask().await {

@@ -1,4 +1,4 @@
-//! The way out of a majority that is lost for good: `peers.json` replaces the membership (`docs/design/recovery.md`).
+//! Recovers from a lost quorum: `peers.json` replaces the membership (`docs/design/recovery.md`).
 
 mod peers_file;
 
@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
+use disk::Disk;
 use openraft::{EntryPayload, Membership};
 use sha2::{Digest, Sha256};
+use wal::{Position, VoteRecord, Wal};
 
-use crate::disk::Disk;
 use crate::identity::Identity;
+use crate::log_types::{log_id, position};
 use crate::member::Member;
+use crate::store::current::Current;
 use crate::store::log::{decode, encode, wait};
-use crate::store::machine::Current;
-use crate::type_config::{Entry, log_id, position};
-use crate::wal::{Position, VoteRecord, Wal};
+use crate::type_config::Entry;
 
 /// Name of the file in raft's directory.
 pub(crate) const FILE: &str = "peers.json";

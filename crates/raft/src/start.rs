@@ -1,4 +1,4 @@
-//! Opens everything in the order that safety asks for, and starts the core.
+//! Opens identity, log and state in a safe order, and starts the core.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -6,45 +6,40 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use disk::host;
 use futures::future::{BoxFuture, FutureExt};
 use openraft::{Config, SnapshotPolicy};
 use tokio::sync::watch;
 use tokio::time::Instant;
+use wal::{Opened, Wal, WalError, WalOptions};
 
-use crate::bootstrap;
-use crate::contact::Contact;
-use crate::election::{self, Patience};
-use crate::handle::{Inner, Raft};
+use crate::election_timer::ElectionTimer;
+use crate::handle::Raft;
 use crate::identity::{Identity, IdentityError};
-use crate::known::Known;
+use crate::inner::{Inner, Started};
+use crate::known_peers::KnownPeers;
+use crate::last_contact::LastContact;
 use crate::leadership::{Leadership, watch_core};
 use crate::member::Member;
-use crate::network::client::{Network, Peers};
+use crate::network::peers::Peers;
+use crate::network::replication::Network;
 use crate::options::Options;
-use crate::proposer::Proposer;
-use crate::purge;
-use crate::read::{Asker, Reads};
-use crate::recovery;
-use crate::stats::Started;
-use crate::store::load::{self, LoadError};
+use crate::read::{PointFinder, Reads};
+use crate::store::load;
+use crate::store::load::LoadError;
 use crate::store::log::LogStore;
 use crate::store::machine::StateMachine;
-use crate::thread::Thread;
 use crate::type_config::RaftCore;
-use crate::wal::{Opened, Wal, WalError, WalOptions};
-use crate::world;
+use crate::write_path::proposer::Proposer;
+use crate::write_path::thread::Thread;
+use crate::{bootstrap, election, purge, recovery};
 
 /// Why a server's consensus core cannot start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// An option is impossible.
     #[error("option {name}: {why}")]
-    Option {
-        /// Which.
-        name: &'static str,
-        /// What is wrong with it.
-        why: String,
-    },
+    Option { name: &'static str, why: String },
     /// The identity cannot be used, or the directory is in use.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -59,7 +54,6 @@ pub enum StartError {
         "data directory {dir} belongs to cluster {mine}, but {peer} is of cluster {theirs}; stop the server that is out of date and remove its data directory"
     )]
     OtherCluster {
-        /// The data directory.
         dir: PathBuf,
         /// The cluster it belongs to.
         mine: String,
@@ -70,19 +64,14 @@ pub enum StartError {
     },
     /// `peers.json` cannot be used.
     #[error("{path}: {why}")]
-    Recovery {
-        /// The file.
-        path: PathBuf,
-        /// What is wrong.
-        why: std::io::Error,
-    },
+    Recovery { path: PathBuf, why: std::io::Error },
     /// The core did not start.
     #[error("raft core: {0}")]
     Core(String),
 }
 
-/// Starts a server's consensus core. It answers once the log is applied again as far as it was committed;
-/// finding the cluster goes on in the background. Mount [`Raft::service`] afterwards.
+/// Starts the consensus core. It returns once the committed log is replayed, and finds the cluster in the background.
+/// Mount [`Raft::service`] afterwards.
 ///
 /// # Errors
 /// See [`StartError`]; nothing runs then.
@@ -112,14 +101,14 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
     let peers = Arc::new(Peers::new(Arc::clone(&identity), &options));
     let machine = Arc::new(start.machine);
     let log = LogStore::new(me.id, wal.clone(), opened.vote, Some(Arc::clone(&machine)));
-    let (vote, ahead) = (log.saved_vote(), log.ahead());
+    let (vote, unsynced) = (log.saved_vote(), log.unsynced());
     let core = RaftCore::new(
         me.id,
         config,
         Network {
             peers: Arc::clone(&peers),
-            ahead: Arc::clone(&ahead),
-            demand: Arc::clone(&machine.demand),
+            unsynced: Arc::clone(&unsynced),
+            interest: Arc::clone(&machine.interest),
             majority: Arc::default(),
         },
         log,
@@ -141,29 +130,29 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
     let timeout = Duration::from_millis(options.propose_timeout_ms);
     let (proposer, gathering) = Proposer::start(core.clone(), options.queue_commands, timeout);
     let read_timeout = Duration::from_millis(options.read_timeout_ms);
-    let asker = Asker {
+    let finder = PointFinder {
         core: core.clone(),
         me: me.id,
         peers: Arc::clone(&peers),
         vote: vote.clone(),
         progress: machine.publisher.progress(),
     };
-    let (reads, reading) = Reads::start(asker, read_timeout);
+    let (reads, reading) = Reads::start(finder, read_timeout);
     let (announce, leadership) = watch::channel(Leadership::default());
     let stopping = Arc::new(AtomicBool::new(false));
     let stops = Arc::clone(&stopping);
-    let contact = Arc::new(Contact::default());
-    let patience = Patience::new(&options);
-    let watching = world::spawn(watch_core(
+    let contact = Arc::new(LastContact::default());
+    let election_timer = ElectionTimer::new(&options);
+    let watching = host::spawn(watch_core(
         core.clone(),
         me.id,
-        (machine.publisher.progress(), patience.missing()),
+        (machine.publisher.progress(), election_timer.missing()),
         (announce, Arc::clone(&contact)),
         move || stops.load(Ordering::Acquire),
         Arc::clone(&options.fatal),
     ));
     let purging =
-        world::spawn(purge::run(core.clone(), wal.clone(), Arc::clone(&peers), options.keep_entries));
+        host::spawn(purge::run(core.clone(), wal.clone(), Arc::clone(&peers), options.keep_entries));
     let inner = Arc::new(Inner {
         options,
         identity,
@@ -172,30 +161,30 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         wal,
         machine,
         peers,
-        known: Known::default(),
+        known: KnownPeers::default(),
         proposer,
         reads,
         vote,
-        ahead,
+        unsynced,
         leadership,
         contact,
-        patience,
+        election_timer,
         handing_over: std::sync::atomic::AtomicBool::new(false),
         change: tokio::sync::Mutex::new(()),
         started,
         stopping,
         thread,
         tasks: Mutex::new(vec![gathering, reading, watching, purging]),
-        complaints: Mutex::new(BTreeMap::new()),
+        last_logged: Mutex::new(BTreeMap::new()),
     });
     let raft = Raft { inner };
     if let Err(error) = check_cluster(&raft.inner).await {
         raft.shutdown().await;
         return Err(error);
     }
-    let finding = world::spawn(bootstrap::run(Arc::clone(&raft.inner)));
-    let standing = world::spawn(election::run(Arc::clone(&raft.inner)));
-    crate::lock::lock(&raft.inner.tasks).extend([finding, standing]);
+    let finding = host::spawn(bootstrap::run(Arc::clone(&raft.inner)));
+    let standing = host::spawn(election::run(Arc::clone(&raft.inner)));
+    disk::lock(&raft.inner.tasks).extend([finding, standing]);
     Ok(raft)
 }
 
@@ -208,7 +197,7 @@ struct OnDisk {
 
 async fn open_and_recover(options: &Options) -> Result<OnDisk, StartError> {
     let blocking = options.clone();
-    let opened = world::blocking(move || open(&blocking)).await;
+    let opened = host::blocking(move || open(&blocking)).await;
     let mut on_disk = opened.map_err(|error| StartError::Core(error.to_string()))??;
     let OnDisk { identity, wal, opened, start } = &mut on_disk;
     let (disk, dir, current) = (options.disk(), options.raft_dir(), start.machine.current());
@@ -243,7 +232,7 @@ fn open(options: &Options) -> Result<OnDisk, StartError> {
     }
 }
 
-/// A directory of another cluster is noticed before anything is said to its peers, if one is up.
+/// Fails if a reachable seed belongs to another cluster than the data directory.
 async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
     let Some(mine) = inner.identity.cluster_id() else {
         return Ok(());
@@ -289,16 +278,16 @@ fn config(options: &Options) -> Result<Config, StartError> {
         max_payload_entries: 1_024,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_after_entries),
         snapshot_max_chunk_size: 3 << 20,
-        // All of it: what goes, and when, is decided in `purge`.
+        // The module `purge` decides which entries go.
         max_in_snapshot_log_to_keep: u64::MAX,
-        // Below this a follower is brought up with log entries, which works as long as they are kept.
+        // Below this lag a follower catches up from the log.
         replication_lag_threshold: options.snapshot_after_entries.saturating_add(options.keep_entries),
         ..Config::default()
     };
     let config = config
         .validate()
         .or_else(|error| refuse("heartbeat_ms, election_min_ms, election_max_ms", &error.to_string()))?;
-    // All that openraft does with it: so long it waits for a vote. Whoever gives one writes it down first, which takes long
-    // where the disk does, and gives no other in that term.
+    // openraft uses the minimum only as the time limit of a vote request. A voter syncs its vote first and votes once a
+    // term, so a slow disk needs a long limit.
     Ok(Config { election_timeout_min: config.election_timeout_max - 1, ..config })
 }

@@ -2,13 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
-use crate::handle::Inner;
+use crate::inner::Inner;
 use crate::store::load::StateSource;
 
-/// A reading of the core. Raft indexes are log positions, not the clients' index.
+/// The core's counters. Raft indexes are log positions, not the index that clients see.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// Current term.
     pub term: u64,
     /// Last log entry here.
     pub last_log_index: Option<u64>,
@@ -52,23 +51,13 @@ pub struct Stats {
     pub torn_tail_bytes: Option<u64>,
 }
 
-/// What is known once the core has started.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Started {
-    pub(crate) source: StateSource,
-    pub(crate) at: Option<u64>,
-    pub(crate) replayed: u64,
-    pub(crate) took_ms: u64,
-    pub(crate) torn_bytes: Option<u64>,
-}
-
 impl Inner {
     pub(crate) fn stats(&self) -> Stats {
         let metrics = self.core.metrics();
         let metrics = metrics.borrow();
         let wal = self.wal.stats();
         Stats {
-            // Also before the core has said anything.
+            // The saved vote is known before the core publishes metrics.
             term: self.vote.get().map_or(0, |vote| vote.leader_id.term),
             last_log_index: metrics.last_log_index,
             commit_index: self.wal.committed().map(|committed| committed.index),
@@ -77,7 +66,7 @@ impl Inner {
             snapshot_log_index: metrics.snapshot.map(|snapshot| snapshot.index),
             installed_snapshots: self.machine.installed_snapshots.load(Ordering::Relaxed),
             purged_log_index: metrics.purged.map(|purged| purged.index),
-            log_entries: self.wal.len() as u64,
+            log_entries: self.wal.entry_count() as u64,
             entries_written: wal.entries(),
             syncs: wal.syncs(),
             sync_p50_us: wal.sync_p50_us(),

@@ -1,17 +1,9 @@
-//! What raft keeps: the log over [`crate::wal`], the state machine over [`state::State`], its tables on
-//! disk and its snapshot files. Everything that openraft's storage traits ask for is below here.
+//! openraft's storage traits: the log over [`wal`], and the state machine over [`state::State`], [`tables`] and snapshots.
 
-pub(crate) mod ahead;
-mod apply;
-pub(crate) mod archive;
-mod foresight;
+pub(crate) mod current;
 pub(crate) mod load;
 pub(crate) mod log;
 pub(crate) mod machine;
 pub(crate) mod publish;
-pub(crate) mod snapshot_file;
-pub(crate) mod snapshot_format;
-pub(crate) mod snapshots;
-pub(crate) mod tables;
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,4 @@
-//! What the leader's controllers and the watchers are fed with.
+//! A stream of state changes for the leader's controllers and for watchers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +32,7 @@ pub struct Subscription {
     batches: mpsc::Receiver<Arc<Batch>>,
     /// Received, but not handed out yet.
     next: Option<Arc<Batch>>,
-    /// The reader does not want to be woken before.
+    /// The end of the current pause.
     calm: Option<Instant>,
 }
 
@@ -46,7 +46,7 @@ impl Subscription {
         &self.start
     }
 
-    /// Lets what comes from now on gather for so long. What has come already is handed out all the same.
+    /// Delays new batches for `time`. Batches that are already queued are still delivered.
     pub fn pause(&mut self, time: Duration) {
         self.calm = Some(Instant::now() + time);
     }
@@ -65,7 +65,7 @@ impl Subscription {
                 self.calm = None;
             }
             self.next = Some(self.batches.recv().await.ok_or(SubscriptionError::Lagged)?);
-            // Whoever waits for the answer to a command comes before those who look at what follows from it.
+            // Let the command's caller get its answer first.
             tokio::task::yield_now().await;
         }
         self.next.take().ok_or(SubscriptionError::Lagged)

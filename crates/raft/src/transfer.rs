@@ -1,34 +1,35 @@
-//! Hands the leadership to another server (decision 1): the library knows no transfer, so this leader falls silent,
-//! waits until its lease is over and has the other one stand before anybody else does.
+//! Transfers the leadership. openraft has no transfer, so the leader stops its heartbeats, waits out its lease, and
+//! asks the target to stand before the other voters do.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::handle::Inner;
+use crate::inner::Inner;
 use crate::leadership::member_of;
 use crate::membership::MemberError;
-use crate::network::client::{Method, call};
-use crate::proposer::is_leader;
+use crate::network::method::Method;
+use crate::network::peers::call;
+use crate::type_config::is_leader;
 
-/// How long the other server may take to have everything, and to win.
+/// Time limit for the target to catch up, and again for it to win.
 const LIMIT: Duration = Duration::from_secs(2);
-/// Beyond the lease, for messages that were under way when this server fell silent.
+/// Extra wait after the lease, for messages still in flight.
 const MARGIN: Duration = Duration::from_millis(50);
 const POLL: Duration = Duration::from_millis(10);
 
-/// Ends the silence, however the attempt went.
-struct Silence<'a>(&'a Inner);
+/// Resumes heartbeats and proposals when dropped.
+struct Handover<'a>(&'a Inner);
 
-impl Drop for Silence<'_> {
+impl Drop for Handover<'_> {
     fn drop(&mut self) {
         self.0.core.runtime_config().heartbeat(true);
         self.0.handing_over.store(false, Ordering::Release);
     }
 }
 
-/// Has `to` lead. On an error this server leads on, or whoever was elected meanwhile.
+/// Makes `to` the leader. After an error this server or any other may lead.
 pub(crate) async fn transfer(inner: &Inner, to: u64) -> Result<(), MemberError> {
     if !is_leader(&inner.core) {
         return Err(MemberError::NotLeader);
@@ -38,13 +39,13 @@ pub(crate) async fn transfer(inner: &Inner, to: u64) -> Result<(), MemberError> 
     if inner.handing_over.swap(true, Ordering::AcqRel) {
         return Err(MemberError::Busy);
     }
-    let _silence = Silence(inner);
+    let _handover = Handover(inner);
     // Nothing new is proposed from here on; what is under way has to arrive first.
     if !until(|| inner.proposer.waiting() == 0 && has_all(inner, to)).await {
         return Err(MemberError::Unfinished(format!("{} has not caught up", target.name)));
     }
     inner.core.runtime_config().heartbeat(false);
-    // A last word to all at the same moment, so that nobody loses patience before the other one stands.
+    // One last heartbeat restarts all election timers together, so that none expires before the target stands.
     let told = inner.core.trigger().heartbeat().await;
     told.map_err(|error| MemberError::Unfinished(error.to_string()))?;
     tokio::time::sleep(Duration::from_millis(inner.options.election_max_ms) + MARGIN).await;

@@ -1,4 +1,4 @@
-//! The voters of a cluster: who and where they are, and when enough of them agree.
+//! Asks the voters a question and counts a majority.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,15 +7,16 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use openraft::Membership;
 use serde::Serialize;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use crate::member::Member;
-use crate::network::client::{Method, Peers, call};
+use crate::network::method::Method;
+use crate::network::peers::{Peers, call};
 
 /// How long one question to a voter may take.
 const ASK_LIMIT: Duration = Duration::from_millis(200);
 
-/// Voters beyond a majority are asked when the others have not answered for so long.
+/// The voters beyond a majority are asked after this delay.
 const HEDGE: Duration = Duration::from_millis(10);
 
 /// The voters as one server sees them.
@@ -25,23 +26,6 @@ pub(crate) struct Voters {
     quorums: Vec<BTreeSet<u64>>,
     /// All but this server, with their addresses.
     others: Vec<(u64, String)>,
-}
-
-/// What a majority says to a question.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Verdict {
-    Granted,
-    Refused,
-    /// Nobody may say for sure: some of those who make up the majority do not know the question.
-    Unknown,
-}
-
-/// What a voter says to a question.
-enum Answer {
-    Granted(u64),
-    Refused,
-    /// It is of an earlier version and does not know the question.
-    Unknown(u64),
 }
 
 impl Voters {
@@ -58,30 +42,25 @@ impl Voters {
         self.others.is_empty()
     }
 
-    /// Asks the others something that is answered with yes or no, until a majority has granted it. This server has.
-    pub(crate) async fn grant<T: Serialize + Copy>(&self, peers: &Peers, method: Method, body: T) -> Verdict {
+    /// Whether a majority grants a yes-or-no request. This server counts as a yes.
+    pub(crate) async fn grant<T: Serialize + Copy>(&self, peers: &Peers, method: Method, body: T) -> bool {
         let mut granted = BTreeSet::from([self.me]);
-        let mut verdict = Verdict::Granted;
         let mut waiting = self.others.iter();
         let question = |voter| ask(peers, voter, method, body);
         let mut asked: FuturesUnordered<_> = waiting.by_ref().take(self.needed()).map(question).collect();
         while !self.agree(&granted) {
             match tokio::time::timeout(HEDGE, asked.next()).await {
-                Ok(Some(Answer::Granted(id))) => drop(granted.insert(id)),
-                Ok(Some(Answer::Unknown(id))) => {
-                    granted.insert(id);
-                    verdict = Verdict::Unknown;
-                }
-                // One more for each that did not grant it, and all once it takes long.
-                Ok(Some(Answer::Refused)) => asked.extend(waiting.next().map(question)),
-                Ok(None) => return Verdict::Refused,
+                Ok(Some(Some(id))) => drop(granted.insert(id)),
+                // Ask one more voter for each refusal, and all after the delay.
+                Ok(Some(None)) => asked.extend(waiting.next().map(question)),
+                Ok(None) => return false,
                 Err(_elapsed) => asked.extend(waiting.by_ref().map(question)),
             }
         }
-        verdict
+        true
     }
 
-    /// Whether those are a majority of every set.
+    /// Whether `granted` is a majority of every set.
     fn agree(&self, granted: &BTreeSet<u64>) -> bool {
         self.quorums.iter().all(|voters| voters.intersection(granted).count() > voters.len() / 2)
     }
@@ -95,17 +74,20 @@ impl Voters {
     }
 }
 
-/// Asks one of the others.
-async fn ask<T: Serialize>(peers: &Peers, (id, addr): &(u64, String), method: Method, body: T) -> Answer {
+/// Returns the voter's id if it grants the request.
+async fn ask<T: Serialize>(
+    peers: &Peers,
+    (id, addr): &(u64, String),
+    method: Method,
+    body: T,
+) -> Option<u64> {
     let addr = peers.address_of(*id).unwrap_or_else(|| addr.clone());
     let answer: Result<bool, Status> = call(peers, &addr, *id, method, body, ASK_LIMIT).await;
     match answer {
-        Ok(true) => Answer::Granted(*id),
-        Ok(false) => Answer::Refused,
-        Err(status) if status.code() == Code::Unimplemented => Answer::Unknown(*id),
+        Ok(granted) => granted.then_some(*id),
         Err(status) => {
             tracing::debug!(%status, addr, ?method, "a voter did not answer");
-            Answer::Refused
+            None
         }
     }
 }

@@ -1,22 +1,21 @@
-//! Threads for work that follows from what clients asked for, and that no client waits for (`docs/adr/0030`).
+//! Low-priority threads for work that no client waits for.
 
 use std::io;
 
 use rustix::process::{getpriority_process, setpriority_process};
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// How much they step back.
 const NICE: i32 = 5;
 
-/// Lets all others go first where processors are scarce. Concerns the calling thread, and those that it starts.
-pub fn step_back() {
+/// Lowers the priority of the calling thread and of the threads that it starts.
+pub fn lower_priority() {
     if getpriority_process(None).is_ok_and(|now| now < NICE) {
-        // A system that refuses has one more thread that is as urgent as the others.
+        // If the system refuses, the thread keeps its priority.
         let _ = setpriority_process(None, NICE);
     }
 }
 
-/// Threads that step back, one for two processors. Their tasks end with it.
+/// A low-priority runtime with one thread for two processors. Dropping it ends its tasks.
 #[derive(Debug)]
 pub struct Background {
     tasks: Handle,
@@ -24,17 +23,17 @@ pub struct Background {
 }
 
 impl Background {
-    /// Starts them.
+    /// Starts the threads.
     ///
     /// # Errors
-    /// The system has no room for them.
+    /// The system cannot create a thread.
     pub fn start() -> io::Result<Background> {
-        // Each that is woken looks for company, which costs the others more than it brings.
+        // Fewer threads: each wakes others to share work, which costs more than it gains.
         let threads = std::thread::available_parallelism().map_or(1, |all| all.get().div_ceil(2));
         let runtime = Builder::new_multi_thread()
             .worker_threads(threads)
             .thread_name("background")
-            .on_thread_start(step_back)
+            .on_thread_start(lower_priority)
             .enable_all()
             .build()?;
         Ok(Background { tasks: runtime.handle().clone(), runtime: Some(runtime) })
@@ -49,7 +48,7 @@ impl Background {
 impl Drop for Background {
     fn drop(&mut self) {
         if let Some(runtime) = self.runtime.take() {
-            // Merely dropped it would wait for its threads, which a task of another runtime must not do.
+            // A plain drop would wait for the threads, which is not allowed inside another runtime.
             runtime.shutdown_background();
         }
     }
@@ -60,11 +59,11 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn only_its_own_threads_step_back() {
+    async fn only_its_own_threads_get_a_lower_priority() {
         let before = getpriority_process(None).unwrap();
         let background = Background::start().unwrap();
         let theirs = background.tasks().spawn(async { getpriority_process(None).unwrap() }).await.unwrap();
-        assert_eq!(theirs, before.max(NICE), "whoever is less urgent already stays so");
+        assert_eq!(theirs, before.max(NICE), "a thread with a lower priority keeps it");
         assert_eq!(getpriority_process(None).unwrap(), before);
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 /// The port of the gRPC service.
 const RPC_PORT: u16 = 4647;
-/// The gossip port of the original; whoever names it means the server behind it.
+/// Nomad's gossip port. A seed with this port means the same host's RPC port.
 const SERF_PORT: u16 = 4648;
 const RESOLVE_LIMIT: Duration = Duration::from_secs(1);
 
@@ -46,7 +46,7 @@ mod tests {
     use super::parse;
 
     #[test]
-    fn seeds_in_every_spelling() {
+    fn seeds_parse_with_and_without_port() {
         for (seed, host, port) in [
             ("10.0.0.1", "10.0.0.1", 4647),
             ("10.0.0.1:4648", "10.0.0.1", 4647),

@@ -1,7 +1,7 @@
-//! When servers without a cluster become one: a pure decision over what they said.
+//! Decides, without I/O, when new servers form a cluster.
 //!
-//! Everybody promises one set of members, once and durably. The smallest of the set starts the cluster
-//! after all have promised that very set; nobody else ever does, so two clusters cannot come of it.
+//! Each server durably promises one set of members, once. Only the smallest id of the set starts the cluster, and only
+//! after all members promised that set, so two clusters cannot form.
 
 /// Another server, as it described itself.
 #[derive(Debug, Clone)]
@@ -36,7 +36,7 @@ pub(crate) fn proposal(me: u64, expect: usize, promise: Option<&[u64]>, peers: &
         return promise.to_vec();
     }
     let candidates = || peers.iter().filter(|peer| !peer.in_cluster && peer.expect == expect);
-    // Who promised already cannot promise anything else, so its set is the only one that can be whole.
+    // A promise is final, so only a set that is already promised can become complete.
     let promised =
         candidates().filter_map(|peer| peer.promise.as_ref()).filter(|set| set.contains(&me)).min();
     if let Some(promised) = promised {

@@ -1,21 +1,24 @@
-//! Exchanging greetings: what this server says, whom it says it to, and what it makes of the answers.
+//! Sends greetings to other servers and processes their replies.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::address;
 use super::formation::{self, View};
-use super::{Inner, address};
+use crate::inner::Inner;
+use crate::known_peers::Direct;
 use crate::leadership::members_of;
-use crate::network::client::{Method, call};
 use crate::network::frame::{Frame, Greeting};
+use crate::network::method::Method;
+use crate::network::peers::call;
 
 const GREET_LIMIT: Duration = Duration::from_millis(800);
-/// The peers named in one greeting.
+/// The most peers in one greeting.
 const MAX_NAMED: usize = 64;
 
-/// This server's own words.
+/// The greeting that this server sends.
 pub(crate) fn greeting(inner: &Inner) -> Greeting {
-    // Before the metrics are held: it looks at them, too.
+    // `leader` borrows the metrics too, so call it first.
     let leader = inner.leader();
     let metrics = inner.core.metrics();
     let metrics = metrics.borrow();
@@ -43,11 +46,11 @@ pub(crate) fn ids(inner: &Inner) -> Option<Vec<u64>> {
     inner.identity.promise().map(|set| set.iter().map(|member| member.id).collect())
 }
 
-/// Everybody who spoke lately.
+/// The servers that greeted recently.
 pub(crate) fn views(inner: &Inner) -> Vec<View> {
     let direct = inner.known.all().into_iter().filter_map(|peer| peer.direct);
     direct
-        .filter(super::Direct::is_fresh)
+        .filter(Direct::is_fresh)
         .map(|direct| View {
             id: direct.greeting.me.id,
             expect: direct.greeting.bootstrap_expect,
@@ -97,7 +100,7 @@ pub(crate) async fn introduce(inner: &Inner, seed: String) -> Result<(), String>
     Err(problem)
 }
 
-/// Remembers a greeting. Logs and answers why its sender cannot be a member of the same cluster, if that is so.
+/// Records a greeting. Logs and returns the reason if its sender cannot join this cluster.
 pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
     let theirs = &frame.body;
     if theirs.me.id == inner.me.id {
@@ -114,7 +117,7 @@ pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
         _ => None,
     };
     if let Some(problem) = &problem
-        && inner.may_complain(theirs.me.id)
+        && inner.may_log(theirs.me.id)
     {
         tracing::error!(
             peer = theirs.me.name,
@@ -126,7 +129,7 @@ pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
     if cluster.is_some() && cluster == frame.cluster {
         inner.peers.heard_at(theirs.me.id, &theirs.me.rpc_addr);
     }
-    // One of another region is no member, but one of another expectation is kept: it may be corrected.
+    // Keep a server with a different `bootstrap_expect`: an operator may correct it.
     if theirs.me.region == inner.me.region {
         inner.known.heard(inner.me.id, frame.body, frame.cluster);
     }

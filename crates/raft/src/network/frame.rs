@@ -1,4 +1,4 @@
-//! What goes into the payload of a raft message.
+//! The payloads of raft messages.
 
 use bytes::Bytes;
 use proto::v1::Payload;
@@ -20,7 +20,7 @@ pub(crate) struct Frame<T> {
     pub(crate) body: T,
 }
 
-/// What a server tells about itself before and after there is a cluster.
+/// A server's description of itself and its peers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Greeting {
     pub(crate) me: Member,
@@ -29,7 +29,7 @@ pub(crate) struct Greeting {
     pub(crate) proposal: Vec<u64>,
     /// The member set it has promised, sorted.
     pub(crate) promise: Option<Vec<u64>>,
-    /// Everybody it has heard of.
+    /// All servers that the sender knows.
     pub(crate) known: Vec<Member>,
     /// Ids in its cluster's membership.
     pub(crate) members: Vec<u64>,
@@ -40,13 +40,18 @@ pub(crate) struct Greeting {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum JoinReply {
     /// It is in the membership; `voter` says whether it votes already.
-    Accepted { voter: bool },
-    /// Ask this one.
-    NotLeader { leader: Option<Member> },
+    Accepted {
+        voter: bool,
+    },
+    /// The server should ask `leader`.
+    NotLeader {
+        leader: Option<Member>,
+    },
     /// A membership change is under way; ask again.
     Busy,
-    /// It cannot be a member.
-    Refused { why: String },
+    Refused {
+        why: String,
+    },
 }
 
 /// Answer to a follower that asks for a read point.
@@ -61,16 +66,14 @@ pub(crate) enum ReadReply {
     NoQuorum,
 }
 
-/// Encodes a message.
 pub(crate) fn encode<T: Serialize>(message: &T) -> Result<Payload, Status> {
     let mut body = Vec::with_capacity(128);
-    // To openraft a piece of a snapshot is a list of numbers.
+    // openraft serializes a snapshot chunk as a list of numbers; this mode writes it as bytes.
     let mut writer = rmp_serde::Serializer::new(&mut body).with_bytes(BytesMode::ForceIterables);
     message.serialize(&mut writer).map_err(|error| Status::internal(error.to_string()))?;
     Ok(Payload { body: Bytes::from(body) })
 }
 
-/// Decodes a message.
 pub(crate) fn decode<T: DeserializeOwned>(payload: &Payload) -> Result<T, Status> {
     rmp_serde::from_slice(&payload.body).map_err(|error| Status::invalid_argument(error.to_string()))
 }
@@ -81,7 +84,7 @@ mod tests {
     use openraft::raft::InstallSnapshotRequest;
 
     use super::*;
-    use crate::store::log::Vote;
+    use crate::log_types::Vote;
     use crate::type_config::TypeConfig;
 
     #[test]

@@ -1,20 +1,21 @@
-//! Start: the newer of snapshot file and tables becomes the state; the log brings it up to date.
+//! Loads the state at start from the newer of the snapshot file and the tables.
 //!
-//! Refuses to go on when neither reaches the log, or when the tables know more than the log does: then
-//! entries that were acknowledged are missing here.
+//! The start fails if there is a gap between that state and the log, or if the tables are ahead of the log:
+//! acknowledged entries are then missing here.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use disk::Disk;
 use state::State;
+use tables::Tables;
+use wal::Wal;
 
-use super::machine::{Current, Machine};
-use super::snapshots::Snapshots;
-use super::tables::{self, Tables};
-use crate::disk::Disk;
-use crate::type_config::{LogId, log_id};
-use crate::wal::Wal;
+use crate::log_types::{LogId, log_id};
+use crate::snapshot::directory::Snapshots;
+use crate::store::current::{Applied, Current};
+use crate::store::machine::Machine;
 
 /// Where the state came from at start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -33,14 +34,7 @@ pub enum StateSource {
 pub enum LoadError {
     /// A file could not be read or written.
     #[error("{what} in {dir}: {source}")]
-    Io {
-        /// Which part.
-        what: &'static str,
-        /// Its directory.
-        dir: PathBuf,
-        /// What the system said.
-        source: std::io::Error,
-    },
+    Io { what: &'static str, dir: PathBuf, source: std::io::Error },
     /// The tables hold entries that the log does not have.
     #[error(
         "tables in {dir} are ahead of the log: applied {applied}, log ends at {last}; remove the data directory to join again"
@@ -71,7 +65,7 @@ pub enum LoadError {
 pub(crate) struct Start {
     pub(crate) machine: Machine,
     pub(crate) source: StateSource,
-    /// Raft index it was at.
+    /// The raft index of the loaded state.
     pub(crate) at: Option<u64>,
 }
 
@@ -90,9 +84,8 @@ pub(crate) fn load(
         Snapshots::open(disk.clone(), dir.join("snapshots"), durable).map_err(fail("snapshots"))?;
     let newest = snapshots.find_newest().map_err(fail("snapshots"))?.and_then(|header| header.last_log_id);
     let (tables, found) = open_tables(disk, dir, deadline).map_err(fail("tables"))?;
-    // Almost always the tables are the newer ones, and making a state of the snapshot as well would be for nothing.
-    let overtaken =
-        |(applied, _): &(tables::Applied, State)| applied.log_id.is_some() && applied.log_id >= newest;
+    // The tables are almost always newer, and then decoding the snapshot is wasted work.
+    let overtaken = |(applied, _): &(Applied, State)| applied.log_id.is_some() && applied.log_id >= newest;
     let (snapshot, of_snapshot) = if found.as_ref().is_some_and(overtaken) {
         (None, newest)
     } else {
@@ -136,12 +129,10 @@ pub(crate) fn load(
     Ok(Start { machine, source, at })
 }
 
+type Stored = Option<(Applied, State)>;
+
 /// The tables, and what they hold.
-fn open_tables(
-    disk: &Disk,
-    dir: &Path,
-    deadline: Duration,
-) -> std::io::Result<(Tables, Option<(tables::Applied, State)>)> {
+fn open_tables(disk: &Disk, dir: &Path, deadline: Duration) -> std::io::Result<(Tables<Applied>, Stored)> {
     #[cfg(feature = "simulation")]
     if disk.is_simulated() {
         return Ok((Tables::absent(), None));

@@ -1,26 +1,27 @@
-//! openraft's log storage over the segment log.
+//! openraft's log storage over [`wal`].
 //!
-//! What a follower appends, and a membership, is reported as written only after the sync. What a leader appends is
-//! reported at once, so that its followers write it at the same time, and [`Ahead`] holds back whatever follows from that
-//! until it is true. Two things would lose acknowledged writes otherwise: a commit that nobody but one follower has on
-//! disk, and a leader that restarts without its last entries and leads on, giving their numbers to others.
+//! A follower's entries and all memberships are reported as written after the sync. A leader's own entries are reported
+//! at once, so that followers sync in parallel. Two rules keep that safe: [`Unsynced`] delays every effect of a commit
+//! until the local sync, and a restarted leader never resumes, because it could reuse the indexes of entries that it
+//! lost.
 
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex};
 
 use bytes::{BufMut, Bytes, BytesMut};
+use disk::{host, lock};
 use model::injected_faults::{self, Bug};
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftLogReader, StorageIOError};
 use tokio::sync::oneshot;
+use wal::{Done, Position, VoteRecord, Wal};
 
-use super::ahead::Ahead;
-use super::machine::Machine;
-use crate::lock::lock;
-use crate::type_config::{Batch, Entry, LogId, StorageError, TypeConfig, log_id, position};
-use crate::wal::{Done, Position, VoteRecord, Wal};
-use crate::world;
+use crate::log_types::{LogId, StorageError, Vote, log_id, position};
+use crate::store::machine::Machine;
+use crate::type_config::{Entry, TypeConfig};
+use crate::write_path::batch::Batch;
+use crate::write_path::unsynced::Unsynced;
 
 /// A read for replication stops at this size; the rest goes with the next message.
 const REPLICATION_BYTES: usize = 2 << 20;
@@ -29,21 +30,18 @@ const BLANK: u8 = 0;
 const NORMAL: u8 = 1;
 const MEMBERSHIP: u8 = 2;
 
-pub(crate) type Vote = openraft::Vote<u64>;
-
 /// The log as openraft sees it; also its own reader.
 #[derive(Clone)]
 pub(crate) struct LogStore {
     me: u64,
     wal: Wal,
     vote: SavedVote,
-    ahead: Arc<Ahead>,
-    /// Whose state lets the log go; openraft's own suite looks at the log alone.
+    unsynced: Arc<Unsynced>,
+    /// `None` in openraft's storage suite, which tests the log alone.
     machine: Option<Arc<Machine>>,
 }
 
-/// The vote that is in the log, or on its way into it: never an older one than any answer of this server was given
-/// under.
+/// The vote that is saved or being saved. It is never older than the vote behind any reply of this server.
 #[derive(Clone, Default)]
 pub(crate) struct SavedVote(Arc<Mutex<Option<Vote>>>);
 
@@ -56,15 +54,15 @@ impl SavedVote {
         *lock(&self.0) = Some(vote);
     }
 
-    /// Whether this server, at this moment, has voted for nobody after `vote`.
+    /// Whether `vote` is still this server's newest vote.
     pub(crate) fn confirms(&self, vote: &Vote) -> bool {
         self.get().is_some_and(|saved| saved.leader_id == vote.leader_id)
     }
 }
 
 impl LogStore {
-    /// The log of server `me`, which leads no more if it did before it ended: the next election finds out who has the
-    /// entries that it may have lost.
+    /// Opens the log of server `me`. A former leader does not resume: an election finds the server that has the entries
+    /// that it may have lost.
     pub(crate) fn new(
         me: u64,
         wal: Wal,
@@ -76,23 +74,21 @@ impl LogStore {
             let leader_id = openraft::LeaderId::new(vote.term, vote.node);
             saved.set(openraft::Vote { leader_id, committed: vote.committed && vote.node != me });
         }
-        LogStore { me, wal, vote: saved, ahead: Arc::default(), machine }
+        LogStore { me, wal, vote: saved, unsynced: Arc::default(), machine }
     }
 
-    /// The vote, for whoever has to say what it is.
     pub(crate) fn saved_vote(&self) -> SavedVote {
         self.vote.clone()
     }
 
-    /// What is not on disk yet, for whoever speaks to other servers.
-    pub(crate) fn ahead(&self) -> Arc<Ahead> {
-        Arc::clone(&self.ahead)
+    pub(crate) fn unsynced(&self) -> Arc<Unsynced> {
+        Arc::clone(&self.unsynced)
     }
 
-    /// Whether an entry is of the reign of this very server, which goes on.
+    /// Whether this server appends the entry as the current leader.
     fn is_own(&self, entry: &Entry) -> bool {
-        let reign = self.vote.get().filter(|vote| vote.committed && vote.leader_id.node_id == self.me);
-        reign.is_some_and(|vote| entry.log_id.leader_id == vote.leader_id)
+        let leader_term = self.vote.get().filter(|vote| vote.committed && vote.leader_id.node_id == self.me);
+        leader_term.is_some_and(|vote| entry.log_id.leader_id == vote.leader_id)
     }
 
     #[cfg(test)]
@@ -157,10 +153,10 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
         let node = vote.leader_id.node_id;
-        // Earlier versions would lead on after a restart.
+        // A leader's own vote is saved as uncommitted, so that it does not resume after a restart.
         let committed = vote.committed && node != self.me;
         let record = VoteRecord { term: vote.leader_id.term, node, committed };
-        // Before it is saved: a leader before that one is not confirmed any more.
+        // Set before the sync, so that the previous leader is no longer confirmed.
         self.vote.set(*vote);
         if !injected_faults::is_active(Bug::VoteBeforeSync) {
             wait(|done| self.wal.save_vote(record, done))
@@ -176,8 +172,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
         if let Some(committed) = committed {
-            // It is applied and answered next.
-            let written = self.ahead.written(committed.index).await;
+            // openraft applies and acknowledges the entry next.
+            let written = self.unsynced.written(committed.index).await;
             written.map_err(|error| StorageIOError::write_logs(&error))?;
             self.wal.set_committed(position(&committed));
         }
@@ -185,8 +181,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
-        // What was committed was synced before, so it lies within the log. If it does not, the log's
-        // word on it is worth nothing, and the leader will say what is committed.
+        // A committed entry was synced, so it is in the log. If it is not, ignore the record and let the leader say
+        // what is committed.
         let (_, last) = self.wal.bounds();
         Ok(self.wal.committed().filter(|committed| Some(*committed) <= last).map(log_id))
     }
@@ -216,19 +212,19 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             let done: Done = Box::new(move |result| callback.log_io_completed(result));
             return Ok(self.wal.append(records, done).map_err(fail)?);
         };
-        let append = self.ahead.begin(first.index);
+        let append = self.unsynced.begin(first.index);
         let last = records.last().map(|(last, _)| last.index);
         let written: Done = Box::new(move |result| append.end(&result));
         self.wal.append(records, written).map_err(fail)?;
         if let (Some(machine), Some(last)) = (&self.machine, last) {
-            machine.demand.appended(last);
+            machine.interest.appended(last);
         }
         callback.log_io_completed(Ok(()));
         if let Some((machine, at, batch)) = proposed {
-            world::spawn(async move {
-                // The followers are sent it first.
+            host::spawn(async move {
+                // Let replication send the entry first.
                 tokio::task::yield_now().await;
-                machine.foresee(at, batch).await;
+                machine.apply_speculatively(at, batch).await;
             });
         }
         Ok(())
@@ -254,7 +250,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 pub(crate) async fn wait(start: impl FnOnce(Done) -> io::Result<()>) -> io::Result<()> {
     let (sender, receiver) = oneshot::channel();
     start(Box::new(move |result| {
-        // The asker may have given up; the log does not care.
+        // The caller may have given up.
         let _ = sender.send(result);
     }))?;
     receiver.await.unwrap_or_else(|_closed| Err(io::Error::other("the log writer ended")))

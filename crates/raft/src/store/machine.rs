@@ -9,90 +9,70 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use disk::{host, lock};
 use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
 use state::{Event, State};
+use tables::{Rows, Tables};
 use tokio::sync::watch;
 
-use super::apply::{Commands, Done, apply_commands};
-use super::archive::{self, SavedSnapshot};
-use super::foresight::Foresight;
-use super::publish::Publisher;
-use super::snapshot_file::SnapshotFile;
-use super::snapshot_format::Header;
-use super::snapshots::Snapshots;
-use super::tables::{Applied, Rows, Tables};
-use crate::lock::lock;
-use crate::network::commits::Demand;
-use crate::proposer::group::Groups;
-use crate::type_config::{
-    Batch, Entry, LogId, Reply, SnapshotMeta, StorageError, StoredMembership, TypeConfig,
-};
-use crate::world;
+use crate::apply::{Commands, Done, apply_commands};
+use crate::log_types::{LogId, SnapshotMeta, StorageError, StoredMembership};
+use crate::proposal::Reply;
+use crate::snapshot::archive;
+use crate::snapshot::archive::SavedSnapshot;
+use crate::snapshot::directory::Snapshots;
+use crate::snapshot::file::SnapshotFile;
+use crate::snapshot::format::Header;
+use crate::store::current::{Applied, Current};
+use crate::store::publish::Publisher;
+use crate::type_config::{Entry, TypeConfig};
+use crate::write_path::batch::Batch;
+use crate::write_path::commit_notices::CommitInterest;
+use crate::write_path::speculative_apply::SpeculativeApply;
+use crate::write_path::waiters::WaitersByEntry;
 
-/// Commands of so many bytes are applied where raft's other tasks run: some milliseconds at most.
+/// Commands up to this size are applied on raft's thread, which takes a few milliseconds at most.
 const AT_ONCE_BYTES: usize = 256 << 10;
-
-/// What was applied last.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Current {
-    pub(crate) state: Arc<State>,
-    pub(crate) applied: Option<LogId>,
-    pub(crate) membership: Arc<StoredMembership>,
-}
-
-impl Current {
-    fn mark(&self) -> Applied {
-        let membership = Arc::clone(&self.membership);
-        Applied { log_id: self.applied, membership, index: self.state.index() }
-    }
-
-    /// The header of a snapshot of this.
-    fn header(&self) -> Header {
-        let (term, index) = self.applied.map_or((0, 0), |applied| (applied.leader_id.term, applied.index));
-        Header {
-            last_log_id: self.applied,
-            membership: (*self.membership).clone(),
-            snapshot_id: format!("{term}-{index}-{}", world::mint().simple()),
-            index: self.state.index(),
-            sealed_keys: Vec::new(),
-        }
-    }
-}
 
 /// The state machine's parts; shared by openraft's worker, snapshot builders and the handle.
 pub(crate) struct Machine {
     current: Mutex<Current>,
     pub(crate) publisher: Publisher,
-    pub(crate) tables: Tables,
+    pub(crate) tables: Tables<Applied>,
     pub(crate) snapshots: Snapshots,
     pub(crate) applied_entries: AtomicU64,
     pub(crate) poisoned: AtomicU64,
     pub(crate) installed_snapshots: AtomicU64,
-    /// Who waits elsewhere for what is applied here.
-    pub(crate) demand: Arc<Demand>,
-    /// Who waits here.
-    pub(crate) groups: Groups,
-    foresight: Foresight,
-    /// Told of every installed snapshot; true when one could not be installed.
+    /// Commits that readers and agents wait for at followers.
+    pub(crate) interest: Arc<CommitInterest>,
+    /// Local callers that wait for their commands.
+    pub(crate) groups: WaitersByEntry,
+    speculative: SpeculativeApply,
+    /// Signalled after each snapshot install; true if it failed.
     install_failed: watch::Sender<bool>,
 }
 
-/// What is left to do of a range once those who wait for it are answered.
-struct Rest {
+/// The work that remains after the callers of a range are answered.
+struct AfterAnswers {
     current: Current,
     events: Option<Vec<(u64, Event)>>,
     dirty: Rows,
     replaced: bool,
-    /// Let go at the end, with all that only this state has.
+    /// The previous state. Freeing it takes time, so it is dropped last.
     _before: Arc<State>,
 }
 
 impl Machine {
     /// `fresh` says that the tables hold exactly `current`.
-    pub(crate) fn new(current: Current, tables: Tables, snapshots: Snapshots, fresh: bool) -> Machine {
+    pub(crate) fn new(
+        current: Current,
+        tables: Tables<Applied>,
+        snapshots: Snapshots,
+        fresh: bool,
+    ) -> Machine {
         if !fresh && current.applied.is_some() {
-            tables.replace(&current.state, current.mark());
+            tables.replace(&current.state, current.position());
         }
         let applied = current.applied.map(|applied| applied.index);
         Machine {
@@ -103,9 +83,9 @@ impl Machine {
             applied_entries: AtomicU64::new(0),
             poisoned: AtomicU64::new(0),
             installed_snapshots: AtomicU64::new(0),
-            demand: Arc::default(),
-            groups: Groups::default(),
-            foresight: Foresight::default(),
+            interest: Arc::default(),
+            groups: WaitersByEntry::default(),
+            speculative: SpeculativeApply::default(),
             install_failed: watch::Sender::new(false),
         }
     }
@@ -114,32 +94,32 @@ impl Machine {
         lock(&self.current).clone()
     }
 
-    /// Applies an entry that this server has just proposed, unless another one comes before it, and shows nobody.
-    pub(crate) async fn foresee(self: Arc<Machine>, at: LogId, batch: Batch) {
+    /// Applies a just proposed entry without publishing the result, if it is the next entry.
+    pub(crate) async fn apply_speculatively(self: Arc<Machine>, at: LogId, batch: Batch) {
         let long = takes_long(batch.size());
-        let look = move || {
+        let speculate = move || {
             let current = self.current();
             if current.applied.is_some_and(|applied| applied.index + 1 == at.index) {
-                self.foresight.look(at, current.state, || {
+                self.speculative.run(at, current.state, || {
                     let known = Some(self.groups.commands(at)?);
                     Some(Commands { at, batch, known })
                 });
             }
         };
         if long {
-            // Whoever applies the entry does it again if this panicked.
-            drop(world::blocking(look).await);
+            // After a panic, the normal apply repeats the work.
+            drop(host::blocking(speculate).await);
         } else {
-            look();
+            speculate();
         }
     }
 
-    /// What committed entries do to `current`, whose state it leaves as it is.
+    /// Applies committed entries to a copy of the state of `current`.
     fn run(&self, current: &mut Current, entries: &[Entry]) -> Result<Done, StorageError> {
         let first = entries.first().map(|entry| entry.log_id).unwrap_or_default();
-        // Taken in any case: what nobody needs would keep an old state in memory.
-        let foreseen = self.foresight.take(first, &current.state);
-        if let (Some(done), 1) = (foreseen, entries.len()) {
+        // Always take it: an unused result would keep an old state in memory.
+        let speculation = self.speculative.take(first, &current.state);
+        if let (Some(done), 1) = (speculation, entries.len()) {
             current.applied = Some(first);
             return Ok(done);
         }
@@ -165,8 +145,8 @@ impl Machine {
         })?)
     }
 
-    /// Applies entries, shows what they did and answers those who wait for them.
-    fn apply(&self, entries: Vec<Entry>) -> Result<(Vec<Reply>, Rest), StorageError> {
+    /// Applies entries, makes the new state visible and answers the callers.
+    fn apply(&self, entries: Vec<Entry>) -> Result<(Vec<Reply>, AfterAnswers), StorageError> {
         let mut current = self.current();
         let done = self.run(&mut current, &entries)?;
         if done.poisoned > 0 {
@@ -183,24 +163,24 @@ impl Machine {
         let replies = entries.iter().zip(done.replies);
         let replies = replies.map(|(entry, reply)| self.groups.applied(entry.log_id, reply)).collect();
         let (dirty, replaced) = (done.dirty, done.replaced);
-        Ok((replies, Rest { current, events, dirty, replaced, _before: before }))
+        Ok((replies, AfterAnswers { current, events, dirty, replaced, _before: before }))
     }
 
-    /// Tells everybody else what was applied, and has the tables follow.
-    fn tell(&self, rest: Rest) {
-        let Rest { current, events, dirty, replaced, _before } = rest;
+    /// Notifies subscribers and queues the changed rows for the tables.
+    fn publish(&self, rest: AfterAnswers) {
+        let AfterAnswers { current, events, dirty, replaced, _before } = rest;
         let applied = current.applied.map(|applied| applied.index);
         if events.iter().flatten().any(|(_, event)| concerns_agents(event)) {
-            self.demand.want(applied.unwrap_or_default());
+            self.interest.want(applied.unwrap_or_default());
         }
         if replaced {
             let index = current.state.index();
-            tracing::warn!(index, "a saved snapshot has taken the place of the state");
+            tracing::warn!(index, "restored the state from a backup");
             self.publisher.replace(&current.state, applied);
-            self.tables.replace(&current.state, current.mark());
+            self.tables.replace(&current.state, current.position());
         } else {
             self.publisher.publish(&current.state, events);
-            self.tables.follow(&current.state, current.mark(), dirty);
+            self.tables.follow(&current.state, current.position(), dirty);
         }
     }
 
@@ -222,11 +202,11 @@ impl Machine {
             let machine = Arc::clone(&self);
             let state = Arc::clone(&current.state);
             let mine = header.clone();
-            let written = world::blocking(move || machine.snapshots.write(&mine, &state)).await;
+            let written = host::blocking(move || machine.snapshots.write(&mine, &state)).await;
             match written.map_err(io::Error::other)? {
                 Ok(path) => return Ok((header, path)),
-                // A full disk is no reason to end the server: the log goes on without a snapshot until then.
-                Err(error) if crate::disk::is_full(&error) => {
+                // A full disk is not fatal: the log continues without a snapshot.
+                Err(error) if disk::is_full(&error) => {
                     tracing::error!(%error, "no space for a snapshot, trying again");
                     tokio::time::sleep(Duration::from_secs(2)).await;
                 }
@@ -235,8 +215,8 @@ impl Machine {
         }
     }
 
-    /// Waits until the state has come as far as `upto`, so that nothing before it is needed of the log. openraft has the
-    /// log purged as soon as a snapshot is received; a server that ended before it is installed could not start again.
+    /// Waits until the state covers `upto`. openraft purges the log as soon as it receives a snapshot, and a crash
+    /// before the install would leave neither log nor state.
     pub(crate) async fn covers(&self, upto: LogId) -> io::Result<()> {
         let mut installs = self.install_failed.subscribe();
         loop {
@@ -259,11 +239,11 @@ impl Machine {
         let path = file.path().to_path_buf();
         let machine = Arc::clone(&self);
         let wanted = meta.clone();
-        let (header, state) = world::blocking(move || {
+        let (header, state) = host::blocking(move || {
             let (mut header, state) =
                 machine.snapshots.check(&path).map_err(|error| AnyError::new(&error))?;
             if header.last_log_id != wanted.last_log_id {
-                return Err(AnyError::error("the received file is of another position"));
+                return Err(AnyError::error("the received snapshot has another log position"));
             }
             header.snapshot_id = wanted.snapshot_id;
             machine.snapshots.keep(header.clone(), &path).map_err(|error| AnyError::new(&error))?;
@@ -279,7 +259,7 @@ impl Machine {
         tracing::info!(index = header.index, last = ?header.last_log_id, "installed a snapshot");
         self.installed_snapshots.fetch_add(1, Ordering::Relaxed);
         *lock(&self.current) = current.clone();
-        self.tables.replace(&current.state, current.mark());
+        self.tables.replace(&current.state, current.position());
         self.publisher.replace(&current.state, current.applied.map(|applied| applied.index));
         Ok(())
     }
@@ -293,12 +273,12 @@ impl Machine {
     }
 }
 
-/// Whether commands of so many bytes would keep other tasks of raft waiting, heartbeats among them.
+/// Whether applying `bytes` of commands would delay heartbeats.
 fn takes_long(bytes: usize) -> bool {
     bytes > AT_ONCE_BYTES
 }
 
-/// Whether a client agent may wait for it, at whichever server it has its session.
+/// Whether a client agent at any server may wait for this event.
 fn concerns_agents(event: &Event) -> bool {
     matches!(event, Event::Alloc { .. } | Event::AllocRemoved(_))
 }
@@ -310,7 +290,7 @@ pub(crate) struct StateMachine {
 }
 
 impl StateMachine {
-    /// Applies entries. Where somebody may wait for them, the answers go out before anybody else is told.
+    /// Applies entries. For this leader's `own` entries, callers run before subscribers are notified.
     async fn step(&self, entries: Vec<Entry>, own: bool) -> Result<Vec<Reply>, StorageError> {
         let size = |entry: &Entry| match &entry.payload {
             EntryPayload::Normal(batch) => batch.size(),
@@ -320,17 +300,17 @@ impl StateMachine {
             let machine = Arc::clone(&self.machine);
             let step = move || {
                 let (replies, rest) = machine.apply(entries)?;
-                machine.tell(rest);
+                machine.publish(rest);
                 Ok(replies)
             };
-            let done = world::blocking(step).await;
+            let done = host::blocking(step).await;
             return done.map_err(|panic| StorageIOError::write_state_machine(AnyError::new(&panic)))?;
         }
         let (replies, rest) = self.machine.apply(entries)?;
         if own {
-            world::let_others_go().await;
+            host::yield_once().await;
         }
-        self.machine.tell(rest);
+        self.machine.publish(rest);
         Ok(replies)
     }
 }
@@ -358,15 +338,15 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<Entry> = entries.into_iter().collect();
-        let own = entries.last().is_some_and(|last| self.machine.demand.is_own(last.log_id.index));
+        let own = entries.last().is_some_and(|last| self.machine.interest.is_own(last.log_id.index));
         if !own {
-            // A follower answers its leader first: that is what a client waits for.
+            // A follower answers its leader first, because a client waits for that answer.
             tokio::task::yield_now().await;
         }
         #[cfg(feature = "simulation")]
         if self.machine.snapshots.disk().is_simulated() {
-            crate::simulation::dawdle().await;
-            // A simulation looks at the state after every entry.
+            disk::simulation::apply_delay().await;
+            // A simulation checks the state after every entry.
             let mut replies = Vec::with_capacity(entries.len());
             for entry in entries {
                 replies.extend(self.step(vec![entry], own).await?);

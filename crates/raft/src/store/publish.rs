@@ -1,13 +1,13 @@
-//! How a new state becomes visible: one pointer swap, and once those who wait for it are answered, one notification and one
-//! gap-free batch per reader.
+//! Publishes a new state: first a pointer swap, then, after the callers are answered, one batch of events per
+//! subscriber.
 
 use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
+use disk::lock;
 use state::{Event, State};
 use tokio::sync::{mpsc, watch};
 
-use crate::lock::lock;
 use crate::subscription::{Batch, Subscription};
 
 /// How far the state machine has come.
@@ -19,7 +19,7 @@ pub(crate) struct Progress {
     pub(crate) state: Arc<State>,
 }
 
-/// The newest state and everybody who wants to know.
+/// The newest state and its subscribers.
 pub(crate) struct Publisher {
     newest: ArcSwap<State>,
     states: watch::Sender<Arc<State>>,
@@ -55,22 +55,22 @@ impl Publisher {
         self.progress.subscribe()
     }
 
-    /// Makes `state` the newest, for whoever looks and for reads that wait until it is there. Before anybody is answered:
-    /// a read that begins then has to see what the answer says.
+    /// Makes `state` visible to readers. Call it before answering the proposers, so that they can read their own
+    /// writes.
     pub(crate) fn show(&self, state: &Arc<State>, applied: Option<u64>) {
         self.newest.store(Arc::clone(state));
         self.progress.send_replace(Progress { applied, state: Arc::clone(state) });
     }
 
-    /// Tells everybody of a state that is shown. A subscriber that has no room left is dropped: it sees `Lagged` and
-    /// starts again from a snapshot, because a batch that is left out cannot be made good.
+    /// Notifies subscribers of a visible state. A subscriber with a full queue gets `Lagged` and must start again from
+    /// a state.
     pub(crate) fn publish(&self, state: &Arc<State>, events: Option<Vec<(u64, Event)>>) {
         let mut subscribers = lock(&self.subscribers);
         if let Some(events) = events
             && !subscribers.is_empty()
         {
             let batch = Arc::new(Batch { state: Arc::clone(state), events });
-            // Who came since it was shown has it already.
+            // A subscriber that came after `show` started with this state.
             subscribers.retain(|subscriber| {
                 subscriber.start >= state.index() || subscriber.batches.try_send(Arc::clone(&batch)).is_ok()
             });
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn whoever_subscribes_between_showing_and_telling_sees_everything_once() {
+    async fn a_subscriber_between_show_and_publish_sees_each_change_once() {
         let publisher = Publisher::new(Arc::new(State::new()), None);
         let mut newest = State::new();
         let mut change = || {

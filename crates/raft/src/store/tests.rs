@@ -3,19 +3,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use disk::Disk;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::testing::{StoreBuilder, Suite};
 use openraft::{EntryPayload, RaftSnapshotBuilder};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
+use wal::{Position, VoteRecord, Wal, WalOptions};
 
-use super::load;
-use super::log::LogStore;
-use super::machine::StateMachine;
-use crate::disk::Disk;
-use crate::type_config::{Entry, StorageError, TypeConfig, log_id};
-use crate::wal::{Position, VoteRecord, Wal, WalOptions};
+use crate::log_types::{StorageError, log_id};
+use crate::store::load;
+use crate::store::log::LogStore;
+use crate::store::machine::StateMachine;
+use crate::type_config::{Entry, TypeConfig};
 
 struct Builder;
 
@@ -44,9 +45,9 @@ fn the_storage_suite_of_openraft_passes() {
     Suite::test_all(Builder).unwrap();
 }
 
-/// It may have sent entries that it has lost since, and would give their numbers to others.
+/// The leader may have lost entries that it sent, and would reuse their indexes.
 #[tokio::test]
-async fn a_leader_leads_no_more_after_a_restart() {
+async fn a_leader_does_not_resume_after_a_restart() {
     let (_dir, log, _) = Builder.build().await.unwrap();
     for (committed, node, leads) in [(true, 1, false), (true, 2, true), (false, 2, false)] {
         let vote = VoteRecord { term: 4, node, committed };
@@ -80,7 +81,7 @@ async fn the_log_stays_until_the_snapshot_that_replaces_it_is_installed() {
     other.install_snapshot(&built.meta, file).await.unwrap();
     timeout(Duration::from_secs(10), purged).await.unwrap().unwrap().unwrap();
 
-    // What breaks off leaves nothing behind.
+    // A broken transfer leaves no file.
     drop(other.begin_receiving_snapshot().await.unwrap());
     let left = std::fs::read_dir(dir.path().join("snapshots")).unwrap();
     let left: Vec<_> = left.map(|entry| entry.unwrap().file_name()).collect();

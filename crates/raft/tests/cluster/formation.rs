@@ -118,7 +118,7 @@ async fn a_server_that_moved_tells_the_others() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unequal_expectations_form_nothing_until_corrected() {
+async fn unequal_bootstrap_expect_forms_no_cluster_until_corrected() {
     let mut servers = vec![Server::new("one", 2).await, Server::new("two", 3).await];
     let seed = vec![servers[0].addr.clone()];
     servers[1].reseed(&seed);

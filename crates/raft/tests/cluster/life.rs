@@ -37,7 +37,7 @@ async fn every_command_has_its_own_index_and_outcome() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_leader_goes_and_everything_acknowledged_stays() {
+async fn acknowledged_writes_survive_the_loss_of_the_leader() {
     let mut servers = three([0, 1, 2], |_| {}).await;
     let mut acknowledged = 0;
     for round in 0..3 {
@@ -77,8 +77,8 @@ async fn a_vote_counts_although_the_disk_takes_long_for_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_hears_no_leader_leaves_one_in_office_that_others_hear() {
-    // The others are to hear it, however busy this machine is.
+async fn an_unreachable_server_does_not_depose_the_leader() {
+    // Long timeouts, so that the others hear the leader on a busy machine.
     let patient = |options: &mut raft::Options| {
         options.election_min_ms = 9_700;
         options.election_max_ms = 10_000;
@@ -209,7 +209,7 @@ async fn what_does_not_fit_into_an_entry_goes_with_the_next() {
     write(&servers, noop()).await;
     let raft = servers[0].raft();
     for _ in 0..10 {
-        // Of commands that wait for company, no two fit into one entry.
+        // No two of these background commands fit into one entry.
         let proposals = (0..4).map(|_| raft.propose(follow_up(600_000)));
         for committed in futures::future::join_all(proposals).await {
             committed.unwrap();

@@ -1,4 +1,4 @@
-//! Real servers over real gRPC on loopback: what a cluster promises, and what happens when parts of it go.
+//! Tests of real servers over gRPC on loopback.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot set up its servers has failed")]
 

@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tonic::transport::Server as Grpc;
 
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A server that can be stopped and started again.
 pub(crate) struct Server {
@@ -51,12 +51,12 @@ impl Server {
         self
     }
 
-    /// For the next start.
+    /// Sets the seeds of the next start.
     pub(crate) fn reseed(&mut self, seeds: &[String]) {
         self.seeds = seeds.to_vec();
     }
 
-    /// For the next start.
+    /// Sets `bootstrap_expect` of the next start.
     pub(crate) fn expect(&mut self, expect: usize) {
         self.expect = expect;
     }
@@ -76,7 +76,7 @@ impl Server {
         Ok(())
     }
 
-    /// Starts a server that can ask others and that nobody can reach.
+    /// Starts a server that can call others but does not listen.
     pub(crate) async fn start_unheard(&mut self) -> Result<(), StartError> {
         let fatal = Arc::clone(&self.fatal);
         let mut options = Options {
@@ -128,7 +128,7 @@ impl Server {
         }
         if let Some((close, serving)) = self.listening.take() {
             drop(close);
-            tokio::time::timeout(PATIENCE, serving).await.unwrap().unwrap();
+            tokio::time::timeout(TIMEOUT, serving).await.unwrap().unwrap();
         }
     }
 
@@ -147,7 +147,7 @@ impl Server {
 
 /// Polls until `condition` holds.
 pub(crate) async fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !condition() {
         assert!(Instant::now() < deadline, "not in time: {what}");
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -170,7 +170,7 @@ pub(crate) fn noop() -> Envelope {
     Envelope { trace: String::new(), now_ns: 0, command: Command::Noop }
 }
 
-/// A command that leaves a row of `size` bytes, and takes as many in the log: they do not repeat themselves.
+/// A command that writes an incompressible row of `size` bytes.
 pub(crate) fn put_key(id: &str, size: usize) -> Envelope {
     let mix = |number: u64| {
         (number + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29).wrapping_mul(number | 1)
@@ -180,16 +180,16 @@ pub(crate) fn put_key(id: &str, size: usize) -> Envelope {
     Envelope { trace: String::new(), now_ns: 1, command: Command::PutRootKey { key } }
 }
 
-/// What a leader writes of its own accord, `size` bytes of it.
+/// A background command of `size` bytes.
 pub(crate) fn follow_up(size: usize) -> Envelope {
     let eval = Evaluation { status_description: "x".repeat(size), ..Evaluation::default() };
     let command = Command::UpdateEvals { tenure: 0, evals: vec![eval] };
     Envelope { trace: String::new(), now_ns: 1, command }
 }
 
-/// Proposes to whoever leads until it is committed. Only for commands that may happen twice.
+/// Proposes to the current leader until the command commits. It may be applied twice.
 pub(crate) async fn write(servers: &[Server], envelope: Envelope) -> Committed {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let at = leader(servers).await;
         match servers[at].raft().propose(envelope.clone()).await {

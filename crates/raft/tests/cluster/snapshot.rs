@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use raft::{Options, StateSource};
 
-use crate::server::{PATIENCE, Server, eventually, leader, noop, put_key, settle, stop_all, three, write};
+use crate::server::{Server, TIMEOUT, eventually, leader, noop, put_key, settle, stop_all, three, write};
 
 fn often(options: &mut Options) {
     options.snapshot_after_entries = 100;
@@ -23,7 +23,7 @@ async fn a_lagging_follower_gets_a_snapshot() {
     for number in 0..700 {
         write(&servers, put_key(&format!("key-{}", number % 40), 2_000)).await;
     }
-    // It takes longer than an election timeout to bring these over.
+    // Transferring these rows takes longer than an election timeout.
     for number in 0..4 {
         write(&servers, put_key(&format!("large-{number}"), 6 << 20)).await;
     }
@@ -40,7 +40,7 @@ async fn a_lagging_follower_gets_a_snapshot() {
     let missed = write(&servers, noop()).await.index;
     servers[behind].start().await;
     // While a snapshot is on its way, more is written than is usually kept behind one.
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while servers[behind].index() < missed {
         write(&servers, noop()).await;
         assert!(Instant::now() < deadline, "not in time: {:?}", servers[behind].raft().stats());
@@ -51,7 +51,7 @@ async fn a_lagging_follower_gets_a_snapshot() {
     .await;
     settle(&servers).await;
     assert_eq!(servers[behind].raft().stats().installed_snapshots, 1);
-    // What was installed is also what it starts from.
+    // A restart loads the installed snapshot.
     servers[behind].stop().await;
     servers[behind].start().await;
     assert_ne!(servers[behind].raft().stats().state_source, StateSource::Empty);

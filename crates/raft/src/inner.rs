@@ -1,0 +1,104 @@
+//! The parts of a running consensus core, shared by its tasks and its handle.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use disk::lock;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+use wal::Wal;
+
+use crate::election_timer::ElectionTimer;
+use crate::identity::Identity;
+use crate::known_peers::KnownPeers;
+use crate::last_contact::LastContact;
+use crate::leadership::{Leadership, leadership_of};
+use crate::member::Member;
+use crate::network::peers::Peers;
+use crate::options::Options;
+use crate::read::Reads;
+use crate::store::load::StateSource;
+use crate::store::log::SavedVote;
+use crate::store::machine::Machine;
+use crate::type_config::RaftCore;
+use crate::write_path::proposer::Proposer;
+use crate::write_path::thread::Thread;
+use crate::write_path::unsynced::Unsynced;
+
+/// Minimum interval between log lines about one peer.
+const LOG_EVERY: Duration = Duration::from_secs(10);
+
+pub(crate) struct Inner {
+    pub(crate) options: Options,
+    pub(crate) identity: Arc<Identity>,
+    /// The description that this server advertises.
+    pub(crate) me: Member,
+    pub(crate) core: RaftCore,
+    pub(crate) wal: Wal,
+    pub(crate) machine: Arc<Machine>,
+    pub(crate) peers: Arc<Peers>,
+    pub(crate) known: KnownPeers,
+    pub(crate) proposer: Proposer,
+    pub(crate) reads: Reads,
+    pub(crate) vote: SavedVote,
+    pub(crate) unsynced: Arc<Unsynced>,
+    pub(crate) leadership: watch::Receiver<Leadership>,
+    pub(crate) contact: Arc<LastContact>,
+    pub(crate) election_timer: ElectionTimer,
+    /// This leader has stopped its heartbeats to transfer the leadership.
+    pub(crate) handing_over: AtomicBool,
+    /// Held while the membership changes.
+    pub(crate) change: tokio::sync::Mutex<()>,
+    pub(crate) started: Started,
+    pub(crate) stopping: Arc<AtomicBool>,
+    pub(crate) thread: Arc<Thread>,
+    pub(crate) tasks: Mutex<Vec<JoinHandle<()>>>,
+    pub(crate) last_logged: Mutex<BTreeMap<u64, Instant>>,
+}
+
+impl Inner {
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.stopping.load(Ordering::Acquire)
+    }
+
+    /// The leader, if this server hears one.
+    pub(crate) fn leader(&self) -> Option<Member> {
+        let missing = *self.election_timer.missing().borrow();
+        leadership_of(&self.core.metrics().borrow(), self.me.id, missing).leader
+    }
+
+    /// Aborts `task` when this server stops.
+    pub(crate) fn until_stop(&self, task: JoinHandle<()>) {
+        let mut tasks = lock(&self.tasks);
+        tasks.retain(|task| !task.is_finished());
+        // The shutdown drains the list only once.
+        match self.is_stopping() {
+            true => task.abort(),
+            false => tasks.push(task),
+        }
+    }
+
+    /// Whether it is time to log about `peer` again.
+    pub(crate) fn may_log(&self, peer: u64) -> bool {
+        let mut last_logged = lock(&self.last_logged);
+        last_logged.retain(|_, last| last.elapsed() < LOG_EVERY);
+        if last_logged.contains_key(&peer) {
+            return false;
+        }
+        last_logged.insert(peer, Instant::now());
+        true
+    }
+}
+
+/// Facts about the last start.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Started {
+    pub(crate) source: StateSource,
+    pub(crate) at: Option<u64>,
+    pub(crate) replayed: u64,
+    pub(crate) took_ms: u64,
+    pub(crate) torn_bytes: Option<u64>,
+}

@@ -1,0 +1,271 @@
+//! The thread that writes rows. It may be slow or fail, because no request waits for it.
+
+use std::mem;
+use std::path::Path;
+use std::sync::PoisonError;
+use std::time::{Duration, Instant};
+
+use disk::lock;
+use model::injected_faults::{self, Bug};
+use sled::Db;
+use state::{RowKey, State};
+
+use super::changes::{Changes, Contents};
+use super::codec::{self, Pieces};
+use super::open::{self, encode_applied};
+use super::pack::Pack;
+use super::{BATCH_CHANGES, Loaded, Position, Rows, Shared, Target};
+
+/// Interval between batches. A row that changes twice within it is written once.
+const EVERY: Duration = Duration::from_secs(2);
+/// Delay of the first batch after an idle period, so that a burst of requests is served first. A start replays that
+/// much more log.
+const BURST: Duration = Duration::from_secs(10);
+/// After this many values the writer sleeps twice as long as it worked, up to [`REST`] per batch, to leave processors
+/// for requests.
+const AT_ONCE: usize = 8;
+const REST: Duration = Duration::from_secs(1);
+/// Delay after a failure such as a full disk. The log needs free space first.
+const RETRY: Duration = Duration::from_secs(5);
+/// The most changes in one atomic batch, which is held in memory.
+const ONE_BATCH_CHANGES: usize = 2 * BATCH_CHANGES;
+/// Rows per batch of a larger write.
+const REBUILD_ROWS: usize = 1_000;
+
+enum Work<P> {
+    Some(Rows, Target<P>),
+    Everything(Target<P>),
+    Stop,
+}
+
+/// Keeps the tables in `dir` current until they are closed.
+pub(crate) fn run<P: Position>(loaded: Loaded<P>, dir: &Path, shared: &Shared<P>) {
+    runtime::background::lower_priority();
+    let Loaded { mut database, mut known, .. } = loaded;
+    let mut last = Instant::now();
+    loop {
+        let work = next(shared, last);
+        last = Instant::now();
+        let result = match work {
+            Work::Some(dirty, target) => write_rows(&database, &mut known, &dirty, &target),
+            Work::Everything(target) => rewrite(&database, &mut known, &target),
+            Work::Stop => break,
+        };
+        let mut waiting = lock(&shared.waiting);
+        waiting.rebuilding = false;
+        waiting.stale |= result.is_err();
+        drop(waiting);
+        if let Err(why) = result {
+            tracing::error!(why, "cannot write the tables; they will be rebuilt");
+            let Some(empty) = renew(database, dir, shared) else { return };
+            (database, known) = (empty, Contents::default());
+        }
+    }
+    if let Err(error) = database.flush() {
+        tracing::warn!(%error, "the tables could not be flushed; the log has everything");
+    }
+}
+
+/// Waits until empty tables can be created, because sled writes nothing after its first failure. Returns `None` if the
+/// tables are closed first.
+fn renew<P: Position>(failed: Db, dir: &Path, shared: &Shared<P>) -> Option<Db> {
+    drop(failed);
+    loop {
+        let closed = shared.wake.wait_timeout_while(lock(&shared.waiting), RETRY, |waiting| !waiting.closing);
+        if closed.unwrap_or_else(PoisonError::into_inner).0.closing {
+            return None;
+        }
+        match open::empty::<P>(dir) {
+            Ok(database) => return Some(database),
+            Err(why) => tracing::debug!(why, "there are no new tables yet"),
+        }
+    }
+}
+
+/// Waits for something to do, and long enough for it to be worth a batch.
+fn next<P: Position>(shared: &Shared<P>, last: Instant) -> Work<P> {
+    let mut waiting = lock(&shared.waiting);
+    let mut due = last + EVERY;
+    loop {
+        let now = Instant::now();
+        let has_work = waiting.newest.is_some() && (waiting.stale || waiting.due);
+        let at_once = waiting.closing || waiting.stale || waiting.dirty.len() >= BATCH_CHANGES;
+        match waiting.newest.clone() {
+            Some(target) if has_work && (now >= due || at_once) => {
+                waiting.due = false;
+                let dirty = mem::take(&mut waiting.dirty);
+                if mem::take(&mut waiting.stale) {
+                    waiting.rebuilding = true;
+                    return Work::Everything(target);
+                }
+                return Work::Some(dirty, target);
+            }
+            _ if waiting.closing => return Work::Stop,
+            _ => {}
+        }
+        let pause = if has_work { due.saturating_duration_since(now) } else { Duration::from_secs(60) };
+        waiting = shared
+            .wake
+            .wait_timeout(waiting, pause.max(Duration::from_millis(1)))
+            .unwrap_or_else(PoisonError::into_inner)
+            .0;
+        if !has_work {
+            // The planted bug shows while rows are written, and servers are killed every few seconds to find it.
+            let burst = if injected_faults::is_active(Bug::AppliedOutsideBatch) { EVERY } else { BURST };
+            due = Instant::now() + burst;
+        }
+    }
+}
+
+/// Writes rows and position in one atomic batch, or in several if there are too many rows.
+pub(crate) fn write_rows<P: Position>(
+    database: &Db,
+    known: &mut Contents,
+    dirty: &Rows,
+    target: &Target<P>,
+) -> Result<(), String> {
+    if injected_faults::is_active(Bug::AppliedOutsideBatch) {
+        position_first(database, known, target)?;
+    }
+    if dirty.len() > ONE_BATCH_CHANGES {
+        return catch_up(database, known, dirty, target);
+    }
+    let mut changes = Changes::default();
+    let mut rest = Throttle { since: Instant::now(), values: 0, left: REST };
+    put_rows(database, &mut changes, &mut known.pieces, dirty.iter(), &target.state, || rest.take())?;
+    apply(database, changes, known, target)
+}
+
+/// How long the writer has worked and may still rest.
+struct Throttle {
+    since: Instant,
+    values: usize,
+    left: Duration,
+}
+
+impl Throttle {
+    /// Counts a value and sleeps when due.
+    fn take(&mut self) {
+        self.values += 1;
+        if self.values.is_multiple_of(AT_ONCE) {
+            let rest = (2 * self.since.elapsed()).min(self.left);
+            std::thread::sleep(rest);
+            self.left -= rest;
+            self.since = Instant::now();
+        }
+    }
+}
+
+/// For [`Bug::AppliedOutsideBatch`]: the position and the counter that has to equal it, a while before the rows.
+fn position_first<P: Position>(
+    database: &Db,
+    known: &mut Contents,
+    target: &Target<P>,
+) -> Result<(), String> {
+    let mut changes = Changes::default();
+    // The counter is the first of all rows.
+    let counter = target.state.row_keys().next();
+    put_rows(database, &mut changes, &mut known.pieces, &counter, &target.state, || {})?;
+    apply(database, changes, known, target)?;
+    std::thread::sleep(EVERY);
+    Ok(())
+}
+
+/// Writes more changes than fit into one batch.
+pub(crate) fn catch_up<P: Position>(
+    database: &Db,
+    known: &mut Contents,
+    dirty: &Rows,
+    target: &Target<P>,
+) -> Result<(), String> {
+    let mut changes = Changes::default();
+    changes.remove(codec::APPLIED);
+    changes.apply(database, &mut known.sum)?;
+    write_in_batches(database, known, || dirty.iter().cloned(), &target.state)?;
+    apply(database, Changes::default(), known, target)
+}
+
+/// Writes the whole state.
+fn rewrite<P: Position>(database: &Db, known: &mut Contents, target: &Target<P>) -> Result<(), String> {
+    rebuild(database, known, &target.state)?;
+    apply(database, Changes::default(), known, target)
+}
+
+/// Replaces all stored rows with those of `state`.
+pub(crate) fn rebuild(database: &Db, known: &mut Contents, state: &State) -> Result<(), String> {
+    let fail = |error: sled::Error| error.to_string();
+    database.remove(codec::APPLIED).map_err(fail)?;
+    database.clear().map_err(fail)?;
+    *known = Contents::default();
+    write_in_batches(database, known, || state.row_keys(), state)
+}
+
+/// Writes rows in many batches. While that lasts there must be no applied position, so that a crash finds nothing usable.
+fn write_in_batches<Keys: Iterator<Item = RowKey>>(
+    database: &Db,
+    known: &mut Contents,
+    keys: impl Fn() -> Keys,
+    state: &State,
+) -> Result<(), String> {
+    let alone = keys().filter(|key| key.pack_group().is_none());
+    // Sort by pack, so that each pack is read and written once.
+    let mut together: Vec<_> = keys().filter_map(|key| Some((key.pack_group()?, key))).collect();
+    together.sort_unstable();
+    let mut keys = alone.chain(together.into_iter().map(|(_, key)| key));
+    loop {
+        let group: Vec<RowKey> = keys.by_ref().take(REBUILD_ROWS).collect();
+        if group.is_empty() {
+            return Ok(());
+        }
+        let mut changes = Changes::default();
+        put_rows(database, &mut changes, &mut known.pieces, &group, state, || {})?;
+        changes.apply(database, &mut known.sum)?;
+    }
+}
+
+/// Adds the values of `keys`, which may repeat, to `changes` or to their packs. Calls `pause` after each value.
+fn put_rows<'a>(
+    database: &Db,
+    changes: &mut Changes,
+    pieces: &mut Pieces,
+    keys: impl IntoIterator<Item = &'a RowKey>,
+    state: &State,
+    mut pause: impl FnMut(),
+) -> Result<(), String> {
+    let mut keys: Vec<_> = keys.into_iter().map(|key| (key.pack_group(), key)).collect();
+    keys.sort_unstable();
+    // A deleted job and a new one of the same name share a row. Keep the later key.
+    keys.reverse();
+    keys.dedup_by_key(|(group, key)| (*group, key.as_bytes()));
+    let mut rows = keys.into_iter().rev().peekable();
+    while let Some((group, key)) = rows.next() {
+        let Some(group) = group else {
+            codec::put_counted(changes, pieces, key, state.row(key).as_deref());
+            pause();
+            continue;
+        };
+        let mut pack = Pack::get(database, group)?;
+        pack.change(database, changes, pieces, key, state.row(key))?;
+        while let Some((_, key)) = rows.next_if(|(next, _)| *next == Some(group)) {
+            pack.change(database, changes, pieces, key, state.row(key))?;
+        }
+        pack.write(changes, pieces, group);
+        pause();
+    }
+    Ok(())
+}
+
+/// Applies `changes` with the position of `target` in one batch. The batch survives a process crash, but maybe not a
+/// power loss.
+fn apply<P: Position>(
+    database: &Db,
+    mut changes: Changes,
+    known: &mut Contents,
+    target: &Target<P>,
+) -> Result<(), String> {
+    changes.insert(codec::LAYOUT, codec::CURRENT);
+    changes.insert(codec::APPLIED, encode_applied(&target.applied).map_err(|error| error.to_string())?);
+    changes.apply(database, &mut known.sum)?;
+    database.flush().map_err(|error| error.to_string())?;
+    Ok(())
+}
