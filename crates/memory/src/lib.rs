@@ -1,10 +1,9 @@
-//! Huge pages for a process that has become large (docs/adr/0029).
+//! Huge pages for a process that has become large.
 //!
 //! # Why there is `unsafe` here
 //!
-//! The memory is the allocator's, and only its address says which it is, so there is no safe way to name it. The advice
-//! itself is harmless: it changes how much the kernel maps at once, never what a program reads or may touch.
-//! This is the one place in Drover that needs it, and the crate does nothing else.
+//! The memory belongs to the allocator and is known only by address, so no safe interface can name it. The advice is
+//! harmless: it changes how much the kernel maps at once, never contents or access rights.
 
 use std::ffi::c_void;
 use std::fs;
@@ -77,7 +76,7 @@ mod tests {
     const LARGE: usize = 64 << 20;
 
     #[test]
-    fn areas_of_the_allocator_are_told_from_others() {
+    fn only_anonymous_areas_count_as_the_allocators() {
         let area = |line| Area::parse(line).map(|area| (area.length, area.anonymous));
         assert_eq!(area("1000-3000 rw-p 00000000 00:00 0 "), Some((0x2000, true)));
         assert_eq!(area("1000-3000 rw-p 00000000 00:00 0      [anon:mimalloc]"), Some((0x2000, true)));

@@ -21,7 +21,7 @@ impl Backoff {
         Backoff { base, cap, attempts: 0, mint: Mint::random() }
     }
 
-    /// The same with a given source of jitter, for tests.
+    /// Sets the source of jitter, for tests.
     pub fn with_mint(self, mint: Mint) -> Backoff {
         Backoff { mint, ..self }
     }

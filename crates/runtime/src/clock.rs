@@ -1,7 +1,7 @@
 //! The only reader of the wall clock.
 //!
-//! Whoever needs the time is given a `Clock`; a test gives a fixed one and moves it by hand. Timestamps in commands
-//! come from `now_ns`, intervals from `ticks`, which no correction of the wall clock moves.
+//! Code that needs the time takes a `Clock`, and tests pass a fixed one. Timestamps in commands come from `now_ns`.
+//! Intervals come from `ticks`, which is monotonic.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, LazyLock};

@@ -1,7 +1,7 @@
-//! The agent's configuration: what the files and flags say, as types with units.
+//! The agent's configuration as types, one file per block.
 //!
-//! One file per block. Loading refuses what it does not know and what is not built (`unsupported.rs`); it opens no
-//! socket and creates no directory. Nothing here changes after the start, except that SIGHUP loads it anew.
+//! The comments on fields are the manual: the arch suite writes them into `docs/configuration.md`. Loading refuses
+//! unknown and unsupported keys, opens no socket and creates no directory.
 
 mod address;
 mod artifact;
@@ -44,22 +44,22 @@ use std::path::PathBuf;
 use std::time::Duration;
 use thiserror::Error;
 
-/// Everything an agent is told at its start. Serializes to the shape of `config` in `/v1/agent/self`.
+/// An agent's whole configuration. It serializes as `config` in `/v1/agent/self`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Config {
-    /// Default `global`.
+    /// The agent's region. Servers of different regions form no cluster.
     pub region: String,
-    /// Default `dc1`.
+    /// The datacenter that jobs select with `datacenters`.
     pub datacenter: String,
     /// The agent's name, unique in the region. Default: the host name.
     #[serde(rename(serialize = "NodeName"))]
     pub name: String,
-    /// Absolute directory for everything that is kept. Needed unless in development mode.
+    /// Absolute path of the agent's data. Required except in development mode.
     pub data_dir: String,
-    /// IP address to listen on. Default `0.0.0.0`.
+    /// IP address to listen on.
     pub bind_addr: String,
-    /// `TRACE`, `DEBUG`, `INFO` (default), `WARN`, `ERROR` or `OFF`, in any case.
+    /// `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `OFF`, in any case.
     pub log_level: String,
     /// Log lines as JSON.
     pub log_json: bool,
@@ -67,7 +67,7 @@ pub struct Config {
     pub log_file: String,
     /// Size at which the log file is rotated; 0 for no limit.
     pub log_rotate_bytes: u64,
-    /// Age at which it is rotated. Default: 24 h if one of the other two keys is set, else never.
+    /// Age at which the log file is rotated. Default: 24h if another `log_rotate_*` key is set, else never.
     #[serde(deserialize_with = "duration::deserialize", serialize_with = "duration::as_text")]
     pub log_rotate_duration: Duration,
     /// Rotated files that are kept; 0 for all, -1 for none.
@@ -83,11 +83,11 @@ pub struct Config {
     /// Headers added to every answer of the HTTP API.
     #[serde(rename(serialize = "HTTPAPIResponseHeaders"))]
     pub http_api_response_headers: BTreeMap<String, String>,
-    /// Ports to listen on.
+    /// Ports to listen on; 0 lets the kernel choose.
     pub ports: Ports,
-    /// Addresses to listen on.
+    /// Addresses to listen on in place of `bind_addr`.
     pub addresses: Addresses,
-    /// Addresses to tell others.
+    /// The `host` or `host:port` at which others reach this agent.
     #[serde(rename(serialize = "AdvertiseAddrs"))]
     pub advertise: Advertise,
     /// The server's settings.
@@ -197,46 +197,33 @@ impl Config {
 pub enum ConfigError {
     /// A file or directory could not be read.
     #[error("reading {}: {source}", .file.display())]
-    Read {
-        /// The path.
-        file: PathBuf,
-        /// Why.
-        source: std::io::Error,
-    },
-    /// A file is larger than any configuration is.
+    Read { file: PathBuf, source: std::io::Error },
+    /// The file exceeds the size limit.
     #[error("{}: {size} bytes, more than the {limit} a configuration file may have", .file.display())]
     TooLarge {
-        /// The path.
         file: PathBuf,
         /// Its size in bytes.
         size: u64,
         /// The limit in bytes.
         limit: u64,
     },
-    /// More files than anyone writes.
+    /// There are more files than the limit.
     #[error("more than {limit} configuration files")]
-    TooMany {
-        /// The limit.
-        limit: usize,
-    },
+    TooMany { limit: usize },
     /// Neither HCL nor JSON.
     #[error("{}:{line}: {message}", .file.display())]
     Syntax {
-        /// The path.
         file: PathBuf,
         /// The line, from 1.
         line: u32,
-        /// What is wrong.
         message: String,
     },
     /// A key that does not exist.
     #[error("{}: unexpected key {key}{}", place(.file, *.line), in_block(.block))]
     UnknownKey {
-        /// The path.
         file: PathBuf,
         /// The line, or 0 when it is not known.
         line: u32,
-        /// The key.
         key: String,
         /// The blocks around it, joined by dots; empty at the top.
         block: String,
@@ -244,19 +231,16 @@ pub enum ConfigError {
     /// A value of the wrong type or form.
     #[error("{}: {key}: {message}", place(.file, *.line))]
     Invalid {
-        /// The path.
         file: PathBuf,
         /// The line, or 0 when it is not known.
         line: u32,
         /// The key with the blocks around it, joined by dots.
         key: String,
-        /// What is wrong.
         message: String,
     },
-    /// A block that exists in the original, would change what the agent does, and is not built.
+    /// A block of Nomad's that would change the agent's behaviour and is not built.
     #[error("{}: {what} is not supported yet", .file.display())]
     Unsupported {
-        /// The path.
         file: PathBuf,
         /// Block and key, joined by dots.
         what: String,

@@ -1,7 +1,7 @@
-//! What every process of Drover boots with: configuration, tracing, metrics, shutdown, backoff, the clock and the id mint.
+//! What every process of Drover starts with: configuration, logs, traces, metrics, shutdown, backoff, the clock and
+//! random ids.
 //!
-//! An impure room: the wall clock, randomness, the environment and signals are read here and nowhere else. It knows no
-//! job, no node and no protocol.
+//! It knows no job, node or protocol.
 
 pub mod background;
 pub mod backoff;

@@ -21,8 +21,8 @@ use std::sync::{Arc, LazyLock, OnceLock, PoisonError, RwLock, Weak};
 use std::time::{Duration, Instant};
 use summary::Window;
 
-/// Series beyond this are not registered: their handles work, but nobody sees them. It bounds what a label with
-/// endless values can cost; `nomad.metrics.dropped_series` counts them.
+/// The most series in a registry, which bounds the cost of a label with unlimited values. Further handles work but are
+/// not served; `nomad.metrics.dropped_series` counts them.
 pub const SERIES_LIMIT: usize = 20_000;
 
 /// A registry. Cheap to clone; clones are the same registry.
@@ -152,8 +152,8 @@ impl Metrics {
         self.0.series.write().unwrap_or_else(PoisonError::into_inner).remove(&key(name, labels));
     }
 
-    /// A name that is already used for another kind gives a handle that nobody sees; that is a programming error
-    /// which must not end a running cluster.
+    /// A name that another kind of series uses gives a handle that is not served. That bug must not stop a running
+    /// cluster.
     fn find_or_insert(
         &self,
         name: &str,
@@ -207,17 +207,14 @@ fn key(name: &str, labels: &[(&str, &str)]) -> Key {
 pub struct Counter(Arc<AtomicU64>);
 
 impl Counter {
-    /// Add one.
     pub fn increment(&self) {
         self.add(1);
     }
 
-    /// Add `by`.
     pub fn add(&self, by: u64) {
         self.0.fetch_add(by, Ordering::Relaxed);
     }
 
-    /// The total.
     pub fn total(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
@@ -228,7 +225,6 @@ impl Counter {
 pub struct Gauge(Arc<AtomicU64>);
 
 impl Gauge {
-    /// Set the value.
     pub fn set(&self, value: f64) {
         self.0.store(value.to_bits(), Ordering::Relaxed);
     }
@@ -240,7 +236,6 @@ impl Gauge {
         let _previous = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, added);
     }
 
-    /// The value.
     pub fn value(&self) -> f64 {
         f64::from_bits(self.0.load(Ordering::Relaxed))
     }

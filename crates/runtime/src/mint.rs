@@ -1,7 +1,7 @@
-//! The id mint: the only source of random ids, secrets and seeds.
+//! The only source of random ids, secrets and seeds.
 //!
-//! Whoever makes a new thing is given a `Mint`; a test gives a seeded one and gets the same ids in every run. Ids of
-//! allocations are not minted here: the scheduler derives them from the seed that it is given.
+//! Code that creates ids takes a `Mint`, and tests pass a seeded one. The scheduler derives allocation ids from a seed
+//! instead.
 
 use rand::rngs::StdRng;
 use rand::{Rng, RngCore, SeedableRng};
@@ -27,7 +27,7 @@ impl Mint {
         Mint(Source::Random)
     }
 
-    /// The same ids in every run. For tests only: its secrets are none.
+    /// The same ids in every run. For tests only, because its secrets are predictable.
     pub fn seeded(seed: u64) -> Mint {
         Mint(Source::Seeded(Arc::new(Mutex::new(StdRng::seed_from_u64(seed)))))
     }

@@ -36,8 +36,8 @@ impl Shutdown {
         Shutdown::default()
     }
 
-    /// End on SIGINT and SIGTERM. A second one during the end makes the process exit with status 1 at once, so that a
-    /// person is never locked out by an end that hangs. Needs a tokio runtime.
+    /// Shuts down on SIGINT and SIGTERM. A second signal exits at once with status 1, in case the shutdown hangs. Needs
+    /// a tokio runtime.
     pub fn end_on_signals(&self) -> io::Result<JoinHandle<()>> {
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut terminate = signal(SignalKind::terminate())?;
@@ -61,17 +61,16 @@ impl Shutdown {
 
     /// End everything. Only the first reason is kept.
     pub fn trigger(&self, reason: Reason) {
-        // The reason is in place before anybody wakes.
+        // Set the reason before any waiter wakes.
         let _already_set = self.reason.set(reason);
         self.token.cancel();
     }
 
-    /// Whether the end has begun.
     pub fn is_triggered(&self) -> bool {
         self.token.is_cancelled()
     }
 
-    /// Wait for the end to begin.
+    /// Waits until the shutdown begins.
     pub async fn triggered(&self) -> Reason {
         self.token.cancelled().await;
         self.reason.get().copied().unwrap_or(Reason::Requested)
@@ -88,7 +87,7 @@ impl Shutdown {
     }
 }
 
-/// Occurrences of one signal as an endless stream. Signals that arrive while nobody looks are joined into one.
+/// A stream of one signal. Signals that arrive between two polls count as one.
 #[derive(Debug)]
 pub struct Occurrences(Signal);
 
@@ -103,7 +102,6 @@ pub fn dumps() -> io::Result<Occurrences> {
 }
 
 impl Occurrences {
-    /// Wait for the next one.
     pub async fn next(&mut self) -> Option<()> {
         self.0.recv().await
     }

@@ -39,7 +39,7 @@ pub struct Options {
     pub log_file: Option<PathBuf>,
     /// When that file is rotated.
     pub rotation: Rotation,
-    /// What tells this process from others of the same service in a trace: the node's name.
+    /// The node's name, which identifies this process in traces.
     pub instance: String,
 }
 
@@ -47,20 +47,15 @@ pub struct Options {
 #[derive(Debug, Error)]
 pub enum InitError {
     /// Not a level.
-    #[error("log level {0:?} is none of TRACE, DEBUG, INFO, WARN, ERROR, OFF")]
+    #[error("log level {0:?} is not one of TRACE, DEBUG, INFO, WARN, ERROR, OFF")]
     Level(String),
     /// `RUST_LOG` cannot be read.
     #[error("RUST_LOG: {0}")]
     RustLog(String),
     /// The log or trace file cannot be opened.
     #[error("opening {}: {source}", .file.display())]
-    File {
-        /// The path.
-        file: PathBuf,
-        /// Why.
-        source: std::io::Error,
-    },
-    /// A process logs once.
+    File { file: PathBuf, source: std::io::Error },
+    /// Logging was already started.
     #[error("logging was started before")]
     Twice,
 }
@@ -88,8 +83,7 @@ pub fn init(options: &Options) -> Result<Trace, InitError> {
         None => filter(&options.level)?,
     };
     let (filter, level) = reload::Layer::new(filter);
-    // Spans that nobody sends anywhere took a twentieth of a busy server's time.
-    // Without the hint every line of every level would be looked at, also those that no filter lets through.
+    // Unexported spans took a twentieth of a busy server's time. The hint lets disabled levels be skipped early.
     let events = filter_fn(|metadata| metadata.is_event()).with_max_level_hint(LevelFilter::TRACE);
     let open = |path: &PathBuf| {
         LogFile::open(path, options.rotation).map_err(|source| InitError::File { file: path.clone(), source })
@@ -113,16 +107,16 @@ impl Trace {
     pub fn set_level(&self, level: &str) -> Result<(), InitError> {
         let filter = filter(level)?;
         if !self.fixed_by_environment {
-            // Fails only when the subscriber is gone, and then nobody is left to log for.
+            // Fails only when the subscriber is gone.
             let _gone = self.level.reload(filter);
         }
         Ok(())
     }
 
-    /// Opens the log file anew, after a program such as logrotate has moved it.
+    /// Reopens the log file after a program such as logrotate has moved it.
     pub fn reopen_log(&self) {
         if let Some(Err(error)) = self.log_file.as_deref().map(LogFile::reopen) {
-            tracing::error!(%error, "cannot open log_file anew; lines go to the file that was open");
+            tracing::error!(%error, "cannot reopen log_file; still writing to the old file");
         }
     }
 
@@ -151,8 +145,7 @@ pub(crate) fn parse_level(word: &str) -> Option<LevelFilter> {
     })
 }
 
-/// Our own modules at the configured level; the libraries below them are quiet beyond INFO, where they would drown
-/// everything else.
+/// Drover's modules log at the configured level, libraries at INFO at most.
 fn filter(level: &str) -> Result<EnvFilter, InitError> {
     let wanted = parse_level(level).ok_or_else(|| InitError::Level(level.to_owned()))?;
     // openraft repeats every unanswered message as an error, several times a second for each silent peer; what matters

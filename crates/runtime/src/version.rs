@@ -1,12 +1,12 @@
 //! The two versions of a Drover binary.
 //!
-//! Clients and jobs compare `${attr.nomad.version}` and the API's versions with constraints written for the original,
-//! so those carry the version we are compatible with, a plain `x.y.z`; only people see our own.
+//! Clients and jobs compare versions with constraints written for Nomad, so the API and `${attr.nomad.version}` report
+//! the compatible Nomad version. Drover's own version is for people.
 
 /// The version of this program.
 pub const DROVER_VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The version of the original's API that this program speaks. The API and `${attr.nomad.version}` report it.
+/// The version of Nomad's API that this program speaks.
 pub const COMPAT_VERSION: &str = "1.10.5";
 
 #[cfg(test)]

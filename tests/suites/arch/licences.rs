@@ -1,6 +1,6 @@
 //! Every dependency has a licence that permits what we do with it.
 
-use super::arrows::metadata;
+use super::dependencies::metadata;
 
 /// Licences that permit use, change and distribution; MPL-2.0 binds only its own files.
 const PERMITTED: [&str; 17] = [
@@ -42,7 +42,7 @@ fn licences_are_permissive() {
 }
 
 #[test]
-fn consensus_and_tables_are_pinned_to_the_letter() {
+fn openraft_and_sled_are_pinned_exactly() {
     let metadata = metadata();
     for (name, version) in [("openraft", "0.9.25"), ("sled", "0.34.7")] {
         let found: Vec<_> =

@@ -1,9 +1,10 @@
-//! The architecture, executed: arrows between rooms, licences, the purity law, and the shape of files.
+//! Checks the rules of `ARCHITECTURE.md` and `CONTRIBUTING.md`, and that the manual is current.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
-mod arrows;
+mod configuration;
+mod dependencies;
 mod files;
 mod licences;
 mod purity;
 mod recorded;
-mod settings;
+mod wording;

@@ -1,4 +1,4 @@
-//! The recordings of the original and their checkers are data: nobody edits them to make a check pass.
+//! Checks that Nomad's recordings and their checkers are unchanged.
 
 use std::fs;
 use std::path::Path;

@@ -1,20 +1,18 @@
-//! The blocks that say where an agent listens and what it tells others: `ports`, `addresses`, `advertise`.
-//!
-//! Only the words of the file are kept here; turning them into socket addresses is `endpoint.rs`.
+//! The blocks `ports`, `addresses` and `advertise`, as written. `endpoint.rs` turns them into socket addresses.
 
 use serde::{Deserialize, Serialize};
 
-/// `ports { http rpc serf }`: TCP (and for serf UDP) ports. 0 lets the kernel choose a free port.
+/// `ports { http rpc serf }`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Ports {
-    /// The HTTP API. Default 4646.
+    /// The HTTP API.
     #[serde(rename(serialize = "HTTP"))]
     pub http: u16,
-    /// Between servers and agents (gRPC). Default 4647.
+    /// Between servers and agents (gRPC).
     #[serde(rename(serialize = "RPC"))]
     pub rpc: u16,
-    /// Membership. Default 4648.
+    /// A second RPC port of servers, for configurations that name Nomad's gossip port.
     pub serf: u16,
 }
 
@@ -28,26 +26,26 @@ impl Default for Ports {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Addresses {
-    /// The HTTP API; several addresses are separated by blanks.
+    /// The HTTP API; separate several addresses by blanks. Default: `bind_addr`.
     #[serde(rename(serialize = "HTTP"))]
     pub http: String,
-    /// RPC.
+    /// The RPC port. Default: `bind_addr`.
     #[serde(rename(serialize = "RPC"))]
     pub rpc: String,
-    /// Membership.
+    /// The serf port. Default: `bind_addr`.
     pub serf: String,
 }
 
-/// `advertise { http rpc serf }`: `host` or `host:port` that others reach this agent at; empty means: found out.
+/// `advertise { http rpc serf }`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Advertise {
-    /// The HTTP API.
+    /// The HTTP API. Default: detected.
     #[serde(rename(serialize = "HTTP"))]
     pub http: String,
-    /// RPC.
+    /// The RPC port. Default: detected.
     #[serde(rename(serialize = "RPC"))]
     pub rpc: String,
-    /// Membership.
+    /// The serf port. Default: detected.
     pub serf: String,
 }

@@ -1,4 +1,4 @@
-//! `client { artifact { … } }`: how much an artifact may be and how long it may take.
+//! `client.artifact`: limits of artifact downloads.
 
 use std::time::Duration;
 
@@ -10,16 +10,16 @@ use super::duration;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Artifacts {
-    /// Time for one download over HTTP or from S3. Default 30 m.
+    /// Time limit of one download over HTTP or from S3.
     #[serde(rename(serialize = "HTTPReadTimeout"), with = "duration")]
     pub http_read_timeout: Duration,
-    /// Size of one download, such as `100GB`. Default 100 GB.
+    /// Largest download.
     #[serde(rename(serialize = "HTTPMaxSize"))]
     pub http_max_size: String,
     /// Has no effect: GCS is not built.
     #[serde(rename(serialize = "GCSTimeout"), with = "duration")]
     pub gcs_timeout: Duration,
-    /// Time for one repository. Default 30 m.
+    /// Time limit for cloning a repository.
     #[serde(with = "duration")]
     pub git_timeout: Duration,
     /// Has no effect: Mercurial is not built.
@@ -28,17 +28,17 @@ pub struct Artifacts {
     /// Has no effect: `http_read_timeout` holds for S3, too.
     #[serde(rename(serialize = "S3Timeout"), with = "duration")]
     pub s3_timeout: Duration,
-    /// Files in one archive. Default 4096.
+    /// Most files in one archive.
     pub decompression_file_count_limit: u64,
-    /// Size of one archive's content. Default 100 GB.
+    /// Largest unpacked size of one archive.
     pub decompression_size_limit: String,
     /// Has no effect: what is fetched never leaves the allocation's directory.
     pub disable_artifact_inspection: bool,
-    /// Has no effect, as above.
+    /// Has no effect.
     pub disable_filesystem_isolation: bool,
-    /// Has no effect, as above.
+    /// Has no effect.
     pub filesystem_isolation_extra_paths: Vec<String>,
-    /// Variables of the agent that fetching processes get, separated by commas.
+    /// The agent's environment variables that downloads inherit, separated by commas.
     pub set_environment_variables: String,
 }
 
@@ -62,7 +62,7 @@ impl Default for Artifacts {
     }
 }
 
-/// Bytes of a size such as `100GB`, `512 MiB` or `1024`; `None` for what is none.
+/// Parses a size such as `100GB`, `512 MiB` or `1024` into bytes.
 pub fn bytes(text: &str) -> Option<u64> {
     let text = text.trim();
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());

@@ -12,7 +12,7 @@ use std::time::Duration;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Client {
-    /// Whether this agent runs tasks. Default false.
+    /// Whether this agent runs tasks.
     pub enabled: bool,
     /// Where the agent remembers its tasks. Default `<data_dir>/client`.
     pub state_dir: String,
@@ -22,54 +22,55 @@ pub struct Client {
     pub servers: Vec<String>,
     /// How to find servers that `servers` does not name.
     pub server_join: ServerJoin,
-    /// A word that constraints can ask for.
+    /// The value of `${node.class}` in constraints.
     pub node_class: String,
-    /// The node pool. Default `default`.
+    /// The node pool.
     pub node_pool: String,
     /// Texts that constraints can ask for as `${meta.key}`.
     pub meta: BTreeMap<String, String>,
     /// Internal switches, such as `driver.raw_exec.enable = "1"`.
     pub options: BTreeMap<String, String>,
-    /// The interface whose address tasks are told. Default: the one of the default route.
+    /// The interface whose address tasks get. Default: that of the default route.
     pub network_interface: String,
-    /// Mbit/s of the interface; 0 means: found out.
+    /// Mbit/s that the node reports. Default: detected.
     pub network_speed: u32,
-    /// MHz to offer in place of what was found; 0 means: found out.
+    /// MHz that the node offers. Default: detected.
     pub cpu_total_compute: u32,
-    /// MB to offer in place of what was found; 0 means: found out.
+    /// MB of memory that the node offers. Default: detected.
     #[serde(rename(serialize = "MemoryMB"))]
     pub memory_total_mb: u64,
-    /// MB of disk to report as total; 0 means: found out.
+    /// MB of disk that the node offers, unless `disk_free_mb` is set. Default: detected.
     #[serde(rename(serialize = "DiskTotalMB"))]
     pub disk_total_mb: u64,
-    /// MB of disk to report as free; 0 means: found out.
+    /// MB of disk that the node offers. Default: detected.
     #[serde(rename(serialize = "DiskFreeMB"))]
     pub disk_free_mb: u64,
-    /// First port of the dynamic range. Default 20000.
+    /// First port of the dynamic range.
     pub min_dynamic_port: u16,
-    /// Last port of the dynamic range. Default 32000.
+    /// Last port of the dynamic range.
     pub max_dynamic_port: u16,
-    /// What the machine keeps for itself.
+    /// Resources that the node does not offer.
     pub reserved: Reserved,
-    /// Cores that tasks may reserve, such as `0-3,7`. Default: all.
+    /// Cores that tasks may use, such as `0-3,7`. Also spelled `reserveable_cores`. Default: all.
     #[serde(alias = "reserveable_cores")]
     pub reservable_cores: String,
-    /// Longest `kill_timeout` a task may ask for. Default 30 s.
+    /// Longest `kill_timeout` a task may ask for.
     #[serde(with = "duration")]
     pub max_kill_timeout: Duration,
-    /// Pause between two looks for allocations to collect. Default 1 m.
+    /// Interval of the collection of ended allocations. It removes their files, oldest first; a `sticky` or `migrate`
+    /// disk stays an hour for its successor.
     #[serde(rename(serialize = "GCInterval"), with = "duration")]
     pub gc_interval: Duration,
-    /// Allocations removed at the same time. Default 2.
+    /// Allocations removed at the same time.
     #[serde(rename(serialize = "GCParallelDestroys"))]
     pub gc_parallel_destroys: u32,
-    /// Per cent of disk use at which finished allocations are removed. Default 80.
+    /// Per cent of disk use above which ended allocations are removed.
     #[serde(rename(serialize = "GCDiskUsageThreshold"))]
     pub gc_disk_usage_threshold: f64,
-    /// Per cent of inode use at which finished allocations are removed. Default 70.
+    /// Per cent of inode use above which ended allocations are removed.
     #[serde(rename(serialize = "GCInodeUsageThreshold"))]
     pub gc_inode_usage_threshold: f64,
-    /// Allocations, running or not, beyond which finished ones are removed. Default 50.
+    /// Number of allocations, running or not, above which ended ones are removed.
     #[serde(rename(serialize = "GCMaxAllocs"))]
     pub gc_max_allocs: u32,
     /// Refuse `alloc exec` on this node.
@@ -80,22 +81,22 @@ pub struct Client {
     pub host_network: BTreeMap<String, HostNetwork>,
     /// Whether ports of `default` are bound on every address.
     pub bind_wildcard_default_host_network: bool,
-    /// Parent of the control groups of tasks. Default `nomad.slice`.
+    /// Parent of the control groups of tasks.
     pub cgroup_parent: String,
-    /// Paths of the machine that tasks with a root directory of their own see, and where. Default: its programs,
-    /// libraries and settings.
+    /// The machine's paths that isolated tasks see, mapped to their paths in the task. Default: programs, libraries and
+    /// settings.
     pub chroot_env: BTreeMap<String, String>,
-    /// Directories with CNI plugins.
+    /// Directories with CNI plugins. Default: `/opt/cni/bin`, `/usr/lib/cni`.
     pub cni_path: String,
-    /// Directory with CNI configurations.
+    /// Directory with CNI configurations. Default: `/opt/cni/config`.
     pub cni_config_dir: String,
-    /// The Docker engine's network for `network { mode = "bridge" }`, made where it is missing. Default: its usual one.
+    /// The Docker network for `mode = "bridge"`; the agent creates it if needed. Default: the engine's default network.
     pub bridge_network_name: String,
-    /// Subnet of a network that is made.
+    /// Subnet of a bridge network that the agent creates.
     pub bridge_network_subnet: String,
     /// Whether the bridge lets an allocation reach itself through its own published port.
     pub bridge_network_hairpin_mode: bool,
-    /// Whether services with `provider = "nomad"` are registered. Default true.
+    /// Whether the node takes jobs with services of `provider = "nomad"`.
     pub nomad_service_discovery: bool,
     /// Most allocations on this node; 0 for no limit.
     pub node_max_allocs: u32,
@@ -163,16 +164,16 @@ impl Default for Client {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Reserved {
-    /// MHz.
+    /// Processor time in MHz.
     #[serde(rename(serialize = "CPU"))]
     pub cpu: u32,
-    /// MB.
+    /// Memory in MB.
     #[serde(rename(serialize = "MemoryMB"))]
     pub memory: u64,
-    /// MB.
+    /// Disk in MB.
     #[serde(rename(serialize = "DiskMB"))]
     pub disk: u64,
-    /// Cores, such as `0-1`.
+    /// Cores, such as `0-1`. Their MHz are not offered either.
     pub cores: String,
     /// Ports and ranges, such as `22,80,8000-8100`.
     pub reserved_ports: String,

@@ -1,14 +1,14 @@
-//! From the tree to typed blocks: a serde deserializer whose errors name the line and the path of the key.
+//! A serde deserializer from the tree to typed blocks, whose errors name the line and the key.
 //!
-//! It is as lenient as the original's decoder where files in the field depend on it: numbers and booleans in quotes,
-//! plain values where a text is wanted, a list of one block where a block is wanted. It is strict about unknown keys.
+//! Like Nomad's decoder it accepts quoted numbers and booleans, plain values for texts, and a list of one block for a
+//! block. It refuses unknown keys.
 
 use super::node::{Node, Value};
 use serde::de::{self, DeserializeSeed, Deserializer, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// What is wrong with a value, where. `path` is written from the outside in, `client.reserved.cpu`.
+/// A decoding error and its place. `path` runs from the outside in: `client.reserved.cpu`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct DecodeError {
     pub(crate) line: u32,

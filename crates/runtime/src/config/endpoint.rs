@@ -1,7 +1,6 @@
-//! From the words of `bind_addr`, `ports`, `addresses` and `advertise` to socket addresses.
+//! Turns `bind_addr`, `ports`, `addresses` and `advertise` into socket addresses.
 //!
-//! An agent that listens on every address has to tell others one of them: it takes the source address that the kernel
-//! would use towards the outside, or without a default route the likeliest of the machine's addresses.
+//! An agent that listens on all addresses advertises that of the default route, or else the most likely one.
 
 use super::Config;
 use crate::network;
@@ -13,24 +12,10 @@ use thiserror::Error;
 pub enum EndpointError {
     /// A template cannot be read or selects nothing.
     #[error("{key}: {value}: {reason}")]
-    Template {
-        /// The key.
-        key: &'static str,
-        /// Its value.
-        value: String,
-        /// Why.
-        reason: String,
-    },
+    Template { key: &'static str, value: String, reason: String },
     /// Not an IP address, nor a name that resolves.
     #[error("{key}: {value:?} is not an address: {reason}")]
-    Unresolved {
-        /// The key.
-        key: &'static str,
-        /// Its value.
-        value: String,
-        /// Why.
-        reason: String,
-    },
+    Unresolved { key: &'static str, value: String, reason: String },
     /// Listening everywhere, and no address to tell others.
     #[error("no address to advertise was found; set advertise or bind_addr")]
     NothingToAdvertise,
@@ -52,7 +37,7 @@ impl Config {
         resolve(key, word, self.ports.rpc)
     }
 
-    /// Where membership listens.
+    /// Where the serf port listens.
     pub fn serf_listen(&self) -> Result<SocketAddr, EndpointError> {
         let (key, word) = self.word("addresses.serf", &self.addresses.serf);
         resolve(key, word, self.ports.serf)
@@ -75,7 +60,7 @@ impl Config {
         advertised("advertise.rpc", &self.advertise.rpc, self.reached_at(self.rpc_listen()?.ip()), bound)
     }
 
-    /// `host:port` of membership for others.
+    /// `host:port` of the serf port for others.
     pub fn serf_advertise(&self, bound: u16) -> Result<String, EndpointError> {
         advertised("advertise.serf", &self.advertise.serf, self.reached_at(self.serf_listen()?.ip()), bound)
     }
@@ -90,8 +75,8 @@ impl Config {
         faults
     }
 
-    /// Where others reach a listener. Loopback is the last choice, and none for one of several servers: its peers would
-    /// keep that address.
+    /// The address at which others reach a listener. Loopback is the last choice, and is refused for one of several
+    /// servers, whose peers would store it.
     fn reached_at(&self, listen: IpAddr) -> Option<IpAddr> {
         if !listen.is_unspecified() {
             return Some(listen);
@@ -109,7 +94,7 @@ fn rendered(key: &'static str, text: &str) -> Result<String, EndpointError> {
     network::render(text).map_err(|reason| EndpointError::Template { key, value: text.to_owned(), reason })
 }
 
-/// The same, for a key that takes one address.
+/// Renders the template of a key that takes one address.
 fn single(key: &'static str, text: &str) -> Result<String, EndpointError> {
     let found = rendered(key, text)?;
     if found != text && found.contains(' ') {

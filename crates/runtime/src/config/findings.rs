@@ -1,5 +1,5 @@
-//! All that is wrong with configuration files. The decoder stops at its first error, so the key that it names is taken
-//! out and the file is decoded again.
+//! Collects all errors of configuration files. The decoder stops at its first error, so this removes the key that it
+//! names and decodes again.
 
 use super::decode::Source;
 use super::node::{Node, Value};
@@ -7,7 +7,7 @@ use super::{Config, ConfigError, load, unsupported};
 use serde::Deserialize;
 use std::path::Path;
 
-/// Errors that are looked for in one file.
+/// The most errors reported for one file.
 const ERRORS_MAX: usize = 100;
 /// Keys that earlier releases took with any value.
 const TOLERATED: [&str; 7] = [
@@ -29,7 +29,7 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    /// The value, or none and one more error.
+    /// Returns the value, or records the error.
     pub(super) fn note<T>(&mut self, result: Result<T, ConfigError>) -> Option<T> {
         result.map_err(|error| self.errors.push(error)).ok()
     }

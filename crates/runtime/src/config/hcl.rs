@@ -1,9 +1,7 @@
-//! The syntax of agent configuration files: HCL version 1.
+//! The parser of agent configuration files, which are HCL version 1.
 //!
-//! Agent configuration never moved to the second version of HCL, and files in the field rely on what only the first
-//! allows: quoted keys inside a block (`options { "driver.raw_exec.enable" = "1" }`), keys with dots, several keys on
-//! one line. So this is a small parser of its own instead of the one for job files. It evaluates nothing: a `${…}` in a
-//! string stays as it is written.
+//! Existing files use what only that version allows: quoted keys inside a block, keys with dots, several keys on one
+//! line. Libraries and the parser of job files read version 2. Nothing is evaluated: `${…}` stays as written.
 
 use super::node::{Node, Value, insert};
 use std::collections::BTreeMap;
@@ -25,7 +23,7 @@ pub(crate) fn parse(text: &str) -> Result<Node, SyntaxError> {
     parse_with_lists(text, &[])
 }
 
-/// The same, where blocks of these names are each an item of a list instead of being joined.
+/// Parses a file in which repeated blocks named in `lists` form a list and are not merged.
 pub(crate) fn parse_with_lists(text: &str, lists: &[&str]) -> Result<Node, SyntaxError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut parser = Parser { rest: text, line: 1, depth: 0, lists };
@@ -353,7 +351,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_files_in_the_field_contain() {
+    fn reads_the_syntax_of_hcl_version_one() {
         let text = r#"
             # comment
             name = "a\"b" // tail

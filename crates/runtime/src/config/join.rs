@@ -12,10 +12,10 @@ pub struct ServerJoin {
     pub start_join: Vec<String>,
     /// Addresses that are tried until one answers.
     pub retry_join: Vec<String>,
-    /// Pause between two rounds over `retry_join`. Default 30 s.
+    /// Pause between two rounds over `retry_join`.
     #[serde(with = "duration")]
     pub retry_interval: Duration,
-    /// Rounds after which the agent gives up and ends; 0 (the default) means never.
+    /// Rounds after which the agent gives up and exits; 0 means never.
     #[serde(rename(serialize = "RetryMaxAttempts"))]
     pub retry_max: u32,
 }

@@ -9,16 +9,16 @@ use std::time::Duration;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Limits {
-    /// HTTP connections from one address; 0 for no limit. Default 100.
+    /// HTTP connections from one address; 0 for no limit.
     #[serde(rename(serialize = "HTTPMaxConnsPerClient"))]
     pub http_max_conns_per_client: u32,
-    /// Time a TLS handshake of the HTTP API may take. Default 5 s.
+    /// Time a TLS handshake of the HTTP API may take.
     #[serde(rename(serialize = "HTTPSHandshakeTimeout"), with = "duration")]
     pub https_handshake_timeout: Duration,
-    /// RPC connections from one address; 0 for no limit. Default 100.
+    /// RPC connections from one address; 0 for no limit.
     #[serde(rename(serialize = "RPCMaxConnsPerClient"))]
     pub rpc_max_conns_per_client: u32,
-    /// Time a handshake of RPC may take. Default 5 s.
+    /// Time a handshake of RPC may take.
     #[serde(rename(serialize = "RPCHandshakeTimeout"), with = "duration")]
     pub rpc_handshake_timeout: Duration,
 }

@@ -1,7 +1,6 @@
-//! A configuration file as a tree that remembers the line of every value, before anything is known about its meaning.
+//! A configuration file as a tree with the line of every value.
 //!
-//! Both syntaxes (HCL and JSON) end here, merging works here, and only afterwards is the tree decoded into types.
-//! The tree judges nothing: whether a key exists is the decoder's question.
+//! HCL and JSON both parse into this tree. Trees are merged first and decoded into types afterwards.
 
 use std::collections::BTreeMap;
 

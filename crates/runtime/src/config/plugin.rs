@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Plugin {
-    /// Arguments for an external plugin; drivers here are built in, so they have no effect.
+    /// Has no effect, because drivers are built in.
     pub args: Vec<String>,
-    /// The driver's own keys.
+    /// The driver's own keys; see [Drivers](#drivers).
     pub config: BTreeMap<String, serde_json::Value>,
 }
 

@@ -1,7 +1,7 @@
 //! The `server` block.
 //!
-//! The keys are the original's; where a default differs, the doc comment says so. Keys of features that do not exist
-//! here have no field: `unsupported.rs` takes them out of the file first, with an error or a warning.
+//! The keys are Nomad's. Keys of features that Drover lacks have no field: `unsupported.rs` removes them first, with an
+//! error or a warning.
 
 use super::{duration, join::ServerJoin};
 use serde::{Deserialize, Serialize};
@@ -14,7 +14,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Server {
-    /// Whether this agent is a server. Default false.
+    /// Whether this agent is a server.
     pub enabled: bool,
     /// How many servers make the first cluster; the same number on every one. 0 for a server that joins an existing one.
     pub bootstrap_expect: u32,
@@ -40,76 +40,74 @@ pub struct Server {
     /// Whether a server that left comes back by itself.
     pub rejoin_after_leave: bool,
 
-    /// Time beyond its TTL that a connected node may be silent before its allocations are replaced. Default 7 s (Nomad:
-    /// 10 s).
+    /// Time beyond its TTL that a connected node may be silent before its allocations are replaced.
     #[serde(with = "duration")]
     pub heartbeat_grace: Duration,
-    /// Shortest heartbeat TTL handed to a node. Default 3 s (Nomad: 10 s).
+    /// The heartbeat TTL that nodes get.
     #[serde(rename(serialize = "MinHeartbeatTTL"), with = "duration")]
     pub min_heartbeat_ttl: Duration,
-    /// Time that a node has to connect again: after its connection ended, because its tasks go on without their agent, and
-    /// after a change of leader. Default 30 s (Nomad: 5 m, and only for a change of leader).
+    /// Time that a node has to reconnect after its connection ended or the leader changed.
     #[serde(rename(serialize = "FailoverHeartbeatTTL"), with = "duration")]
     pub failover_heartbeat_ttl: Duration,
-    /// Heartbeats per second that the TTL is stretched to stay under. Default 0, no cap (the original: 50).
+    /// Nomad's cap on heartbeats.
     pub max_heartbeats_per_second: f64,
 
-    /// Pause between two collections of dead jobs. Default 5 m.
+    /// Pause between two collections of dead jobs.
     #[serde(rename(serialize = "JobGCInterval"), with = "duration")]
     pub job_gc_interval: Duration,
-    /// Age at which a dead job is collected. Default 4 h.
+    /// Age at which a dead job is collected.
     #[serde(rename(serialize = "JobGCThreshold"), with = "duration")]
     pub job_gc_threshold: Duration,
-    /// Age at which a finished evaluation is collected. Default 1 h.
+    /// Age at which a finished evaluation is collected.
     #[serde(rename(serialize = "EvalGCThreshold"), with = "duration")]
     pub eval_gc_threshold: Duration,
-    /// The same for evaluations of batch jobs. Default 24 h.
+    /// Age at which a finished evaluation of a batch job is collected.
     #[serde(rename(serialize = "BatchEvalGCThreshold"), with = "duration")]
     pub batch_eval_gc_threshold: Duration,
-    /// Age at which a node that is down is forgotten. Default 24 h.
+    /// Age at which a node that is down is forgotten.
     #[serde(rename(serialize = "NodeGCThreshold"), with = "duration")]
     pub node_gc_threshold: Duration,
-    /// Age at which a finished deployment is collected. Default 1 h.
+    /// Age at which a finished deployment is collected.
     #[serde(rename(serialize = "DeploymentGCThreshold"), with = "duration")]
     pub deployment_gc_threshold: Duration,
 
-    /// Versions of a job that are kept. Default 6.
+    /// Untagged versions of a job that are kept.
     pub job_tracked_versions: u32,
-    /// Highest priority a job may have. Default 100.
+    /// Highest priority a job may have.
     pub job_max_priority: i32,
-    /// Priority of a job that names none. Default 50.
+    /// Priority of a job that names none.
     pub job_default_priority: i32,
-    /// Largest total count of a job; 0 (the default) stands for 50,000.
+    /// Largest sum of a job's counts, also when it is scaled. 0 means the default. Default: 50000.
     pub job_max_count: u32,
-    /// Largest job source kept for display, bytes or a text such as `"1M"`. Default 1M.
+    /// Largest job source kept for display, bytes or a text such as `"1M"`.
     pub job_max_source_size: String,
     /// Scheduling workers. Default: one for each core.
     pub num_schedulers: Option<u32>,
     /// Kinds of job scheduled here. Empty (the default) means all: service, batch, system, sysbatch.
     pub enabled_schedulers: Vec<String>,
-    /// Events kept for `/v1/event/stream`. Default 100.
+    /// Past changes that a new listener of `/v1/event/stream` can get.
     pub event_buffer_size: u32,
-    /// Whether the event stream is offered. Default true.
+    /// Whether the event stream is offered.
     pub enable_event_broker: bool,
 
     /// Interval of the leader's heartbeats between servers. Default 100 ms × `raft_multiplier`.
     #[serde(with = "duration::option")]
     pub raft_heartbeat: Option<Duration>,
-    /// How long a server that was voted for has to make itself known. What `raft_election_max` is above it, attempts to be
-    /// elected are drawn apart. Default 300 ms × `raft_multiplier`.
+    /// Time that a candidate has to announce itself. The difference to `raft_election_max` is the range of the random
+    /// election delay. Default 300 ms × `raft_multiplier`.
     #[serde(with = "duration::option")]
     pub raft_election_min: Option<Duration>,
-    /// How long a silent leader is waited for: its lease. Default 600 ms × `raft_multiplier`.
+    /// How long followers wait for a silent leader. Default 600 ms × `raft_multiplier`.
     #[serde(with = "duration::option")]
     pub raft_election_max: Option<Duration>,
-    /// Stretches the three raft timings for slow networks, 1 to 10. Default 1.
+    /// Stretches the three raft timings for slow networks, 1 to 10.
     pub raft_multiplier: u32,
-    /// Log entries between two snapshots. Default 8192.
+    /// Log entries between two snapshots.
     pub raft_snapshot_threshold: u64,
-    /// Log entries kept behind a snapshot for followers that lag. Default 10240.
+    /// Log entries kept behind a snapshot for followers that lag.
     pub raft_trailing_logs: u64,
 
-    /// Scheduler settings of a new cluster.
+    /// The scheduler's configuration until an operator changes the stored one.
     pub default_scheduler_config: SchedulerConfig,
     /// Limits of the search endpoint.
     pub search: Search,
@@ -120,9 +118,9 @@ pub struct Server {
 pub struct RaftTiming {
     /// Interval of the leader's heartbeats.
     pub heartbeat: Duration,
-    /// How long a server that was voted for has to make itself known.
+    /// The time that a candidate has to announce itself.
     pub election_min: Duration,
-    /// How long a silent leader is waited for: its lease.
+    /// How long followers wait for a silent leader.
     pub election_max: Duration,
 }
 
@@ -199,7 +197,7 @@ impl Default for Server {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct SchedulerConfig {
-    /// `binpack` (default) or `spread`.
+    /// `binpack` or `spread`.
     pub scheduler_algorithm: String,
     /// Whether tasks may use `memory_max`.
     pub memory_oversubscription_enabled: bool,
@@ -227,13 +225,13 @@ impl Default for SchedulerConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct PreemptionConfig {
-    /// Default true.
+    /// System jobs may preempt.
     pub system_scheduler_enabled: bool,
-    /// Default false.
+    /// Sysbatch jobs may preempt.
     pub sysbatch_scheduler_enabled: bool,
-    /// Default false.
+    /// Batch jobs may preempt.
     pub batch_scheduler_enabled: bool,
-    /// Default false.
+    /// Services may preempt.
     pub service_scheduler_enabled: bool,
 }
 
@@ -252,15 +250,15 @@ impl Default for PreemptionConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Search {
-    /// Default true.
+    /// Whether the fuzzy search is offered.
     pub fuzzy_enabled: bool,
-    /// Objects of each kind that a fuzzy search looks at. Default: all (Nomad: 20).
+    /// Objects of each kind that a fuzzy search examines. Default: all.
     #[serde(serialize_with = "shown_or::<20, _>")]
     pub limit_query: Option<u32>,
-    /// Matches of each kind in an answer. Default 20 (Nomad: 100).
+    /// Matches of each kind in an answer. Default: 20.
     #[serde(serialize_with = "shown_or::<100, _>")]
     pub limit_results: Option<u32>,
-    /// Default 2.
+    /// Shortest text of a fuzzy search.
     pub min_term_length: u32,
 }
 

@@ -9,24 +9,24 @@ use std::time::Duration;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Telemetry {
-    /// Whether `/v1/metrics?format=prometheus` answers. Default false.
+    /// Whether `/v1/metrics?format=prometheus` answers.
     pub prometheus_metrics: bool,
     /// Leave out the label `host`.
     pub disable_hostname: bool,
     /// The label `host` holds the agent's name in place of the machine's.
     pub use_node_name: bool,
-    /// Beginnings of dotted names, behind `+` to serve them and behind `-` to leave them out.
+    /// Prefixes of dotted names: `+prefix` serves them, `-prefix` leaves them out. The longest match decides.
     pub prefix_filter: Vec<String>,
-    /// Whether names that no filter matches are served. Default true.
+    /// Whether names that no filter matches are served.
     pub filter_default: bool,
     /// Leave out the summaries of dispatched jobs.
     pub disable_dispatched_job_summary_metrics: bool,
-    /// How long a client agent uses a measurement again. Default 1 s.
+    /// How long a client agent reuses a measurement.
     #[serde(with = "duration")]
     pub collection_interval: Duration,
-    /// Whether allocations' use of resources is published. Default false.
+    /// Whether allocations' use of resources is published.
     pub publish_allocation_metrics: bool,
-    /// Whether the node's use of resources is published. Default false.
+    /// Whether the node's use of resources is published.
     pub publish_node_metrics: bool,
 }
 

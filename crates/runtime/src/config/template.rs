@@ -8,13 +8,12 @@ use std::time::Duration;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
 pub struct Template {
-    /// Functions that templates may not call. Default: `plugin`, `writeToFile`.
+    /// Functions that templates may not call.
     pub function_denylist: Vec<String>,
-    /// Whether `file` reads files outside of the allocation's directory, with the agent's rights. Default false.
+    /// Whether `file` reads files outside of the allocation's directory, with the agent's rights.
     #[serde(rename(serialize = "DisableSandbox"))]
     pub disable_file_sandbox: bool,
-    /// How long a change of data may settle before a template without a `wait` of its own is rendered again. Default: not
-    /// at all.
+    /// How long changed data may settle before a template without its own `wait` is rendered again.
     pub wait: Wait,
     /// Limits of the `wait` that jobs ask for; zeros limit nothing.
     pub wait_bounds: Wait,

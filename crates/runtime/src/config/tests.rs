@@ -238,7 +238,7 @@ fn timings_scale_unless_they_are_set() {
 }
 
 #[test]
-fn the_api_sees_the_original_names() {
+fn the_api_shows_nomads_names() {
     let json = serde_json::to_value(Config::dev()).unwrap();
     assert_eq!((&json["Region"], &json["Ports"]["HTTP"]), (&"global".into(), &4646.into()));
     assert_eq!(json["Server"]["HeartbeatGrace"], 7_000_000_000_i64);

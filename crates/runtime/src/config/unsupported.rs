@@ -1,9 +1,7 @@
-//! Keys and blocks that exist in the original and not here.
+//! Keys and blocks of Nomad's that Drover lacks.
 //!
-//! They are taken out of a file's tree before it is decoded. What would change how the cluster behaves (encryption,
-//! access control, another secret store) is an error, because running without it unnoticed would be worse than not
-//! running; what only tunes something is a warning. A key that neither list nor the typed blocks know is a typing
-//! error and stays one.
+//! They are removed from a file's tree before it is decoded. A key that would change the cluster's behaviour is an
+//! error, because running without it unnoticed is worse than not running. A key that only tunes something is a warning.
 
 use super::ConfigError;
 use super::node::{Node, Value};

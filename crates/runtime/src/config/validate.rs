@@ -15,21 +15,15 @@ pub enum ValidateError {
     NoDataDir,
     /// A directory is not an absolute path.
     #[error("{key} must be given as an absolute path: got {path}")]
-    RelativePath {
-        /// The key.
-        key: &'static str,
-        /// Its value.
-        path: String,
-    },
+    RelativePath { key: &'static str, path: String },
     /// `bootstrap_expect` on an agent that is no server.
     #[error("server.bootstrap_expect requires server mode to be enabled")]
     ExpectWithoutServer,
     /// A value outside its range.
     #[error("{key} {problem}")]
     Range {
-        /// The key.
         key: &'static str,
-        /// What it must be, and is not.
+        /// The allowed range.
         problem: String,
     },
     /// Asked for on the command line, and not built.
@@ -44,12 +38,12 @@ pub enum ValidateError {
 }
 
 impl Config {
-    /// Check everything that needs no look at the machine except its own addresses.
+    /// Returns the first error. Of the machine it checks only the addresses.
     pub fn validate(&self) -> Result<(), ValidateError> {
         self.faults().into_iter().next().map_or(Ok(()), Err)
     }
 
-    /// All that [`Config::validate`] would find, one after the other.
+    /// All errors that [`Config::validate`] could return.
     pub fn faults(&self) -> Vec<ValidateError> {
         let mut faults = Vec::new();
         if !self.server.enabled && !self.client.enabled {

@@ -24,12 +24,10 @@ pub struct Timer {
 pub struct Timing<'a>(&'a Timer, Instant);
 
 impl Events {
-    /// The counter of that name.
     pub const fn new(name: &'static str) -> Self {
         Events { name, counter: OnceLock::new() }
     }
 
-    /// Counts so many.
     pub fn add(&self, events: u64) {
         let find = || Metrics::global().counter(self.name, &Metrics::global().host_label());
         self.counter.get_or_init(find).add(events);

@@ -43,7 +43,7 @@ fn call(words: &[&str], list: Vec<Address>) -> Result<Value, String> {
 }
 
 fn narrow(words: &[&str], mut list: Vec<Address>) -> Result<Vec<Address>, String> {
-    let number = |text: &str| text.parse::<usize>().map_err(|_| format!("{text:?} is no count"));
+    let number = |text: &str| text.parse::<usize>().map_err(|_| format!("{text:?} is not a count"));
     match *words {
         ["GetAllInterfaces" | "."] => {}
         ["GetDefaultInterfaces"] => list.retain(|address| address.default),

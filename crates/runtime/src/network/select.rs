@@ -22,7 +22,7 @@ pub(super) fn select(
 }
 
 fn matches(address: &Address, by: &str, wanted: &str) -> Result<bool, String> {
-    let pattern = || Regex::new(wanted).map_err(|_| format!("{wanted:?} is no regular expression"));
+    let pattern = || Regex::new(wanted).map_err(|_| format!("{wanted:?} is not a regular expression"));
     let words = wanted.split('|').map(|word| word.trim().to_lowercase());
     match by {
         "name" => Ok(pattern()?.is_match(&address.device)),
@@ -38,7 +38,7 @@ fn matches_word(address: &Address, by: &str, word: &str) -> Result<bool, String>
     Ok(match (by, word) {
         ("network", _) => {
             let network: IpNet =
-                word.parse().map_err(|_| format!("{word:?} is no network such as 10.0.0.0/8"))?;
+                word.parse().map_err(|_| format!("{word:?} is not a network such as 10.0.0.0/8"))?;
             network.contains(&address.net)
         }
         ("rfc" | "rfcs", _) => ranges::contain(ranges::of_rfc(word)?, address.ip()),

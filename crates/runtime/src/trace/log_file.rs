@@ -1,4 +1,4 @@
-//! `log_file`: appended to, rotated by size and age under Nomad's names, and opened anew on request.
+//! `log_file`: appended to, rotated by size and age under Nomad's names, and reopened on request.
 
 use crate::clock::Clock;
 use std::fs::{self, File};
@@ -47,12 +47,12 @@ impl LogFile {
     pub(super) fn open(path: &Path, rotation: Rotation) -> io::Result<Self> {
         let path = if path.is_dir() { path.join("nomad.log") } else { path.to_owned() };
         let open = Mutex::new(Open::at(&path)?);
-        // `/dev/stdout` and its like must not be renamed.
+        // Only regular files are rotated, not `/dev/stdout`.
         let rotation = if path.symlink_metadata()?.is_file() { rotation } else { Rotation::default() };
         Ok(LogFile { path, rotation, open })
     }
 
-    /// Goes on in the file that has the name now.
+    /// Reopens the file by its name.
     pub(super) fn reopen(&self) -> io::Result<()> {
         *self.open.lock().unwrap_or_else(PoisonError::into_inner) = Open::at(&self.path)?;
         Ok(())

@@ -1,7 +1,6 @@
-//! Log lines as they come, for whoever watches an agent from afar.
+//! Streams log lines to remote watchers.
 //!
-//! While nobody watches, the layer is off and costs nothing. A watcher that does not keep up misses lines; how many, it
-//! is told with the next one.
+//! The layer is off without a watcher. A slow watcher misses lines, and the next line says how many.
 
 use std::fmt::{self, Write};
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -47,7 +46,7 @@ pub enum MonitorError {
     #[error("Unknown log level: {0}")]
     Level(String),
     /// Too many watch already.
-    #[error("{WATCHERS_MAX} others watch this agent already")]
+    #[error("this agent already has {WATCHERS_MAX} log monitors")]
     Many,
 }
 
@@ -92,7 +91,7 @@ fn widest(watchers: &[Watcher]) -> LevelFilter {
     watchers.iter().map(|watcher| watcher.level).max().unwrap_or(LevelFilter::OFF)
 }
 
-/// Never while the watchers are locked: changing a filter looks at every place that logs, which may log.
+/// Do not call this while the watchers are locked: changing a filter may log.
 fn set_level(level: LevelFilter) {
     if let Some(handle) = LEVEL.get() {
         // Fails only when the subscriber is gone, and then nothing is logged any more.
@@ -100,10 +99,10 @@ fn set_level(level: LevelFilter) {
     }
 }
 
-/// The layer that hands out lines; off until somebody watches.
+/// The layer that sends lines to watchers. It starts switched off.
 pub(super) fn layer() -> Box<dyn Layer<Registry> + Send + Sync> {
     let (filter, handle) = reload::Layer::new(LevelFilter::OFF);
-    // A process logs once, so nobody has set it before.
+    // Logging starts only once, so this is the first value.
     let _first = LEVEL.set(handle);
     HandOut.with_filter(filter).boxed()
 }
@@ -112,7 +111,7 @@ struct HandOut;
 
 impl<S: Subscriber> Layer<S> for HandOut {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
-        // Libraries below us are as noisy here as they would be in the log: only our own rooms are shown.
+        // Show only Drover's own modules; libraries are too noisy.
         let metadata = event.metadata();
         let library = ["openraft", "h2", "hyper", "tonic", "tower", "sled", "mio", "opentelemetry"];
         if library.iter().any(|name| metadata.target().starts_with(name)) {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
-/// Which room may look into which. `tests`, `simulation` and `bench` may look anywhere.
-const ARROWS: [(&str, &[&str]); 17] = [
+/// The crates that each crate may depend on. `tests`, `simulation` and `bench` may depend on any.
+const ARROWS: [(&str, &[&str]); 20] = [
     ("memory", &[]),
     ("artifact", &[]),
     ("gotext", &[]),
@@ -19,7 +19,10 @@ const ARROWS: [(&str, &[&str]); 17] = [
     ("scheduler", &["gotext", "model", "state"]),
     ("controllers", &["model", "state"]),
     ("runtime", &["model"]),
-    ("raft", &["model", "proto", "runtime", "state"]),
+    ("disk", &[]),
+    ("wal", &["disk", "model", "runtime"]),
+    ("tables", &["disk", "model", "runtime", "state"]),
+    ("raft", &["disk", "model", "proto", "runtime", "state", "tables", "wal"]),
     (
         "server",
         &[
@@ -39,9 +42,9 @@ const ARROWS: [(&str, &[&str]); 17] = [
     ("drover", &["api", "client-agent", "jobspec", "memory", "model", "runtime", "server", "template"]),
 ];
 
-/// Libraries that only one room may name.
+/// Libraries and the only crates that may use them.
 const FENCED: [(&str, &[&str]); 3] =
-    [("openraft", &["raft"]), ("sled", &["raft", "client-agent"]), ("axum", &["server"])];
+    [("openraft", &["raft"]), ("sled", &["tables", "client-agent"]), ("axum", &["server"])];
 
 pub(crate) fn metadata() -> Metadata {
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.toml");
@@ -63,43 +66,51 @@ fn dependencies(metadata: &Metadata) -> BTreeMap<String, BTreeSet<String>> {
 }
 
 #[test]
-fn rooms_look_only_where_they_may() {
+fn crates_depend_only_on_the_allowed_crates() {
     let metadata = metadata();
     let dependencies = dependencies(&metadata);
-    let rooms: BTreeSet<&str> = dependencies.keys().map(String::as_str).collect();
+    let members: BTreeSet<&str> = dependencies.keys().map(String::as_str).collect();
     let known: BTreeSet<&str> =
-        ARROWS.iter().map(|(room, _)| *room).chain(["tests", "simulation", "bench"]).collect();
-    assert_eq!(rooms, known, "every room has a line in the list of arrows");
-    for (room, allowed) in ARROWS {
-        let inside = dependencies[room].iter().filter(|name| rooms.contains(name.as_str()));
+        ARROWS.iter().map(|(member, _)| *member).chain(["tests", "simulation", "bench"]).collect();
+    assert_eq!(members, known, "every crate has a line in the list of arrows");
+    for (member, allowed) in ARROWS {
+        let inside = dependencies[member].iter().filter(|name| members.contains(name.as_str()));
         let forbidden: Vec<_> = inside.filter(|name| !allowed.contains(&name.as_str())).collect();
-        assert!(forbidden.is_empty(), "{room} must not depend on {forbidden:?}");
+        assert!(forbidden.is_empty(), "{member} must not depend on {forbidden:?}");
     }
 }
 
 #[test]
-fn fenced_libraries_stay_in_their_room() {
-    for (room, names) in dependencies(&metadata()) {
+fn restricted_libraries_stay_in_their_crates() {
+    for (member, names) in dependencies(&metadata()) {
         for (library, allowed) in FENCED {
-            let fine = !names.contains(library) || allowed.contains(&room.as_str());
-            assert!(fine, "{room} must not name {library}");
+            let fine = !names.contains(library) || allowed.contains(&member.as_str());
+            assert!(fine, "{member} must not name {library}");
         }
     }
 }
 
-/// Bugs on purpose and a clock that stands still belong to the suites: nothing that is shipped may ask for them.
+/// The shipped program must contain no injected faults and no paused clock.
 #[test]
 fn what_is_shipped_is_built_without_the_suites_features() {
     let metadata = metadata();
-    let rooms = metadata.workspace_packages().into_iter().filter(|package| {
+    let members = metadata.workspace_packages().into_iter().filter(|package| {
         let own = package.name.as_str();
-        ARROWS.iter().any(|(room, _)| *room == own)
+        ARROWS.iter().any(|(member, _)| *member == own)
     });
-    for package in rooms {
+    for package in members {
         for dependency in package.dependencies.iter().filter(|one| one.kind == DependencyKind::Normal) {
             let mut features = dependency.features.iter().map(String::as_str);
             let found = features.find(|feature| ["planted", "simulation", "test-util"].contains(feature));
             assert_eq!(found, None, "{} asks {} for it", package.name, dependency.name);
         }
+    }
+}
+
+#[test]
+fn the_servers_use_cases_do_not_import_its_http_layer() {
+    let is_use_case = |path: &std::path::PathBuf| path.to_string_lossy().contains("server/src/app");
+    for path in super::files::sources().into_iter().filter(is_use_case) {
+        assert!(!std::fs::read_to_string(&path).unwrap().contains("crate::http"), "{}", path.display());
     }
 }

@@ -1,0 +1,38 @@
+//! Checks that comments name who acts and cite only pages that exist.
+
+use std::fs;
+
+use super::files::{root, sources};
+
+const VAGUE: [&str; 6] = ["nobody", "whoever", "somebody", "everybody", "anybody", "the original"];
+
+/// Every comment line, with its place.
+fn comments() -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for path in sources() {
+        let text = fs::read_to_string(&path).unwrap();
+        let lines = (1..).zip(text.lines()).filter(|(_, line)| line.trim_start().starts_with("//"));
+        found.extend(lines.map(|(number, line)| (format!("{}:{number}", path.display()), line.to_owned())));
+    }
+    found
+}
+
+#[test]
+fn comments_name_who_acts() {
+    let mut vague = comments();
+    // Code spans are exempt, because `nobody` is also a user's name.
+    vague.retain(|(_, line)| {
+        line.to_lowercase().split('`').step_by(2).any(|prose| VAGUE.iter().any(|word| prose.contains(word)))
+    });
+    assert!(vague.is_empty(), "{vague:#?}");
+}
+
+#[test]
+fn cited_pages_exist() {
+    let mut dangling = comments();
+    dangling.retain(|(_, line)| {
+        let mut words = line.split([' ', '`', '(', ')', ',', '#', ':', ';']);
+        words.any(|word| word.starts_with("docs/") && !root().join(word.trim_end_matches('.')).exists())
+    });
+    assert!(dangling.is_empty(), "{dangling:#?}");
+}
