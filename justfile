@@ -1,4 +1,4 @@
-# Everything that has a name of its own.
+# Shortcuts for common tasks.
 
 default: test
 
@@ -11,7 +11,7 @@ test:
 ci:
     bash .ci/run
 
-# For as many minutes as it is told; CONTRIBUTING.md says when.
+# The long checks; CONTRIBUTING.md says when to run them.
 soak minutes='60':
     bash .ci/soak {{minutes}}
 
@@ -20,7 +20,7 @@ compare *arguments:
     cargo build --bin drover
     python3 tests/compare/compare.py {{arguments}}
 
-# What is shipped and measured. The other builds take half as long.
+# The shipped build. It takes twice as long as a release build.
 dist *arguments:
     deploy/dist {{arguments}}
 
