@@ -1,10 +1,10 @@
 //! Use cases: authorise, admit, mint, propose, read. Neither axum nor tonic shows here.
 
-mod admission;
+pub(crate) mod admission;
 pub(crate) mod allocs;
 mod backup_keys;
-pub(crate) mod converse;
 pub(crate) mod dispatch;
+pub(crate) mod exec_stream;
 pub(crate) mod forward;
 pub(crate) mod health;
 mod identities;
@@ -27,8 +27,9 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State};
 use tokio::sync::watch;
 
+use crate::error::ApiError;
 use crate::events::Events;
-use crate::http::fragments::Fragments;
+use crate::json_cache::JsonCache;
 use crate::keystore::Keystore;
 use crate::leader::liveness::Liveness;
 use crate::leader::locks::Locks;
@@ -55,7 +56,7 @@ pub struct App {
     pub(crate) workers: watch::Sender<workers::Workers>,
     pub(crate) events: Events,
     pub(crate) liveness: Liveness,
-    pub(crate) fragments: Fragments,
+    pub(crate) json_cache: JsonCache,
     /// Held while a snapshot is being restored.
     pub(crate) restoring: tokio::sync::Mutex<()>,
 }
@@ -77,6 +78,17 @@ pub(crate) enum CommandError {
     Refused(String),
 }
 
+impl From<CommandError> for ApiError {
+    fn from(error: CommandError) -> Self {
+        match error {
+            CommandError::NotLeader => ApiError::NotLeader,
+            CommandError::Busy => ApiError::Busy,
+            CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
+            CommandError::Refused(text) => ApiError::Server(text),
+        }
+    }
+}
+
 impl App {
     pub(crate) fn new(options: Options, raft: Raft) -> Arc<App> {
         let state = raft.state();
@@ -95,7 +107,7 @@ impl App {
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             liveness: Liveness::default(),
-            fragments: Fragments::default(),
+            json_cache: JsonCache::default(),
             restoring: tokio::sync::Mutex::default(),
             options,
             raft,

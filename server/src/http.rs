@@ -1,18 +1,15 @@
-//! Where axum ends: requests become [`message::Request`], answers [`message::Response`]; everything between is ours,
+//! Where axum ends: requests become [`crate::message::Request`], answers [`crate::message::Response`]; everything between is ours,
 //! so that a request forwarded by another server meets the very same router.
 
-pub(crate) mod error;
-pub(crate) mod message;
+pub(crate) mod forwarded;
 pub(crate) mod proxy;
-pub(crate) mod router;
 pub(crate) mod serve;
 
-mod absent;
 mod agent;
 mod agent_actions;
 mod allocations;
 mod blocking;
-pub(crate) mod client;
+mod client;
 mod cors;
 mod deployment_actions;
 mod deployments;
@@ -21,10 +18,10 @@ mod eval_actions;
 mod evaluations;
 mod events;
 mod explain;
+mod filter_types;
 mod foreign;
-pub(crate) mod fragments;
 mod fuzzy;
-pub(crate) mod guard;
+mod guard;
 mod job_actions;
 mod jobs;
 mod keyring;
@@ -40,6 +37,7 @@ mod operator;
 mod operator_config;
 mod page;
 mod parse;
+mod router;
 mod routes;
 mod scaling;
 mod search;
@@ -47,9 +45,8 @@ mod services;
 mod snapshot;
 mod socket;
 mod statuses;
-mod stored;
 mod system;
-pub(crate) mod upload;
+mod unsupported;
 mod validate;
 mod variables;
 mod volumes;

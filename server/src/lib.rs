@@ -4,15 +4,20 @@
 //! the id mint for commands. `leader/` holds the shells around the controllers, alive only during a tenure.
 
 mod app;
+mod error;
 mod events;
 mod http;
+mod job_summary;
+mod json_cache;
 mod keystore;
 mod leader;
 mod limits;
+mod message;
 mod metrics;
 mod options;
 mod rpc;
 mod sessions;
+mod upload;
 mod watch;
 
 use std::net::SocketAddr;

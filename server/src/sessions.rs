@@ -61,7 +61,7 @@ struct Session {
 }
 
 /// One session's own end; dropping it ends the session in the books.
-pub(crate) struct Seat {
+pub(crate) struct SessionGuard {
     app: Arc<App>,
     node: NodeId,
     number: u64,
@@ -77,7 +77,7 @@ impl Sessions {
     }
 
     /// Enters a session; an older one of the same node is forgotten.
-    pub(crate) fn enter(app: &Arc<App>, node: NodeId, to_agent: mpsc::Sender<ServerMessage>) -> Seat {
+    pub(crate) fn enter(app: &Arc<App>, node: NodeId, to_agent: mpsc::Sender<ServerMessage>) -> SessionGuard {
         let number = app.sessions.next.fetch_add(1, Ordering::Relaxed);
         let wake = Arc::new(Notify::new());
         let mut inner = app.sessions.lock();
@@ -85,7 +85,7 @@ impl Sessions {
         let session = Session { number, wake: wake.clone(), ended: ended.clone(), to_agent };
         inner.by_node.insert(node, session);
         inner.signs.insert(node, Sign::Heard);
-        Seat { app: app.clone(), node, number, wake, ended }
+        SessionGuard { app: app.clone(), node, number, wake, ended }
     }
 
     /// A sign of life.
@@ -207,19 +207,19 @@ pub(crate) struct Answer<'a> {
 
 impl Answer<'_> {
     /// How to go on with a conversation.
-    pub(crate) fn voice(&self) -> Voice {
-        Voice { request: self.request, window: self.window.clone(), to_agent: self.to_agent.clone() }
+    pub(crate) fn voice(&self) -> ExecInput {
+        ExecInput { request: self.request, window: self.window.clone(), to_agent: self.to_agent.clone() }
     }
 }
 
 /// The asking side of a conversation.
-pub(crate) struct Voice {
+pub(crate) struct ExecInput {
     request: u64,
     window: Arc<Semaphore>,
     to_agent: mpsc::Sender<ServerMessage>,
 }
 
-impl Voice {
+impl ExecInput {
     /// Says something, once the agent has taken enough of what was said before; false when it is gone.
     pub(crate) async fn say(&self, body: bytes::Bytes) -> bool {
         let Ok(place) = self.window.acquire().await else { return false };
@@ -242,7 +242,7 @@ impl Drop for Answer<'_> {
     }
 }
 
-impl Drop for Seat {
+impl Drop for SessionGuard {
     fn drop(&mut self) {
         let mut inner = self.app.sessions.lock();
         if inner.by_node.get(&self.node).is_some_and(|session| session.number == self.number) {

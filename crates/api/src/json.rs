@@ -3,12 +3,14 @@
 //! Keys match whatever their case, unknown ones are passed over, `null` stands for "left out", only the first value
 //! of a body is read, and errors are worded as Go's decoder words them, because clients show them to people.
 
+mod indent;
 mod lenient;
 mod syntax;
 mod written;
 
 use serde::de::DeserializeOwned;
 
+pub use indent::indent;
 pub use written::{Numbers, to_vec};
 
 /// Why a body could not be read. The text is what the client is shown, with status 400.

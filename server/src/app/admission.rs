@@ -1,28 +1,75 @@
-//! Whether a canonical job may be registered at all, as far as namespaces and node pools have a say in it.
+//! Admission: every check that a job must pass before it is registered, planned or simulated.
+//!
+//! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
+//! itself are in `model::job::validate` and are called from here.
 
-use model::Job;
+use api::jobs::RegisterRequest;
+use model::job::JobSubmission;
+use model::job::admission::warnings_text;
+use model::job::submission::human_size;
 use model::job::validate::Faults;
+use model::{Job, JobType};
 
 use super::App;
 use super::jobs::namespace_or_default;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
+
+/// A registration that has passed every check.
+pub(super) struct Registration {
+    pub(super) job: Job,
+    pub(super) submission: Option<Box<JobSubmission>>,
+    pub(super) eval_priority: i64,
+    pub(super) warnings: String,
+}
 
 impl App {
-    /// Everything that is wrong with a job, its place first.
-    pub(crate) fn check_admission(&self, job: &Job) -> Result<(), ApiError> {
-        if let Some(text) = job.incomplete() {
-            return Err(ApiError::Server(text));
+    /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
+    pub(super) fn admit_registration(
+        &self,
+        request: RegisterRequest,
+        path_id: &str,
+        namespace: Option<&str>,
+    ) -> Result<Registration, ApiError> {
+        let job = require_job(request.job)?;
+        let Some(id) = &job.id else {
+            return Err(ApiError::BadRequest("Job ID hasn't been provided".into()));
+        };
+        if !path_id.is_empty() && path_id != id {
+            return Err(ApiError::BadRequest("Job ID does not match name".into()));
         }
-        let lines = self.faults(job);
-        if lines.is_empty() { Ok(()) } else { Err(ApiError::Server(Faults::from_lines(lines).to_string())) }
+        check_eval_priority(request.eval_priority)?;
+        if job.dispatched {
+            return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
+        }
+        let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
+        let mut job = self.canonicalize(job, namespace.or(body_namespace))?;
+        if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
+            return Err(ApiError::BadRequest(
+                "Task groups with job type system do not support scaling blocks".into(),
+            ));
+        }
+        self.admit_canonical(&mut job)?;
+        let (submission, too_large) = limit_submission(request.submission, self.options.limits.source_max);
+        let mut warnings = job.warnings(self.oversubscribes());
+        warnings.extend(too_large);
+        let eval_priority = if request.eval_priority == 0 { job.priority } else { request.eval_priority };
+        Ok(Registration { job, submission, eval_priority, warnings: warnings_text(&warnings) })
+    }
+
+    /// Checks the job of a plan or a what-if request and returns it as it would be stored.
+    pub(super) fn admit_dry_run(&self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+        let mut job = self.canonicalize(job, namespace)?;
+        self.admit_canonical(&mut job)?;
+        Ok(job)
     }
 
     /// What is wrong with a job, and what its author should know beside that.
     pub(crate) fn validate_job(
         &self,
-        job: api::job::Job,
+        job: Option<api::job::Job>,
         namespace: Option<&str>,
     ) -> Result<(Faults, Vec<String>), ApiError> {
+        let job = require_job(job)?;
         let asked = namespace_or_default(namespace).to_owned();
         if job.namespace.as_deref() == Some("") {
             let text = format!("mismatched request namespace in request: \"{asked}\", \"\"");
@@ -47,6 +94,34 @@ impl App {
         Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
     }
 
+    /// Fills in defaults. `namespace` overrides the job's own.
+    fn canonicalize(&self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+        let mut job = self.options.limits.with_priority(job);
+        if let Some(namespace) = namespace {
+            job.namespace = Some(namespace.to_owned());
+        }
+        job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))
+    }
+
+    /// Sets the job's region, validates the job and adds its implied constraints.
+    fn admit_canonical(&self, job: &mut Job) -> Result<(), ApiError> {
+        let region = &self.options.raft.region;
+        if job.region == model::job::canonicalize::DEFAULT_REGION {
+            job.region.clone_from(region);
+        } else if job.region != *region {
+            return Err(ApiError::Server("No path to region".into()));
+        }
+        if let Some(text) = job.incomplete() {
+            return Err(ApiError::Server(text));
+        }
+        let lines = self.faults(job);
+        if !lines.is_empty() {
+            return Err(ApiError::Server(Faults::from_lines(lines).to_string()));
+        }
+        job.add_implied_constraints();
+        Ok(())
+    }
+
     fn faults(&self, job: &Job) -> Vec<String> {
         let limits = &self.options.limits;
         let mut lines = self.place_faults(job);
@@ -66,7 +141,7 @@ impl App {
     }
 
     /// What is wrong with where a job is to live.
-    pub(crate) fn place_faults(&self, job: &Job) -> Vec<String> {
+    fn place_faults(&self, job: &Job) -> Vec<String> {
         let state = self.state();
         let mut faults = Vec::new();
         match state.namespace(&job.namespace) {
@@ -82,4 +157,36 @@ impl App {
         }
         faults
     }
+}
+
+pub(super) fn require_job(job: Option<api::job::Job>) -> Result<api::job::Job, ApiError> {
+    job.ok_or_else(|| ApiError::BadRequest("Job must be specified".into()))
+}
+
+/// Checks the evaluation priority of a registration or deregistration. 0 selects the job's priority.
+pub(crate) fn check_eval_priority(priority: i64) -> Result<(), ApiError> {
+    if !(0..=100).contains(&priority) {
+        return Err(ApiError::BadRequest("Eval priority must be between 1 and 100 inclusively".into()));
+    }
+    Ok(())
+}
+
+/// The text that a job was made from, unless it is too long to be kept: then a warning says so.
+fn limit_submission(
+    submission: Option<JobSubmission>,
+    size_max: usize,
+) -> (Option<Box<JobSubmission>>, Option<String>) {
+    let Some(submission) = submission.filter(|submission| !submission.source.is_empty()) else {
+        return (None, None);
+    };
+    let size = submission.source.len() + submission.variables.len();
+    if size <= size_max {
+        return (Some(Box::new(submission)), None);
+    }
+    let warning = format!(
+        "job source size of {} exceeds maximum of {} and will be discarded",
+        human_size(size),
+        human_size(size_max)
+    );
+    (None, Some(warning))
 }

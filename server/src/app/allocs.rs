@@ -8,7 +8,7 @@ use state::{Command, Outcome};
 
 use super::nodes::settled;
 use super::{App, CommandError};
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 
 /// What came of stopping an allocation.
 pub(crate) struct AllocStopped {

@@ -6,7 +6,7 @@ use std::io;
 use state::State;
 
 use super::App;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 
 impl App {

@@ -6,7 +6,7 @@ use model::{Job, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::App;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 
 /// Largest payload of a dispatch, bytes.
 const PAYLOAD_MAX: usize = 16 * 1024;

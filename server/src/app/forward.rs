@@ -15,9 +15,9 @@ use tracing::Instrument;
 
 use super::App;
 use super::peers::Peers;
-use crate::http::error::ApiError;
-use crate::http::message::{Body, Request, Response};
-use crate::http::upload::Upload;
+use crate::error::ApiError;
+use crate::message::{Body, Request, Response};
+use crate::upload::Upload;
 
 /// Servers that may pass a request on.
 pub(crate) const HOPS_MAX: u32 = 3;

@@ -13,7 +13,7 @@ use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::App;
 use super::jobs::{JobWritten, written};
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 
 /// How often a revert is tried again when the job changes under it.
 const REVERT_TRIES: u32 = 8;

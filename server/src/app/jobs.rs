@@ -3,14 +3,12 @@
 use api::jobs::RegisterRequest;
 use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
 use model::injected_faults::{self, Bug};
-use model::job::JobSubmission;
-use model::job::admission::warnings_text;
-use model::job::submission::human_size;
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
 
 use super::App;
-use crate::http::error::ApiError;
+use super::admission::Registration;
+use crate::error::ApiError;
 
 /// How often a registration that preserves resources is tried when the job changes meanwhile.
 const PRESERVE_TRIES: u32 = 8;
@@ -32,45 +30,18 @@ impl App {
     pub(crate) async fn register_job(
         &self,
         request: RegisterRequest,
+        path_id: &str,
         namespace: Option<&str>,
     ) -> Result<JobWritten, ApiError> {
-        let Some(job) = request.job else {
-            return Err(ApiError::BadRequest("Job must be specified".into()));
-        };
-        if job.id.is_none() {
-            return Err(ApiError::BadRequest("Job ID hasn't been provided".into()));
-        }
-        let eval_priority = request.eval_priority;
-        if eval_priority != 0 && !(1..=100).contains(&eval_priority) {
-            return Err(ApiError::BadRequest("Eval priority must be between 1 and 100 inclusively".into()));
-        }
-        if job.dispatched {
-            return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
-        }
-        let (submission, too_large) = kept(request.submission, self.options.limits.source_max);
-        let mut job = self.options.limits.with_priority(job);
-        let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
-        if let Some(namespace) = namespace.or(body_namespace) {
-            job.namespace = Some(namespace.to_owned());
-        }
-        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
-        if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
-            return Err(ApiError::BadRequest(
-                "Task groups with job type system do not support scaling blocks".into(),
-            ));
-        }
-        self.admit(&mut job)?;
-        let mut warnings = job.warnings(self.oversubscribes());
-        warnings.extend(too_large);
-        let warnings = warnings_text(&warnings);
-        let priority = if eval_priority == 0 { job.priority } else { eval_priority };
-        let eval = self.new_eval(&job.key(), job.kind.clone(), priority, Trigger::JobRegister);
+        let RegisterRequest { preserve_counts, preserve_resources, .. } = request;
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
+        let Registration { job, submission, eval_priority, warnings } =
+            self.admit_registration(request, path_id, namespace)?;
+        let eval = self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister);
         if injected_faults::is_active(Bug::EnforceIndexEarly) {
             let now = self.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
             enforce_index = enforce_index.filter(|wanted| *wanted != now);
         }
-        let preserve_counts = request.preserve_counts;
         let command = move |job, enforce_index| Command::RegisterJob {
             job: Box::new(job),
             eval: Box::new(eval),
@@ -78,7 +49,7 @@ impl App {
             preserve_counts,
             submission,
         };
-        if !request.preserve_resources {
+        if !preserve_resources {
             let committed = self.propose(command(job, enforce_index)).await?;
             return written(committed.index, committed.outcome, warnings);
         }
@@ -96,19 +67,6 @@ impl App {
             }
         }
         Err(ApiError::Server(format!("job \"{}\" kept changing while its resources were preserved", job.id)))
-    }
-
-    /// Everything that can be wrong with a canonical job, and what the servers add to it.
-    pub(super) fn admit(&self, job: &mut Job) -> Result<(), ApiError> {
-        let region = &self.options.raft.region;
-        if job.region == model::job::canonicalize::DEFAULT_REGION {
-            job.region.clone_from(region);
-        } else if job.region != *region {
-            return Err(ApiError::Server("No path to region".into()));
-        }
-        self.check_admission(job)?;
-        job.add_implied_constraints();
-        Ok(())
     }
 
     /// Stops a job, or removes it. One that nobody knows is no error.
@@ -173,23 +131,6 @@ fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
         }
     }
     job
-}
-
-/// The text that a job was made from, unless it is too long to be kept: then a warning says so.
-fn kept(submission: Option<JobSubmission>, size_max: usize) -> (Option<Box<JobSubmission>>, Option<String>) {
-    let Some(submission) = submission.filter(|submission| !submission.source.is_empty()) else {
-        return (None, None);
-    };
-    let size = submission.source.len() + submission.variables.len();
-    if size <= size_max {
-        return (Some(Box::new(submission)), None);
-    }
-    let warning = format!(
-        "job source size of {} exceeds maximum of {} and will be discarded",
-        human_size(size),
-        human_size(size_max)
-    );
-    (None, Some(warning))
 }
 
 pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<JobWritten, ApiError> {

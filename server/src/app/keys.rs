@@ -11,7 +11,7 @@ use state::{Command, Table};
 use tokio_util::sync::CancellationToken;
 
 use super::App;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 use crate::keystore::Secrets;
 
 /// How long another server may take over a key.

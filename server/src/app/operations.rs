@@ -3,7 +3,7 @@
 use state::{Answer, Command, Operation, Outcome};
 
 use super::App;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 
 /// What came of an operation.
 pub(crate) struct Operated {

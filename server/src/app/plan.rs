@@ -12,7 +12,8 @@ use scheduler::{Context, Decision, process};
 use state::State;
 
 use super::App;
-use crate::http::error::ApiError;
+use super::admission::require_job;
+use crate::error::ApiError;
 
 /// Times that a registration would have written down.
 fn stamp(decision: &mut Decision, now_ns: i64, elapsed: Duration) {
@@ -45,15 +46,7 @@ impl App {
         request: PlanRequest,
         namespace: Option<&str>,
     ) -> Result<PlanResponse, ApiError> {
-        let Some(job) = request.job else {
-            return Err(ApiError::BadRequest("Job must be specified".into()));
-        };
-        let mut job = self.options.limits.with_priority(job);
-        if let Some(namespace) = namespace {
-            job.namespace = Some(namespace.to_owned());
-        }
-        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
-        self.admit(&mut job)?;
+        let job = self.admit_dry_run(require_job(request.job)?, namespace)?;
         let snapshot = self.state();
         let key: JobKey = job.key();
         let existing = snapshot.job(&key).cloned();

@@ -12,7 +12,7 @@ use state::{Command, Outcome, Refusal, RestoreStep, RestoredRow};
 use tokio::sync::mpsc;
 
 use super::{App, CommandError};
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 
 /// Rows of one command, bytes; a larger row travels alone.

@@ -7,7 +7,7 @@ use model::Variable;
 use state::Operation;
 
 use super::App;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 
 /// Keys and values of a variable.
 pub(crate) type Items = BTreeMap<String, String>;

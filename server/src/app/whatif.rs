@@ -12,7 +12,7 @@ use scheduler::{Context, process};
 use state::{Command, Envelope, Operation, Outcome, State};
 
 use super::App;
-use crate::http::error::ApiError;
+use crate::error::ApiError;
 
 /// Evaluations that one answer may take: it comes from a server that has other work.
 const EVALS_MAX: u64 = 10_000;
@@ -135,9 +135,7 @@ impl Imagined<'_> {
     }
 
     fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
-        let job = self.app.options.limits.with_priority(job);
-        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
-        self.app.admit(&mut job)?;
+        let job = self.app.admit_dry_run(job, None)?;
         let eval = self.app.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         self.apply(Command::RegisterJob {
             job: Box::new(job),

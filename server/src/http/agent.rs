@@ -7,9 +7,9 @@ use api::agent::{AgentSelf, HealthOf, Member, Members};
 use controllers::health::Fault;
 use http::StatusCode;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let me = app.raft.server_id();

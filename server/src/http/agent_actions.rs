@@ -5,10 +5,10 @@ use std::sync::Arc;
 use api::agent::Joined;
 use http::StatusCode;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::system;
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// Servers that the client of this agent knows. An agent without one has nothing to say.
 pub(super) async fn servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {

@@ -9,14 +9,14 @@ use model::id::{AllocId, DeploymentId, EvalId, NodeId};
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
+use super::filter_types::{self, FilterView};
 use super::jobs::key_of;
-use super::message::{Request, Response};
 use super::page::{self, Page, seek};
-use super::stored::{self, Stored};
 use super::{client, lookup};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Allocs];
 
@@ -134,10 +134,10 @@ fn shown(request: &Request) -> Result<(bool, bool), ApiError> {
 }
 
 /// Allocations as filters see them.
-fn stored(filter: &str) -> Stored<Arc<model::Allocation>> {
+fn stored(filter: &str) -> FilterView<Arc<model::Allocation>> {
     // The job is most of it, and few ask about that.
     if filter.matches("Job").count() > filter.matches("JobID").count() {
-        return Stored::new("*Allocation", |alloc| stored::json(Allocation::from(&**alloc)));
+        return FilterView::new("*Allocation", |alloc| filter_types::json(Allocation::from(&**alloc)));
     }
-    Stored::new("*Allocation", |alloc| stored::json(Allocation::without_job(alloc)))
+    FilterView::new("*Allocation", |alloc| filter_types::json(Allocation::without_job(alloc)))
 }

@@ -11,10 +11,10 @@ use serde::Serialize;
 use state::{State, Table};
 use tokio::time::Instant;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::router::NO_LEADER_LIMIT;
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// What a read found.
 pub(super) struct Found<T> {
@@ -54,8 +54,12 @@ pub(super) async fn read_encoded(
     tables: &[Table],
     look: impl Fn(&State, &ReadOptions) -> Found<Bytes>,
 ) -> Result<Response, ApiError> {
-    read_as(app, request, tables, look, |body| Response::typed(StatusCode::OK, "application/json", body))
-        .await
+    let pretty = request.params.pretty();
+    let respond = |body: Bytes| {
+        let body = if pretty { api::json::indent(&body).into() } else { body };
+        Response::typed(StatusCode::OK, "application/json", body)
+    };
+    read_as(app, request, tables, look, respond).await
 }
 
 async fn read_as<T>(

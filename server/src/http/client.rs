@@ -2,7 +2,7 @@
 //!
 //! A request that makes no sense is refused here, before its allocation or node is looked for.
 
-mod carry;
+mod route_to_agent;
 
 use std::sync::Arc;
 
@@ -14,12 +14,12 @@ use model::id::AllocId;
 use proto::fs_request::{FsRequest, error_status};
 use serde::Serialize;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::{blocking, lookup};
 use crate::app::App;
-use crate::app::converse::Conversation;
-use carry::ask_agent;
+use crate::app::exec_stream::ExecStream;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+use route_to_agent::ask_agent;
 
 /// `/v1/client/fs/…`
 pub(super) async fn fs(
@@ -172,7 +172,7 @@ fn action_job(path: &str) -> Option<&str> {
 }
 
 /// True for a path that asks for a conversation with a task.
-pub(super) fn conversation(path: &str) -> bool {
+pub(super) fn is_exec_path(path: &str) -> bool {
     let path = api::query::percent_decode(path, false);
     exec_alloc(&path).is_some() || action_job(&path).is_some()
 }
@@ -192,7 +192,7 @@ fn invalid_bool(text: &str) -> String {
 
 /// Looks at the parameters of such a request, and says it as agents read it: an action is a command that the task's
 /// job names.
-pub(super) fn read_conversation(request: &Request) -> Result<Request, ApiError> {
+pub(super) fn parse_exec_request(request: &Request) -> Result<Request, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     if request.params.flag("tty").is_err() {
         let why = invalid_bool(request.param("tty"));
@@ -230,7 +230,7 @@ pub(super) fn read_conversation(request: &Request) -> Result<Request, ApiError> 
 
 /// A conversation that a client asks for in plain HTTP.
 pub(super) async fn without_socket(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    read_conversation(request)?;
+    parse_exec_request(request)?;
     let why =
         "the client is not using the websocket protocol: 'upgrade' token not found in 'Connection' header";
     let text = format!("Bad Request\nfailed to upgrade connection: websocket: {why}");
@@ -238,7 +238,7 @@ pub(super) async fn without_socket(_: &Arc<App>, request: &Request) -> Result<Re
 }
 
 /// Begins a conversation with a command beside a task.
-pub(crate) async fn converse(app: &Arc<App>, request: &Request) -> Result<Conversation, ApiError> {
+pub(super) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;
     let node = node_of(app, id).await?;
@@ -249,5 +249,5 @@ pub(crate) async fn converse(app: &Arc<App>, request: &Request) -> Result<Conver
             return Err(ApiError::NotFound(format!("Unknown allocation {id:?}")));
         }
     }
-    app.converse(request, node).await
+    app.open_exec_stream(request, node).await
 }

@@ -9,10 +9,10 @@ use api::actions::{
 use model::id::{AllocId, DeploymentId, EvalId};
 use state::{Answer, DeploymentAction, Operation, Refusal};
 
-use super::error::ApiError;
 use super::lookup;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn fail(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     change(app, request, known(app, id)?, DeploymentAction::Fail).await

@@ -7,14 +7,14 @@ use model::id::DeploymentId;
 use state::Table;
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
+use super::filter_types::{self, FilterView};
 use super::jobs::key_of;
 use super::lookup;
-use super::message::{Request, Response};
 use super::page::{self, Page, seek};
-use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Deployments];
 
@@ -71,6 +71,6 @@ pub(super) async fn latest_of_job(app: &Arc<App>, request: &Request, id: &str) -
 }
 
 /// Deployments as filters see them.
-fn stored() -> Stored<Arc<model::Deployment>> {
-    Stored::new("*Deployment", |deployment| stored::json(Deployment::from(&**deployment)))
+fn stored() -> FilterView<Arc<model::Deployment>> {
+    FilterView::new("*Deployment", |deployment| filter_types::json(Deployment::from(&**deployment)))
 }

@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, VARY};
 use http::{HeaderMap, HeaderValue};
 
-use super::message::{Body, Response};
+use crate::message::{Body, Response};
 
 /// True when a request takes a compressed answer.
 pub(super) fn wanted(headers: &HeaderMap) -> bool {

@@ -8,13 +8,13 @@ use model::{ClientStatus, Evaluation, JobStatus};
 use state::{Answer, Operation, State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
 use super::evaluations::stored;
 use super::lookup;
-use super::message::{Request, Response};
 use super::page::parse_filter;
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn count(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Evals], |state, options| {

@@ -7,14 +7,14 @@ use model::id::EvalId;
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
+use super::filter_types::{self, FilterView};
 use super::jobs::key_of;
 use super::lookup;
-use super::message::{Request, Response};
 use super::page::{self, Page, seek};
-use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Evals];
 
@@ -65,7 +65,7 @@ fn related_to(state: &State, eval: &model::Evaluation) -> Vec<serde_json::Value>
         other.id != eval.id && (near.contains(&other.id) || other.previous_eval == eval.id)
     };
     let stub = |other: &Arc<model::Evaluation>| {
-        stored::json(EvaluationStub {
+        filter_types::json(EvaluationStub {
             blocked_eval: other.blocked_eval.text(),
             create_index: other.create_index,
             create_time: other.create_time_ns,
@@ -99,6 +99,6 @@ pub(super) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
 }
 
 /// Evaluations as filters see them.
-pub(super) fn stored() -> Stored<Arc<model::Evaluation>> {
-    Stored::new("*Evaluation", |eval| stored::json(Evaluation::from(&**eval)))
+pub(super) fn stored() -> FilterView<Arc<model::Evaluation>> {
+    FilterView::new("*Evaluation", |eval| filter_types::json(Evaluation::from(&**eval)))
 }

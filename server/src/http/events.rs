@@ -13,12 +13,12 @@ use serde_json::{Value, json};
 use state::Event;
 use tokio::time::Instant;
 
-use super::error::ApiError;
-use super::message::{Body, Request, Response};
 use super::numbers::parse_int;
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
 use crate::events::Happened;
+use crate::message::{Body, Request, Response};
 
 /// How often a stream says that it is still there.
 const HEARTBEAT: Duration = Duration::from_secs(30);

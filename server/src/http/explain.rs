@@ -14,11 +14,11 @@ use scheduler::explain::{self, explain};
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
 use super::jobs::key;
 use super::lookup;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 4] = [Table::Jobs, Table::Allocs, Table::Evals, Table::Nodes];
 

@@ -7,8 +7,8 @@
 use http::header::{CONTENT_SECURITY_POLICY, HOST, ORIGIN, X_CONTENT_TYPE_OPTIONS};
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
 
-use super::error::ApiError;
 use super::routes::Route;
+use crate::error::ApiError;
 
 /// How browsers say where a request comes from. Only trustworthy addresses, loopback among them, are told.
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");

@@ -8,12 +8,12 @@ use model::{Job, Task};
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::search::{contexts, in_context};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
 use crate::limits::SearchLimits;
+use crate::message::{Request, Response};
 
 /// Things that only have an id are searched by its prefix.
 const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy", "host_volumes"];

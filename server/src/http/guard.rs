@@ -6,13 +6,13 @@ use std::panic::AssertUnwindSafe;
 use futures::FutureExt;
 use runtime::metrics::Metrics;
 
-use super::error::ApiError;
+use crate::error::ApiError;
 
 /// What is counted of panics.
 const COUNTER: &str = "nomad.http.panic";
 
 /// Runs a handler for `target`; a panic becomes an error of ours.
-pub(crate) async fn caught<T>(
+pub(super) async fn caught<T>(
     metrics: &Metrics,
     target: &str,
     work: impl Future<Output = Result<T, ApiError>>,
@@ -44,9 +44,9 @@ mod tests {
     use tokio::net::{TcpListener, TcpStream};
     use tokio_util::sync::CancellationToken;
 
-    use super::super::message::Response;
     use super::super::serve::{accept, outgoing};
     use super::*;
+    use crate::message::Response;
 
     #[derive(Clone, Default)]
     struct Log(Arc<Mutex<Vec<u8>>>);

@@ -13,13 +13,13 @@ use serde::Serialize;
 use state::Table;
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
 use super::jobs::{key, register_response};
-use super::message::{Request, Response};
 use crate::app::App;
 use crate::app::dispatch::Launched;
 use crate::app::job_operations::check_scaling_request;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 fn key_of(request: &Request, id: &str) -> JobKey {
     JobKey::new(namespace_or_default(request.namespace()), id)

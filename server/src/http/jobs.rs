@@ -4,39 +4,31 @@ use std::sync::Arc;
 
 use api::diff::JobDiff;
 use api::job::Job;
-use api::jobs::{
-    Children, DeregisterResponse, GroupSummary, JobStub, JobSummary, JobVersions, RegisterRequest,
-    RegisterResponse,
-};
+use api::jobs::{DeregisterResponse, JobVersions, RegisterRequest, RegisterResponse};
 use api::query::ReadOptions;
 use model::id::JobKey;
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::fragments;
-use super::message::{Request, Response};
+use super::filter_types::{self, FilterView};
 use super::numbers;
 use super::page::{self, Page, Token, seek};
-use super::stored::{self, Stored};
 use crate::app::App;
+use crate::app::admission::check_eval_priority;
 use crate::app::jobs::{JobWritten, namespace_or_default};
+use crate::error::ApiError;
+use crate::job_summary::summary_of;
+use crate::json_cache;
+use crate::message::{Request, Response};
 
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
-    if request.params.pretty() {
-        return blocking::read(app, request, &tables, |state, options| {
-            let show = |(job, summary): Listed<'_>| JobStub::new(job, summary_of(job, summary), meta);
-            Page::found(listed(state, options), state.last_index(&tables), show)
-        })
-        .await;
-    }
     blocking::read_encoded(app, request, &tables, |state, options| {
-        let show = |(job, summary): Listed<'_>| app.fragments.stub(job, summary, meta);
+        let show = |(job, summary): Listed<'_>| app.json_cache.stub(job, summary, meta);
         let found = Page::found(listed(state, options), state.last_index(&tables), show);
         let stubs = found.value.and_then(|stubs| stubs.into_iter().collect::<Result<Vec<_>, _>>());
-        let value = stubs.map(|stubs| fragments::list(&stubs));
+        let value = stubs.map(|stubs| json_cache::list(&stubs));
         Found { value, index: found.index, next_token: found.next_token }
     })
     .await
@@ -58,9 +50,9 @@ pub(super) fn token((job, _): &Listed<'_>) -> Token {
 }
 
 /// Jobs as filters see them.
-pub(super) fn stored<'a>() -> Stored<Listed<'a>> {
-    Stored::<Listed<'a>>::new("*Job", |(job, _)| stored::json(Job::from(&***job)))
-        .with_fields(|(job, _), name| stored::job_field(job, name))
+pub(super) fn stored<'a>() -> FilterView<Listed<'a>> {
+    FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::from(&***job)))
+        .with_fields(|(job, _), name| filter_types::job_field(job, name))
 }
 
 /// Registers the job in the body.
@@ -71,11 +63,7 @@ pub(super) async fn register(app: &App, request: &Request) -> Result<Response, A
 /// Registers the job in the body under the id in the path, which the body's has to equal.
 pub(super) async fn update(app: &App, request: &Request, path_id: &str) -> Result<Response, ApiError> {
     let body: RegisterRequest = api::json::from_slice(&request.body)?;
-    let body_id = body.job.as_ref().and_then(|job| job.id.as_deref());
-    if !path_id.is_empty() && body_id.is_some_and(|body_id| path_id != body_id) {
-        return Err(ApiError::BadRequest("Job ID does not match name".into()));
-    }
-    let written = app.register_job(body, request.namespace()).await?;
+    let written = app.register_job(body, path_id, request.namespace()).await?;
     let answer = register_response(&written);
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
@@ -107,9 +95,7 @@ pub(super) async fn deregister(app: &App, request: &Request, id: &str) -> Result
             ApiError::Server(format!("Failed to parse value of \"eval_priority\" ({text}) as a int: {why}"))
         })?,
     };
-    if eval_priority != 0 && !(1..=100).contains(&eval_priority) {
-        return Err(ApiError::BadRequest("Eval priority must be between 1 and 100 inclusively".into()));
-    }
+    check_eval_priority(eval_priority)?;
     let key = JobKey::new(namespace_or_default(request.namespace()), id);
     if no_shutdown_delay {
         app.skip_shutdown_delays(&key).await?;
@@ -126,20 +112,10 @@ pub(super) async fn deregister(app: &App, request: &Request, id: &str) -> Result
 }
 
 pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    let missing = |state: &State| state.table_index(Table::Jobs);
-    if request.params.pretty() {
-        return blocking::read(app, request, &[Table::Jobs], |state, options| {
-            match state.job(&key(options, id)) {
-                Some(job) => Found::new(Job::from(&**job), job.modify_index),
-                None => Found::missing("job not found", missing(state)),
-            }
-        })
-        .await;
-    }
     blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
         match state.job(&key(options, id)) {
-            Some(job) => Found { value: app.fragments.job(job), index: job.modify_index, next_token: None },
-            None => Found::missing("job not found", missing(state)),
+            Some(job) => Found { value: app.json_cache.job(job), index: job.modify_index, next_token: None },
+            None => Found::missing("job not found", state.table_index(Table::Jobs)),
         }
     })
     .await
@@ -212,28 +188,4 @@ pub(super) fn key_of(state: &State, options: &api::query::ReadOptions, id: &str)
     let key = key(options, id);
     let incarnation = state.job(&key).map(|job| job.create_index);
     (key, incarnation)
-}
-
-pub(super) fn summary_of(job: &model::Job, summary: &state::JobSummary) -> JobSummary {
-    let convert = |counts: &state::table::jobs::GroupSummary| GroupSummary {
-        queued: counts.queued,
-        complete: counts.complete,
-        failed: counts.failed,
-        running: counts.running,
-        starting: counts.starting,
-        lost: counts.lost,
-        unknown: counts.unknown,
-    };
-    JobSummary {
-        job_id: job.id.clone(),
-        namespace: job.namespace.clone(),
-        summary: summary.groups.iter().map(|(group, counts)| (group.clone(), convert(counts))).collect(),
-        children: Children {
-            pending: summary.children.pending,
-            running: summary.children.running,
-            dead: summary.children.dead,
-        },
-        create_index: summary.create_index,
-        modify_index: summary.modify_index,
-    }
 }

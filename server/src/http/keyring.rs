@@ -10,9 +10,9 @@ use serde_json::json;
 use state::{Operation, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::RootKeys];
 

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::error::ApiError;
+use crate::error::ApiError;
 
 /// Reads an id. `noun` is the table as errors name it: `alloc lookup failed: index error: …`. What has the length of
 /// an id and hexadecimal digits, but is none, names nothing: the nil id.

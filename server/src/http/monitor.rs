@@ -14,11 +14,11 @@ use http::StatusCode;
 use runtime::trace::{Monitor, MonitorError};
 
 use super::client;
-use super::error::ApiError;
-use super::message::{Body, Request, Response};
 use super::numbers::parse_bool;
 use crate::app::App;
 use crate::app::forward::{HOPS_MAX, Passed};
+use crate::error::ApiError;
+use crate::message::{Body, Request, Response};
 
 /// How long a stream of frames is silent before it says that it is still there.
 const HEARTBEAT: Duration = Duration::from_secs(1);

@@ -7,9 +7,9 @@ use model::job::validate::Faults;
 use state::{Operation, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Namespaces];
 

@@ -8,11 +8,11 @@ use model::id::{EvalId, NodeId};
 use model::node::Eligibility;
 use state::{Answer, Command, Operation};
 
-use super::error::ApiError;
 use super::lookup;
-use super::message::{Request, Response};
 use crate::app::App;
 use crate::app::operations::{Operated, operated};
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn drain(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: NodeUpdateDrainRequest = api::json::from_slice(&request.body)?;

@@ -9,14 +9,15 @@ use model::node_pool;
 use state::{Operation, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
+use super::filter_types::{self, FilterView};
 use super::jobs;
-use super::message::{Request, Response};
 use super::nodes::{self, Shown};
 use super::page::{self, Page, Token};
-use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::job_summary::summary_of;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::NodePools];
 
@@ -26,8 +27,9 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         if options.reverse {
             pools.reverse();
         }
-        let stored =
-            Stored::new("*NodePool", |pool: &Arc<model::NodePool>| stored::json(NodePool::from(&**pool)));
+        let stored = FilterView::new("*NodePool", |pool: &Arc<model::NodePool>| {
+            filter_types::json(NodePool::from(&**pool))
+        });
         let token = |pool: &Arc<model::NodePool>| Token::Text(pool.name.clone());
         let page = page::take(pools.into_iter(), options, token, stored);
         Page::found(page, state.table_index(Table::NodePools), |pool| NodePool::from(&*pool))
@@ -121,7 +123,7 @@ pub(super) async fn jobs(app: &Arc<App>, request: &Request, name: &str) -> Resul
             found.reverse();
         }
         let page = page::take(found.into_iter(), options, jobs::token, jobs::stored());
-        Page::found(page, index, |(job, summary)| JobStub::new(job, jobs::summary_of(job, summary), meta))
+        Page::found(page, index, |(job, summary)| JobStub::new(job, summary_of(job, summary), meta))
     })
     .await
 }

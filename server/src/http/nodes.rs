@@ -7,12 +7,12 @@ use model::id::NodeId;
 use state::Table;
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
+use super::filter_types::{self, FilterView};
 use super::lookup;
-use super::message::{Request, Response};
 use super::page::{self, Page, Token, seek};
-use super::stored::{self, Stored};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Nodes];
 
@@ -58,6 +58,6 @@ impl Shown {
 }
 
 /// Nodes as filters see them.
-pub(super) fn stored() -> Stored<Arc<model::Node>> {
-    Stored::new("*Node", |node| stored::json(Node::from(&**node)))
+pub(super) fn stored() -> FilterView<Arc<model::Node>> {
+    FilterView::new("*Node", |node| filter_types::json(Node::from(&**node)))
 }

@@ -5,10 +5,10 @@ use std::sync::{Arc, LazyLock};
 use bytes::Bytes;
 use http::StatusCode;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::routes;
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// The table does not change while a server runs.
 static DOCUMENT: LazyLock<Bytes> =

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use api::agent::{RaftConfiguration, RaftServer};
 use http::StatusCode;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::router::{NO_LEADER_LIMIT, RETRY};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn leader(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let known = async {

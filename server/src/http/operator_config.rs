@@ -10,9 +10,9 @@ use api::time::GoDuration;
 use state::{Answer, Operation, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn scheduler(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Configurations], |state, _| {

@@ -8,8 +8,8 @@ use api::query::ReadOptions;
 use filter::Filter;
 
 use super::blocking::Found;
-use super::error::ApiError;
-use super::stored::Stored;
+use super::filter_types::FilterView;
+use crate::error::ApiError;
 
 /// One page of a list, and the token of the next one.
 pub(super) struct Page<T> {
@@ -42,7 +42,7 @@ pub(super) fn take<T>(
     items: impl Iterator<Item = T>,
     options: &ReadOptions,
     token_of: impl Fn(&T) -> Token,
-    stored: Stored<T>,
+    stored: FilterView<T>,
 ) -> Result<Page<T>, ApiError> {
     let filter = parse_filter(&options.filter).map_err(|error| {
         ApiError::BadRequest(format!(
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     fn page(options: &ReadOptions) -> (Vec<&'static str>, Option<String>) {
-        let stored = Stored::new("string", |item: &&str| serde_json::Value::from(*item));
+        let stored = FilterView::new("string", |item: &&str| serde_json::Value::from(*item));
         let items = ["a", "b", "d", "e"].into_iter();
         let page = take(items, options, |item| Token::Text((*item).to_owned()), stored).unwrap();
         (page.items, page.next_token)

@@ -6,9 +6,9 @@ use api::parse::ParseRequest;
 use jobspec::{Given, Options};
 use serde_json::Value;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// Name of the text in diagnostics.
 const NAME: &str = "input.hcl";

@@ -15,15 +15,15 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::client;
-use super::error::ApiError;
 use super::foreign;
 use super::guard;
-use super::message::{Body, Request, Response};
 use super::serve::{accept, outgoing, read};
 use super::socket;
-use crate::app::converse::{Conversation, converse_at};
+use crate::app::exec_stream::{ExecStream, open_via_server};
 use crate::app::forward::{Passed, pass_to};
 use crate::app::peers::Peers;
+use crate::error::ApiError;
+use crate::message::{Body, Request, Response};
 
 /// Connections from one address, as the original limits them.
 const CONNECTIONS_PER_ADDRESS: usize = 100;
@@ -132,7 +132,7 @@ async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
 }
 
 /// A conversation with a task of this agent, or else of the one that the servers know.
-async fn converse(front: Front, request: Request) -> Result<Conversation, ApiError> {
+async fn converse(front: Front, request: Request) -> Result<ExecStream, ApiError> {
     let (input, said) = mpsc::channel(MESSAGES_MAX);
     let mut here = front.proxy.clone().converse(request.target(), said).await;
     if here.status != StatusCode::NOT_FOUND.as_u16() {
@@ -144,11 +144,11 @@ async fn converse(front: Front, request: Request) -> Result<Conversation, ApiErr
                 }
             }
         });
-        return Ok(Conversation { status: here.status, input, output });
+        return Ok(ExecStream { status: here.status, input, output });
     }
     let mut last = ApiError::NoLeader;
     for server in front.proxy.servers() {
-        match converse_at(&front.peers, &server, &request, 0).await {
+        match open_via_server(&front.peers, &server, &request, 0).await {
             Ok(conversation) => return Ok(conversation),
             Err(error) => last = error,
         }

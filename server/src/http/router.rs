@@ -6,23 +6,18 @@ use std::time::Duration;
 use http::StatusCode;
 use tokio::time::Instant;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use super::routes::{Access, Route};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// How long a request is held while there is no leader.
 pub(super) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
 /// How long to wait before looking for a leader again.
 pub(super) const RETRY: Duration = Duration::from_millis(25);
 
-/// True when only a leader can answer.
-pub(crate) fn needs_leader(request: &Request) -> bool {
-    Route::find(&request.method, &request.path).is_ok_and(|route| route.row.access == Access::Write)
-}
-
 /// Answers a request, or has another server do it.
-pub(crate) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
+pub(super) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
     if let Some(target) = moved(&request) {
         let response = Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", target);
         return Ok(response);

@@ -16,9 +16,9 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use http::Method;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 pub(super) use pattern::Args;
 
 /// Who can answer a route.

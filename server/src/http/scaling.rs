@@ -7,11 +7,11 @@ use model::{ClientStatus, Job};
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
 use super::jobs::key;
-use super::message::{Request, Response};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 2] = [Table::Jobs, Table::Allocs];
 

@@ -7,11 +7,11 @@ use api::search::{SearchRequest, SearchResponse};
 use state::{Seek, State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
 use super::lookup;
-use super::message::{Request, Response};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// Matches of one context in an answer.
 pub(super) const MATCHES_MAX: usize = 20;

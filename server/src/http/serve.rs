@@ -20,11 +20,11 @@ use tracing::Instrument;
 
 use super::cors::Cors;
 use super::encoding;
-use super::error::ApiError;
-use super::message::{Body, Request, Response};
-use super::upload::{self, Upload};
 use super::{client, foreign, guard, router, socket};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Body, Request, Response};
+use crate::upload::{self, Upload};
 
 /// How long the headers of a request may take, counted from the end of the answer before: so long a connection may be idle.
 /// Go's clients keep theirs for 90 s and load balancers for 60; a request that meets the end of one fails.
@@ -117,7 +117,7 @@ async fn refuse(mut stream: TcpStream) {
 async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> AxumResponse {
     if socket::wanted(&request) {
         let begin = |request: Request| async move {
-            guard::caught(app.metrics, &request.path, client::converse(&app, &request)).await
+            guard::caught(app.metrics, &request.path, client::open_exec_stream(&app, &request)).await
         };
         return socket::answer(request, begin).await;
     }

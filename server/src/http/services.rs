@@ -10,22 +10,22 @@ use sha2::{Digest, Sha256};
 use state::{Operation, State, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
+use super::filter_types::{self, FilterView};
 use super::jobs::key_of;
 use super::lookup;
-use super::message::{Request, Response};
 use super::page::{self, Page, Token};
-use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Services];
 
 type Registration = Arc<model::ServiceRegistration>;
 
-fn stored() -> Stored<Registration> {
-    Stored::new("*ServiceRegistration", |registration| {
-        stored::json(ServiceRegistration::from(&**registration))
+fn stored() -> FilterView<Registration> {
+    FilterView::new("*ServiceRegistration", |registration| {
+        filter_types::json(ServiceRegistration::from(&**registration))
     })
 }
 

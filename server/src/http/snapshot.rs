@@ -13,10 +13,10 @@ use http::header::CONTENT_LENGTH;
 use tokio_util::io::ReaderStream;
 
 use super::blocking::{barrier, indexed};
-use super::error::ApiError;
-use super::message::{Body, Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
+use crate::message::{Body, Request, Response};
 
 /// Size of the parts in which a file goes out.
 const PART: usize = 256 << 10;

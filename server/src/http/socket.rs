@@ -14,11 +14,11 @@ use http::{HeaderMap, HeaderValue, Method};
 use serde::Deserialize;
 
 use super::client;
-use super::error::ApiError;
 use super::foreign;
-use super::message::{Body, Request};
 use super::serve::outgoing;
-use crate::app::converse::Conversation;
+use crate::app::exec_stream::ExecStream;
+use crate::error::ApiError;
+use crate::message::{Body, Request};
 
 /// Largest message, bytes.
 const MESSAGE_BYTES: usize = 256 << 10;
@@ -34,14 +34,14 @@ pub(super) fn wanted(request: &AxumRequest) -> bool {
     let upgrade = request.headers().get(UPGRADE).and_then(|value| value.to_str().ok());
     request.method() == Method::GET
         && upgrade.is_some_and(|value| value.eq_ignore_ascii_case("websocket"))
-        && client::conversation(request.uri().path())
+        && client::is_exec_path(request.uri().path())
 }
 
 /// Upgrades the connection and converses; `begin` finds the other side.
 pub(super) async fn answer<B, F>(request: AxumRequest, begin: B) -> AxumResponse
 where
     B: FnOnce(Request) -> F + Send + 'static,
-    F: Future<Output = Result<Conversation, ApiError>> + Send + 'static,
+    F: Future<Output = Result<ExecStream, ApiError>> + Send + 'static,
 {
     let (mut parts, _) = request.into_parts();
     if let Err(error) = foreign::admit_page(&parts.headers) {
@@ -49,7 +49,7 @@ where
     }
     let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
     let asked = Request::new(Method::GET, &target, parts.headers.clone(), Bytes::new(), 0);
-    let asked = match client::read_conversation(&asked) {
+    let asked = match client::parse_exec_request(&asked) {
         Ok(asked) => asked,
         Err(error) => return outgoing(error.into_response()),
     };
@@ -64,7 +64,7 @@ where
 async fn talk<B, F>(mut socket: WebSocket, mut request: Request, begin: B)
 where
     B: FnOnce(Request) -> F,
-    F: Future<Output = Result<Conversation, ApiError>>,
+    F: Future<Output = Result<ExecStream, ApiError>>,
 {
     if let Err(why) = shake_hands(&mut socket, &mut request).await {
         return close(socket, close_code::POLICY, &why).await;
@@ -80,7 +80,7 @@ where
             return close(socket, code(refused.status.as_u16()), &reason).await;
         }
     };
-    let Conversation { status, input, mut output } = conversation;
+    let ExecStream { status, input, mut output } = conversation;
     if status != 200 {
         let reason = output.recv().await.unwrap_or_default();
         return close(socket, code(status), &String::from_utf8_lossy(&reason)).await;

@@ -10,13 +10,13 @@ use model::id::JobKey;
 use state::{State, Table};
 
 use super::blocking;
-use super::error::ApiError;
-use super::message::{Request, Response};
+use super::filter_types::{self, FilterView};
 use super::numbers::parse_bool;
 use super::page::{self, Page, Token, seek};
-use super::stored::{self, Stored};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 4] = [Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments];
 
@@ -83,8 +83,8 @@ async fn answer(
 }
 
 fn take(jobs: impl Iterator<Item = Arc<Job>>, options: &ReadOptions) -> Result<Page<Arc<Job>>, ApiError> {
-    let stored = Stored::new("*Job", |job: &Arc<Job>| stored::json(api::job::Job::from(&**job)));
-    let stored = stored.with_fields(|job, name| stored::job_field(job, name));
+    let stored = FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
+    let stored = stored.with_fields(|job, name| filter_types::job_field(job, name));
     page::take(jobs, options, |job| Token::Number(job.modify_index), stored)
 }
 

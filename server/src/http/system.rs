@@ -7,9 +7,9 @@ use controllers::gc::{Ages, Thresholds, candidates};
 use http::StatusCode;
 use state::{Collect, Command, Operation};
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 /// Rounds of a forced collection: each frees what the next one removes.
 const ROUNDS_MAX: usize = 64;

@@ -5,16 +5,13 @@ use std::sync::Arc;
 use api::validate::{JobValidateRequest, JobValidateResponse};
 use model::job::admission::warnings_text;
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn job(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: JobValidateRequest = api::json::from_slice(&request.body)?;
-    let Some(job) = body.job else {
-        return Err(ApiError::BadRequest("Job must be specified".into()));
-    };
-    let (faults, warnings) = app.validate_job(job, request.namespace())?;
+    let (faults, warnings) = app.validate_job(body.job, request.namespace())?;
     let answer = JobValidateResponse {
         driver_config_validated: true,
         error: if faults.is_empty() { String::new() } else { faults.to_string() },

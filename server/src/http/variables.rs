@@ -12,12 +12,12 @@ use serde_json::json;
 use state::{Answer, Operation, Table};
 
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::message::{Request, Response};
+use super::filter_types::FilterView;
 use super::page::{self, Page, Token};
-use super::stored::Stored;
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Variables];
 
@@ -32,7 +32,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         }
         let token =
             |variable: &&Arc<Variable>| Token::Text(format!("{}.{}", variable.namespace, variable.path));
-        let stored = Stored::new("*VariableEncrypted", |variable: &&Arc<Variable>| json(variable));
+        let stored = FilterView::new("*VariableEncrypted", |variable: &&Arc<Variable>| json(variable));
         let page = page::take(found.into_iter(), options, token, stored);
         let show = |variable: &Arc<Variable>| VariableDecrypted::new(variable, None);
         Page::found(page, state.table_index(Table::Variables), show)

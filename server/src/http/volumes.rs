@@ -11,19 +11,19 @@ use model::node::DynamicVolume;
 use model::{Allocation, Node};
 use state::{State, Table};
 
-use super::absent;
 use super::blocking::{self, Found};
-use super::error::ApiError;
-use super::message::{Request, Response};
+use super::filter_types::{self, FilterView};
 use super::page::{self, Page, Token};
-use super::stored::{self, Stored};
+use super::unsupported;
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 pub(super) use change::{create, delete, register};
 
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     if request.param("type") != "host" {
-        return absent::volumes(app, request).await;
+        return unsupported::volumes(app, request).await;
     }
     let namespace = namespace_or_default(request.namespace());
     blocking::read(app, request, &[Table::Nodes], |state, options| {
@@ -43,7 +43,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
             all.into_iter(),
             options,
             token,
-            Stored::new("*HostVolume", |volume| stored::json(volume)),
+            FilterView::new("*HostVolume", |volume| filter_types::json(volume)),
         );
         Page::found(page, state.table_index(Table::Nodes).max(1), |volume| volume)
     })

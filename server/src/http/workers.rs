@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use api::agent::{Schedulers, SchedulersConfig, Worker};
 
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
 use crate::app::workers::{KINDS, Workers};
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let (busy, workers) = (app.leads(), app.workers.borrow());

@@ -27,7 +27,7 @@ use super::questions::Questions;
 use crate::app::nodes::secret_hash;
 use crate::app::{App, CommandError};
 use crate::metrics::timers;
-use crate::sessions::{Seat, Sessions};
+use crate::sessions::{SessionGuard, Sessions};
 
 /// Messages that may wait for an agent.
 const QUEUE: usize = 64;
@@ -181,7 +181,7 @@ fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Re
 async fn push_desired(
     app: &Arc<App>,
     agent: &Agent,
-    seat: &Seat,
+    seat: &SessionGuard,
     to_agent: &mpsc::Sender<ServerMessage>,
 ) -> Result<(), Status> {
     app.raft.read_barrier().await.map_err(|error| Status::unavailable(error.to_string()))?;

@@ -23,14 +23,12 @@ use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument;
 
 use crate::app::App;
-use crate::app::converse::Conversation;
+use crate::app::exec_stream::ExecStream;
 use crate::app::nodes::reply;
-use crate::http::client;
-use crate::http::error::ApiError;
-use crate::http::guard;
-use crate::http::message::{self, Body};
-use crate::http::router;
-use crate::http::upload::Upload;
+use crate::error::ApiError;
+use crate::http::forwarded;
+use crate::message::{self, Body};
+use crate::upload::Upload;
 
 #[derive(Clone)]
 pub(super) struct PeerService {
@@ -50,15 +48,14 @@ impl PeerService {
         let request = incoming(wire)?;
         // A server passes on only what a leader must answer; should this one not lead (any more), the asker looks
         // again. An agent without a server asks anybody: its requests have gone no way yet.
-        if request.hops > 0 && router::needs_leader(&request) && !self.app.leads() {
+        if request.hops > 0 && forwarded::needs_leader(&request) && !self.app.leads() {
             return Err(Status::failed_precondition("not the leader"));
         }
         Ok(request)
     }
 
     async fn answer(&self, request: message::Request) -> Result<message::Response, Status> {
-        let (target, work) = (request.target(), router::dispatch(&self.app, request));
-        match guard::caught(self.app.metrics, &target, work).await {
+        match forwarded::answer(&self.app, request).await {
             Ok(response) => Ok(response),
             Err(ApiError::NotLeader) => Err(Status::failed_precondition("not the leader")),
             Err(error) => Ok(error.into_response()),
@@ -154,11 +151,11 @@ impl Server for PeerService {
         let mut messages = request.into_inner();
         let first = messages.message().await?.and_then(|first| first.request);
         let first = incoming(first.ok_or_else(|| Status::invalid_argument("no request"))?)?;
-        let conversation = match client::converse(&self.app, &first).await {
+        let conversation = match forwarded::open_exec_stream(&self.app, &first).await {
             Ok(conversation) => conversation,
             Err(error) => return Ok(Response::new(refusal(error))),
         };
-        let Conversation { status, input, output } = conversation;
+        let ExecStream { status, input, output } = conversation;
         tokio::spawn(async move {
             loop {
                 let next = tokio::select! {

@@ -4,10 +4,10 @@ use super::Access::{Local, Read, Session, Write};
 use super::Row;
 use super::Verb::{Act, Delete, Get, Other, Put};
 use crate::http::{
-    absent, agent, agent_actions, allocations, client, deployment_actions, deployments, eval_actions,
-    evaluations, events, explain, fuzzy, job_actions, jobs, keyring, monitor, namespaces, node_actions,
-    node_pools, nodes, openapi, operator, operator_config, parse, scaling, search, services, snapshot,
-    statuses, system, validate, variables, volumes, workers,
+    agent, agent_actions, allocations, client, deployment_actions, deployments, eval_actions, evaluations,
+    events, explain, fuzzy, job_actions, jobs, keyring, monitor, namespaces, node_actions, node_pools, nodes,
+    openapi, operator, operator_config, parse, scaling, search, services, snapshot, statuses, system,
+    unsupported, validate, variables, volumes, workers,
 };
 
 /// A handler takes the app, the request and the parts of the path that it names in brackets.
@@ -113,8 +113,8 @@ pub(super) const ROWS: &[Row] = rows! {
     Get    "/v1/client/stats"                    Session "node:read"                        => client::stats();
     Act    "/v1/client/gc"                       Session "node:write"                       => client::of_node();
     Put    "/v1/client/gc"                       Session "node:write"                       => client::of_node();
-    Other  "/v1/client/identity"                 Local   ""                                 => absent::node_identity();
-    Other  "/v1/client/identity/renew"           Local   ""                                 => absent::node_identity();
+    Other  "/v1/client/identity"                 Local   ""                                 => unsupported::node_identity();
+    Other  "/v1/client/identity/renew"           Local   ""                                 => unsupported::node_identity();
     Get    "/v1/client/metadata"                 Session "node:read"                        => client::of_node();
     Put    "/v1/client/metadata"                 Session "node:write"                       => client::apply_metadata();
     Get    "/v1/client/allocation/:alloc/stats"  Session "read-job"                         => client::of_alloc(alloc);
@@ -150,58 +150,58 @@ pub(super) const ROWS: &[Row] = rows! {
     Get    "/v1/agent/schedulers"                Local   "agent:read"                       => workers::list();
     Get    "/v1/agent/schedulers/config"         Local   "agent:read"                       => workers::config();
     Put    "/v1/agent/schedulers/config"         Local   "agent:write"                      => workers::set_config();
-    Other  "/v1/agent/keyring/*rest"             Local   ""                                 => absent::gossip_keyring();
+    Other  "/v1/agent/keyring/*rest"             Local   ""                                 => unsupported::gossip_keyring();
     Get    "/v1/agent/monitor/export"            Local   "agent:read"                       => monitor::export();
     Get    "/v1/agent/monitor"                   Local   "agent:read"                       => monitor::stream();
-    Get    "/v1/agent/host"                      Local   "agent:read"                       => absent::profiling();
-    Get    "/v1/agent/pprof/*rest"               Local   "agent:read"                       => absent::profiling();
+    Get    "/v1/agent/host"                      Local   "agent:read"                       => unsupported::profiling();
+    Get    "/v1/agent/pprof/*rest"               Local   "agent:read"                       => unsupported::profiling();
     Get    "/v1/event/stream"                    Local   ""                                 => events::stream();
     Get    "/v1/operator/raft/configuration"     Local   "management"                       => operator::raft_configuration();
-    Other  "/v1/operator/raft/configuration"     Local   ""                                 => absent::silent_wrong_method();
+    Other  "/v1/operator/raft/configuration"     Local   ""                                 => unsupported::silent_wrong_method();
     Delete "/v1/operator/raft/peer"              Write   "management"                       => system::remove_peer();
-    Other  "/v1/operator/raft/peer"              Local   ""                                 => absent::not_found_method();
+    Other  "/v1/operator/raft/peer"              Local   ""                                 => unsupported::not_found_method();
     Put    "/v1/operator/raft/transfer-leadership" Write "management"                       => system::transfer();
-    Other  "/v1/operator/raft/transfer-leadership" Local ""                                 => absent::wrong_method();
-    Other  "/v1/operator/raft/*rest"             Local   ""                                 => absent::not_found_method();
-    Get    "/v1/operator/license"                Local   ""                                 => absent::license();
-    Put    "/v1/operator/license"                Local   ""                                 => absent::enterprise();
-    Put    "/v1/operator/utilization"            Local   ""                                 => absent::enterprise();
+    Other  "/v1/operator/raft/transfer-leadership" Local ""                                 => unsupported::wrong_method();
+    Other  "/v1/operator/raft/*rest"             Local   ""                                 => unsupported::not_found_method();
+    Get    "/v1/operator/license"                Local   ""                                 => unsupported::license();
+    Put    "/v1/operator/license"                Local   ""                                 => unsupported::enterprise();
+    Put    "/v1/operator/utilization"            Local   ""                                 => unsupported::enterprise();
     Put    "/v1/system/gc"                       Write   "management"                       => system::gc();
     Put    "/v1/system/reconcile/summaries"      Write   "management"                       => system::reconcile();
 
-    Other  "/v1/quotas"                          Local   ""                                 => absent::enterprise();
-    Other  "/v1/quota-usages"                    Local   ""                                 => absent::enterprise();
-    Other  "/v1/quota"                           Local   ""                                 => absent::enterprise();
-    Other  "/v1/quota/*rest"                     Local   ""                                 => absent::enterprise();
-    Other  "/v1/sentinel/*rest"                  Local   ""                                 => absent::enterprise();
-    Other  "/v1/recommendations"                 Local   ""                                 => absent::enterprise();
-    Other  "/v1/recommendations/*rest"           Local   ""                                 => absent::enterprise();
-    Other  "/v1/recommendation"                  Local   ""                                 => absent::enterprise();
-    Other  "/v1/recommendation/*rest"            Local   ""                                 => absent::enterprise();
+    Other  "/v1/quotas"                          Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/quota-usages"                    Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/quota"                           Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/quota/*rest"                     Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/sentinel/*rest"                  Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/recommendations"                 Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/recommendations/*rest"           Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/recommendation"                  Local   ""                                 => unsupported::enterprise();
+    Other  "/v1/recommendation/*rest"            Local   ""                                 => unsupported::enterprise();
 
     Get    "/v1/volumes"                         Read    ""                                 => volumes::list();
-    Put    "/v1/volumes"                         Local   ""                                 => absent::put_volumes();
-    Get    "/v1/volume/csi/:volume"              Read    ""                                 => absent::volume();
-    Put    "/v1/volume/csi/:volume"              Local   ""                                 => absent::put_volumes();
-    Delete "/v1/volume/csi/:volume"              Local   ""                                 => absent::delete_volume(volume);
+    Put    "/v1/volumes"                         Local   ""                                 => unsupported::put_volumes();
+    Get    "/v1/volume/csi/:volume"              Read    ""                                 => unsupported::volume();
+    Put    "/v1/volume/csi/:volume"              Local   ""                                 => unsupported::put_volumes();
+    Delete "/v1/volume/csi/:volume"              Local   ""                                 => unsupported::delete_volume(volume);
     Put    "/v1/volume/host/create"              Write   "host-volume-create"               => volumes::create();
     Put    "/v1/volume/host/register"            Write   "host-volume-register"             => volumes::register();
     Get    "/v1/volume/host/:volume"             Read    "host-volume-read"                 => volumes::read(volume);
     Delete "/v1/volume/host/:volume"             Write   "host-volume-delete"               => volumes::delete(volume);
     Put    "/v1/client/volume"                   Session "management"                       => client::of_node();
     Delete "/v1/client/volume/:volume"           Session "management"                       => client::of_node();
-    Other  "/v1/volume/csi/:volume/:endpoint"    Local   ""                                 => absent::no_resource();
-    Get    "/v1/plugins"                         Read    ""                                 => absent::plugins();
-    Get    "/v1/plugin/csi/:plugin"              Read    ""                                 => absent::plugin();
+    Other  "/v1/volume/csi/:volume/:endpoint"    Local   ""                                 => unsupported::no_resource();
+    Get    "/v1/plugins"                         Read    ""                                 => unsupported::plugins();
+    Get    "/v1/plugin/csi/:plugin"              Read    ""                                 => unsupported::plugin();
 
-    Get    "/v1/acl/token/self"                  Local   ""                                 => absent::acl_token_self();
-    Other  "/v1/acl/token/self"                  Local   ""                                 => absent::acl();
-    Get    "/v1/acl/policy/self"                 Local   ""                                 => absent::acl_policy_self();
-    Other  "/v1/acl/policy/self"                 Local   ""                                 => absent::acl();
+    Get    "/v1/acl/token/self"                  Local   ""                                 => unsupported::acl_token_self();
+    Other  "/v1/acl/token/self"                  Local   ""                                 => unsupported::acl();
+    Get    "/v1/acl/policy/self"                 Local   ""                                 => unsupported::acl_policy_self();
+    Other  "/v1/acl/policy/self"                 Local   ""                                 => unsupported::acl();
     Put    "/v1/acl/identity/client-introduction-token" Local "node:write"                 => keyring::introduction();
-    Other  "/v1/acl/*rest"                       Local   ""                                 => absent::acl();
+    Other  "/v1/acl/*rest"                       Local   ""                                 => unsupported::acl();
 
-    Get    "/ui/*rest"                           Local   ""                                 => absent::ui();
+    Get    "/ui/*rest"                           Local   ""                                 => unsupported::ui();
 
     Put    "/v1/operator/whatif"                 Read    "operator:read"                    => explain::what_if();
     Get    "/v1/operator/scheduler/configuration" Read   "operator:read"                    => operator_config::scheduler();
@@ -219,7 +219,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Get    "/v1/operator/keyring/keys"           Read    "management"                       => keyring::list();
     Put    "/v1/operator/keyring/rotate"         Write   "management"                       => keyring::rotate();
     Delete "/v1/operator/keyring/key/:key"       Write   "management"                       => keyring::delete(key);
-    Other  "/v1/operator/keyring/*rest"          Local   ""                                 => absent::wrong_method();
+    Other  "/v1/operator/keyring/*rest"          Local   ""                                 => unsupported::wrong_method();
 
     Put    "/v1/search"                          Read    ""                                 => search::by_prefix();
     Put    "/v1/search/fuzzy"                    Read    ""                                 => fuzzy::anywhere();

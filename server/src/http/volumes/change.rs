@@ -13,9 +13,9 @@ use tokio::time::Instant;
 use super::{definition, find, shown, users};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
 use crate::http::client;
-use crate::http::error::ApiError;
-use crate::http::message::{Request, Response};
+use crate::message::{Request, Response};
 
 /// How long a node may take to register what it has done.
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);

@@ -5,8 +5,7 @@ use api::query::{InvalidBool, InvalidQuery};
 use http::StatusCode;
 use raft::ReadError;
 
-use super::message::Response;
-use crate::app::CommandError;
+use crate::message::Response;
 
 /// Why a request is not answered as asked.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -64,17 +63,6 @@ impl ApiError {
             ApiError::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "http: request body too large".to_owned()),
         };
         Response::text(status, text)
-    }
-}
-
-impl From<CommandError> for ApiError {
-    fn from(error: CommandError) -> Self {
-        match error {
-            CommandError::NotLeader => ApiError::NotLeader,
-            CommandError::Busy => ApiError::Busy,
-            CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
-            CommandError::Refused(text) => ApiError::Server(text),
-        }
     }
 }
 

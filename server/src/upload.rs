@@ -12,10 +12,10 @@ use futures::{Stream, StreamExt};
 use http::Method;
 use tokio::io::AsyncWriteExt;
 
-use super::error::ApiError;
+use crate::error::ApiError;
 
 /// The path that takes such a body.
-pub(super) const SNAPSHOT: &str = "/v1/operator/snapshot";
+pub(crate) const SNAPSHOT: &str = "/v1/operator/snapshot";
 /// Largest such body, bytes.
 const UPLOAD_BYTES: u64 = 4 << 30;
 /// How long one may take.

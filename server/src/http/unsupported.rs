@@ -10,9 +10,9 @@ use serde_json::json;
 use state::Table;
 
 use super::blocking;
-use super::error::ApiError;
-use super::message::{Request, Response};
 use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
 
 type Answered = Result<Response, ApiError>;
 

@@ -17,23 +17,23 @@ use serde_json::Value;
 type Struct = (&'static str, &'static str);
 
 /// How items of a list look to a filter.
-pub(super) struct Stored<T> {
+pub(super) struct FilterView<T> {
     shape: Shape,
     json: fn(&T) -> Value,
     /// Single fields that are cheap to make.
     field: fn(&T, &str) -> Option<Value>,
 }
 
-impl<T> Stored<T> {
+impl<T> FilterView<T> {
     /// Items of the declared type `name`, whose JSON `json` makes.
     pub(super) fn new(name: &str, json: fn(&T) -> Value) -> Self {
         // A name that is no type would be a struct without fields: every selector is refused.
-        Stored { shape: Shape::parse(name).unwrap_or(Shape::Any), json, field: |_, _| None }
+        FilterView { shape: Shape::parse(name).unwrap_or(Shape::Any), json, field: |_, _| None }
     }
 
     /// Spares the whole JSON of each item for filters that ask only for fields that `field` knows.
     pub(super) fn with_fields(self, field: fn(&T, &str) -> Option<Value>) -> Self {
-        Stored { field, ..self }
+        FilterView { field, ..self }
     }
 
     /// True when the filter lets an item pass.
@@ -117,7 +117,7 @@ mod tests {
     fn filters_see_the_stored_object() {
         let node = |node: &model::Node| json(api::nodes::Node::from(node));
         let passes = |text: &str| {
-            let stored = Stored::new("*Node", node);
+            let stored = FilterView::new("*Node", node);
             let node = model::Node { name: "n".into(), ..model::Node::default() };
             stored.passes(&Filter::parse(text).unwrap(), &node)
         };

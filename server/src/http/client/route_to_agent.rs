@@ -9,10 +9,10 @@ use http::StatusCode;
 use model::NodeId;
 
 use crate::app::App;
-use crate::app::converse::{next_hop, no_path};
+use crate::app::exec_stream::{next_hop, no_path};
 use crate::app::forward::Passed;
-use crate::http::error::ApiError;
-use crate::http::message::{Body, Request, Response};
+use crate::error::ApiError;
+use crate::message::{Body, Request, Response};
 use crate::sessions::Question;
 
 /// Has a node's agent answer: through its session here, or through the server that holds it.

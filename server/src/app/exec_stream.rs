@@ -13,15 +13,15 @@ use tokio_stream::wrappers::ReceiverStream;
 use super::App;
 use super::forward::{HOPS_MAX, wire};
 use super::peers::Peers;
-use crate::http::error::ApiError;
-use crate::http::message::Request;
+use crate::error::ApiError;
+use crate::message::Request;
 use crate::sessions::Question;
 
 /// Messages that wait in either direction.
 const MESSAGES_MAX: usize = 16;
 
 /// A conversation that has begun, or was refused.
-pub(crate) struct Conversation {
+pub(crate) struct ExecStream {
     /// HTTP status; other than 200 the first message is the reason and the last.
     pub(crate) status: u16,
     /// Takes what is said; dropping it ends the conversation.
@@ -48,20 +48,20 @@ pub(crate) fn no_path(node: NodeId) -> ApiError {
 
 impl App {
     /// Begins a conversation with a node's agent.
-    pub(crate) async fn converse(
+    pub(crate) async fn open_exec_stream(
         self: &Arc<Self>,
         request: &Request,
         node: NodeId,
-    ) -> Result<Conversation, ApiError> {
+    ) -> Result<ExecStream, ApiError> {
         if self.sessions.holds(node) {
-            return converse_here(self, request, node).await;
+            return open_local(self, request, node).await;
         }
         let next = next_hop(self, node, request.hops).ok_or_else(|| no_path(node))?;
-        converse_at(&self.peers, &next.rpc_addr, request, request.hops + 1).await
+        open_via_server(&self.peers, &next.rpc_addr, request, request.hops + 1).await
     }
 }
 
-async fn converse_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Conversation, ApiError> {
+async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<ExecStream, ApiError> {
     let (input, mut said) = mpsc::channel::<Bytes>(MESSAGES_MAX);
     let (sender, output) = mpsc::channel(MESSAGES_MAX);
     let (head_sender, head) = tokio::sync::oneshot::channel();
@@ -98,16 +98,16 @@ async fn converse_here(app: &Arc<App>, request: &Request, node: NodeId) -> Resul
         }
     });
     let gone = |_| ApiError::Server("the agent's session ended".into());
-    Ok(Conversation { status: head.await.map_err(gone)?, input, output })
+    Ok(ExecStream { status: head.await.map_err(gone)?, input, output })
 }
 
 /// Begins a conversation through the server at `address`; `hops` servers have passed it on, this one included.
-pub(crate) async fn converse_at(
+pub(crate) async fn open_via_server(
     peers: &Peers,
     address: &str,
     request: &Request,
     hops: u32,
-) -> Result<Conversation, ApiError> {
+) -> Result<ExecStream, ApiError> {
     let mut client = peers.client(address).map_err(|error| ApiError::Internal(error.to_string()))?;
     let (input, said) = mpsc::channel::<Bytes>(MESSAGES_MAX);
     let first = ConverseInput { request: Some(wire(request, hops)), body: Bytes::new() };
@@ -130,5 +130,5 @@ pub(crate) async fn converse_at(
             }
         }
     });
-    Ok(Conversation { status: u16::try_from(head.status).unwrap_or(500), input, output })
+    Ok(ExecStream { status: u16::try_from(head.status).unwrap_or(500), input, output })
 }

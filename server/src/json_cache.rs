@@ -10,8 +10,8 @@ use bytes::Bytes;
 use serde::Serialize;
 use state::JobSummary;
 
-use super::error::ApiError;
-use super::jobs::summary_of;
+use crate::error::ApiError;
+use crate::job_summary::summary_of;
 
 /// Bytes that are kept, twice: what was read lately, and what was read before that.
 const KEPT: usize = 16 << 20;
@@ -50,7 +50,7 @@ impl Fragment {
 /// Encoded jobs, by two generations: when the younger one is full, the older one goes. What the state has no more goes
 /// before that, each time when there is twice as much as was left the last time.
 #[derive(Default)]
-pub(crate) struct Fragments(Mutex<Generations>);
+pub(crate) struct JsonCache(Mutex<Generations>);
 
 #[derive(Default)]
 struct Generations {
@@ -72,9 +72,9 @@ impl Address {
     }
 }
 
-impl Fragments {
+impl JsonCache {
     /// A job as `GET /v1/job/:id` shows it.
-    pub(super) fn job(&self, job: &Arc<model::Job>) -> Result<Bytes, ApiError> {
+    pub(crate) fn job(&self, job: &Arc<model::Job>) -> Result<Bytes, ApiError> {
         let address = Address::of(What::Job, job, None);
         self.get(address, || {
             let text = encoded(&Job::from(&**job))?;
@@ -83,7 +83,7 @@ impl Fragments {
     }
 
     /// A job as lists show it.
-    pub(super) fn stub(
+    pub(crate) fn stub(
         &self,
         job: &Arc<model::Job>,
         summary: &Arc<JobSummary>,
@@ -149,7 +149,7 @@ fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
 }
 
 /// A list of what was encoded one by one.
-pub(super) fn list(fragments: &[Bytes]) -> Bytes {
+pub(crate) fn list(fragments: &[Bytes]) -> Bytes {
     let length = fragments.iter().map(|fragment| fragment.len() + 1).sum::<usize>() + 2;
     let mut list = Vec::with_capacity(length);
     list.push(b'[');
@@ -173,7 +173,7 @@ mod tests {
 
     #[test]
     fn what_is_kept_is_what_would_be_encoded() {
-        let fragments = Fragments::default();
+        let fragments = JsonCache::default();
         let (job, summary) = (job("a"), Arc::new(JobSummary::default()));
         for meta in [false, true, false] {
             let stub = JobStub::new(&job, summary_of(&job, &summary), meta);
@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn no_more_is_kept_than_two_generations() {
-        let fragments = Fragments::default();
+        let fragments = JsonCache::default();
         let text = Bytes::from(vec![b'x'; KEPT / 8]);
         let jobs: Vec<_> = (0..100).map(|number| job(&number.to_string())).collect();
         for job in &jobs {
@@ -209,7 +209,7 @@ mod tests {
 
     #[test]
     fn of_a_job_that_changes_all_the_time_little_stays() {
-        let fragments = Fragments::default();
+        let fragments = JsonCache::default();
         let (lasting, summary) = (job("lasting"), Arc::new(JobSummary::default()));
         let text = fragments.job(&lasting).unwrap();
         for priority in 0..10_000 {

@@ -9,7 +9,7 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::Serialize;
 
-use super::upload::Upload;
+use crate::upload::Upload;
 
 /// A request, wherever it came in.
 #[derive(Debug, Clone)]

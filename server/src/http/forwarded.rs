@@ -1,0 +1,28 @@
+//! The entry point for requests that arrive over RPC, forwarded by another server or by a client-only agent.
+//!
+//! This is the only part of `http` that `rpc` uses.
+
+use std::sync::Arc;
+
+use super::routes::{Access, Route};
+use super::{client, guard, router};
+use crate::app::App;
+use crate::app::exec_stream::ExecStream;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+/// True if only the leader can answer the request.
+pub(crate) fn needs_leader(request: &Request) -> bool {
+    Route::find(&request.method, &request.path).is_ok_and(|route| route.row.access == Access::Write)
+}
+
+/// Answers a forwarded request with the same router as a direct one.
+pub(crate) async fn answer(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
+    let target = request.target();
+    guard::caught(app.metrics, &target, router::dispatch(app, request)).await
+}
+
+/// Opens the exec stream that a forwarded request asks for.
+pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
+    client::open_exec_stream(app, request).await
+}
