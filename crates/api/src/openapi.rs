@@ -3,7 +3,6 @@
 mod free;
 mod operation;
 mod parameters;
-mod rows;
 
 use std::collections::BTreeMap;
 
@@ -11,7 +10,8 @@ use model::openapi_schema::Book;
 use serde_json::{Map, Value, json};
 
 pub use free::{FREE, free_form};
-use operation::{Content, Operation};
+pub use operation::{Content, Operation, Schema, no_query, query};
+pub use parameters::known_parameters;
 
 /// Statuses that any request may be refused with, and why. The body is a text.
 const REFUSALS: &[(u16, &str)] = &[
@@ -30,28 +30,13 @@ const OTHERS: &[(u16, &str)] = &[
     (501, "not a part of this edition, or not built yet"),
 ];
 
-/// True when a row of the route table is described.
-pub fn described(method: &str, path: &str) -> bool {
-    find(method, path).is_some()
-}
-
-/// Rows that are described, by method in lower case and path: to be compared with the route table.
-pub fn rows() -> impl Iterator<Item = (&'static str, &'static str)> {
-    rows::all().map(|row| (row.method, row.path))
-}
-
-fn find(method: &str, path: &str) -> Option<&'static Operation> {
-    rows::all().find(|row| row.method == method && row.path == path)
-}
-
 /// The document over the given methods (in lower case) and paths of the route table. PUT and POST mean the same, so a
 /// row for one is shown as both.
-pub fn document(routes: impl Iterator<Item = (&'static str, &'static str)>) -> Value {
+pub fn document(routes: impl Iterator<Item = (&'static str, &'static str, &'static Operation)>) -> Value {
     let mut book = Book::default();
     let mut paths: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
-    for (method, path) in routes {
-        // A row without a description is shown without any: the test of the table names it.
-        let shown = find(method, path).map_or_else(|| json!({}), |row| operation(row, &mut book));
+    for (method, path, row) in routes {
+        let shown = operation(path, row, &mut book);
         let methods = paths.entry(templated(path)).or_default();
         if method == "put" {
             methods.insert("post".to_owned(), shown.clone());
@@ -74,8 +59,8 @@ fn refusals() -> Map<String, Value> {
     REFUSALS.iter().chain(OTHERS).map(refusal).collect()
 }
 
-fn operation(row: &Operation, book: &mut Book) -> Value {
-    let mut parameters: Vec<Value> = names(row.path).map(parameters::in_path).collect();
+fn operation(path: &'static str, row: &Operation, book: &mut Book) -> Value {
+    let mut parameters: Vec<Value> = names(path).map(parameters::in_path).collect();
     parameters.extend(parameters::in_query(row.query));
     let refused = REFUSALS.iter().map(|(status, _)| *status).chain(row.also.iter().copied());
     let mut responses: Map<String, Value> = refused

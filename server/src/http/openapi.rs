@@ -11,8 +11,7 @@ use crate::error::ApiError;
 use crate::message::{Request, Response};
 
 /// The table does not change while a server runs.
-static DOCUMENT: LazyLock<Bytes> =
-    LazyLock::new(|| api::openapi::document(routes::served()).to_string().into());
+static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| routes::openapi_document().to_string().into());
 
 /// OpenAPI 3.1, made from the route table and the types of the API.
 pub(super) async fn document(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {

@@ -6,6 +6,8 @@
 
 #[cfg(test)]
 mod contract_tests;
+#[cfg(test)]
+mod openapi_tests;
 mod pattern;
 mod table;
 #[cfg(test)]
@@ -60,6 +62,8 @@ pub(super) struct Row {
     #[expect(dead_code, reason = "the column is complete before tokens, which will ask for it, are known")]
     pub(super) rights: &'static str,
     pub(super) handler: Handler,
+    /// Query parameters, request body and responses. `None` only for [`Verb::Other`].
+    operation: Option<api::openapi::Operation>,
 }
 
 /// The row of a request, with what its path names.
@@ -68,14 +72,17 @@ pub(super) struct Route {
     pub(super) args: Args,
 }
 
-/// Methods and paths that are served, for the document that describes them.
-pub(super) fn served() -> impl Iterator<Item = (&'static str, &'static str)> {
-    table::ROWS.iter().filter_map(|row| match row.verb {
-        Verb::Get | Verb::Act => Some(("get", row.path)),
-        Verb::Put => Some(("put", row.path)),
-        Verb::Delete => Some(("delete", row.path)),
-        Verb::Other => None,
-    })
+/// Builds the OpenAPI document from the route table.
+pub(super) fn openapi_document() -> serde_json::Value {
+    api::openapi::document(table::all().filter_map(|row| {
+        let method = match row.verb {
+            Verb::Get | Verb::Act => "get",
+            Verb::Put => "put",
+            Verb::Delete => "delete",
+            Verb::Other => return None,
+        };
+        Some((method, row.path, row.operation.as_ref()?))
+    }))
 }
 
 impl Verb {
@@ -101,7 +108,7 @@ impl Route {
     pub(super) fn find(method: &Method, path: &str) -> Result<Route, ApiError> {
         let path = api::query::percent_decode(path, false);
         let mut fitting = None;
-        for row in table::ROWS {
+        for row in table::all() {
             // Rows of one path stand together: the first that fits fixes the path, its neighbours the method.
             if fitting.is_some_and(|path| path != row.path) {
                 continue;
@@ -115,7 +122,7 @@ impl Route {
         if fitting.is_some() {
             return Err(ApiError::MethodNotAllowed);
         }
-        match table::LATER.iter().any(|later| pattern::fit(later, &path).is_some()) {
+        match table::NOT_IMPLEMENTED.iter().any(|later| pattern::fit(later, &path).is_some()) {
             true => Err(ApiError::NotBuilt(path)),
             false => Err(ApiError::NoRoute),
         }

@@ -4,11 +4,11 @@ use model::openapi_schema::Book;
 use serde_json::Value;
 
 /// Makes a schema.
-pub(super) type Schema = fn(&mut Book) -> Value;
+pub type Schema = fn(&mut Book) -> Value;
 
 /// What a body is.
 #[derive(Clone, Copy)]
-pub(super) enum Content {
+pub enum Content {
     /// One JSON value.
     Json(Schema),
     /// JSON values one after the other, for as long as somebody reads.
@@ -22,9 +22,7 @@ pub(super) enum Content {
 }
 
 /// What a method and path take and answer.
-pub(super) struct Operation {
-    pub(super) method: &'static str,
-    pub(super) path: &'static str,
+pub struct Operation {
     /// Parameters of the query, separated by blanks; `@name` is a set of them.
     pub(super) query: &'static str,
     /// The body, and whether it has to be there.
@@ -38,53 +36,47 @@ pub(super) struct Operation {
     pub(super) other: &'static [(u16, Content)],
 }
 
-const fn on(method: &'static str, path: &'static str, query: &'static str) -> Operation {
-    Operation { method, path, query, body: None, status: Some(200), answer: &[], also: &[], other: &[] }
+/// An operation with the given query parameters, no request body and an empty 200 response.
+pub const fn query(query: &'static str) -> Operation {
+    Operation { query, body: None, status: Some(200), answer: &[], also: &[], other: &[] }
 }
 
-pub(super) const fn get(path: &'static str, query: &'static str) -> Operation {
-    on("get", path, query)
-}
-
-pub(super) const fn put(path: &'static str, query: &'static str) -> Operation {
-    on("put", path, query)
-}
-
-pub(super) const fn delete(path: &'static str, query: &'static str) -> Operation {
-    on("delete", path, query)
+/// Like [`query`], with only the parameters that every request accepts.
+pub const fn no_query() -> Operation {
+    query("")
 }
 
 impl Operation {
-    pub(super) const fn takes(self, body: Schema) -> Self {
+    pub const fn takes(self, body: Schema) -> Self {
         Operation { body: Some((Content::Json(body), true)), ..self }
     }
 
-    pub(super) const fn may_take(self, body: Schema) -> Self {
+    pub const fn may_take(self, body: Schema) -> Self {
         Operation { body: Some((Content::Json(body), false)), ..self }
     }
 
-    pub(super) const fn takes_bytes(self) -> Self {
+    pub const fn takes_bytes(self) -> Self {
         Operation { body: Some((Content::Bytes, false)), ..self }
     }
 
-    pub(super) const fn answers(self, answer: &'static [Content]) -> Self {
+    pub const fn answers(self, answer: &'static [Content]) -> Self {
         Operation { answer, ..self }
     }
 
-    pub(super) const fn with_status(self, status: u16) -> Self {
+    pub const fn with_status(self, status: u16) -> Self {
         Operation { status: Some(status), ..self }
     }
 
     /// Never succeeds.
-    pub(super) const fn refused(self) -> Self {
+    pub const fn refused(self) -> Self {
         Operation { status: None, ..self }
     }
 
-    pub(super) const fn also(self, also: &'static [u16]) -> Self {
+    pub const fn also(self, also: &'static [u16]) -> Self {
         Operation { also, ..self }
     }
 
-    pub(super) const fn or_else(self, other: &'static [(u16, Content)]) -> Self {
+    pub const fn or_else(self, other: &'static [(u16, Content)]) -> Self {
         Operation { other, ..self }
     }
 }

@@ -143,20 +143,7 @@ pub(super) fn in_query(row: &'static str) -> impl Iterator<Item = Value> {
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-    use crate::openapi::rows;
-
-    #[test]
-    fn every_parameter_has_a_text_and_is_taken_somewhere() {
-        let known: BTreeSet<&str> = QUERY.iter().map(|(name, ..)| *name).collect();
-        let taken: BTreeSet<&str> = rows::all().flat_map(|row| names(row.query)).collect();
-        assert_eq!(known, taken);
-        let known: BTreeSet<&str> = PATH.iter().map(|(name, _)| *name).collect();
-        let taken: BTreeSet<&str> = rows::all().flat_map(|row| crate::openapi::names(row.path)).collect();
-        assert_eq!(known, taken);
-    }
+/// Every parameter that has a description, as its location (`query` or `path`) and name.
+pub fn known_parameters() -> impl Iterator<Item = (&'static str, &'static str)> {
+    QUERY.iter().map(|(name, ..)| ("query", *name)).chain(PATH.iter().map(|(name, _)| ("path", *name)))
 }

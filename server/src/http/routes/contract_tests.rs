@@ -92,14 +92,14 @@ fn the_table_has_every_route_of_the_contract() {
 fn the_table_has_no_route_that_is_not_of_the_contract() {
     let served: Vec<String> = contract().filter_map(row_of).map(named).collect();
     let ours: Vec<&str> = OURS.iter().map(|(row, _)| *row).collect();
-    for row in table::ROWS.iter().filter(|row| row.verb != Verb::Other) {
+    for row in table::all().filter(|row| row.verb != Verb::Other) {
         let name = named(row);
         let (known, own) = (served.contains(&name), ours.contains(&name.as_str()));
         assert!(known || own, "{name} is not of the contract, and not named as ours");
         assert!(!(known && own), "{name} is of the contract, and named as ours");
     }
     for (name, reason) in OURS {
-        let there = table::ROWS.iter().any(|row| named(row) == *name);
+        let there = table::all().any(|row| named(row) == *name);
         assert!(there && !reason.is_empty(), "{name} is no row");
     }
 }

@@ -1,23 +1,16 @@
 //! The document that describes what is served, held against recorded answers.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
-const ROUTES: [(&str, &str); 8] = [
-    ("get", "/v1/jobs"),
-    ("get", "/v1/job/*job"),
-    ("get", "/v1/job/*job/versions"),
-    ("get", "/v1/job/*job/evaluations"),
-    ("get", "/v1/nodes"),
-    ("get", "/v1/namespaces"),
-    ("get", "/v1/status/peers"),
-    ("put", "/v1/validate/job"),
-];
+use super::openapi_document;
 
 /// Recorded answers of those routes.
 const RECORDINGS: [&str; 3] = [
-    include_str!("../../../tests/contract/recordings/jobs.tags.json"),
-    include_str!("../../../tests/contract/recordings/jobs.register.new_and_read.json"),
-    include_str!("../../../tests/contract/recordings/jobs.versions.diffs.json"),
+    include_str!("../../../../tests/contract/recordings/jobs.tags.json"),
+    include_str!("../../../../tests/contract/recordings/jobs.register.new_and_read.json"),
+    include_str!("../../../../tests/contract/recordings/jobs.versions.diffs.json"),
 ];
 
 /// Where a value is not what a schema says.
@@ -78,7 +71,7 @@ fn schema_of<'a>(document: &'a Value, path: &str, method: &str) -> Option<&'a Va
 
 #[test]
 fn recorded_answers_are_as_described() {
-    let document = api::openapi::document(ROUTES.into_iter());
+    let document = openapi_document();
     let (mut seen, mut found) = (0, Vec::new());
     for text in RECORDINGS {
         let recording: Value = serde_json::from_str(text).expect("JSON");
@@ -104,7 +97,30 @@ fn every_reference_leads_somewhere() {
         let members = value.as_object().into_iter().flat_map(|map| map.values());
         members.chain(value.as_array().into_iter().flatten()).for_each(|inner| walk(document, inner));
     }
-    let document = api::openapi::document(ROUTES.into_iter());
+    let document = openapi_document();
     walk(&document, &document);
     assert_eq!(document["openapi"], "3.1.0");
+}
+
+#[test]
+fn what_is_free_of_form_is_listed_with_a_reason() {
+    let found = api::openapi::free_form(&openapi_document());
+    let listed: Vec<String> = api::openapi::FREE.iter().map(|(place, _)| (*place).to_owned()).collect();
+    let unlisted: Vec<_> = found.iter().filter(|place| !listed.contains(place)).collect();
+    assert!(unlisted.is_empty(), "no type says what stands there: {unlisted:#?}");
+    let typed: Vec<_> = listed.iter().filter(|place| !found.contains(place)).collect();
+    assert!(typed.is_empty(), "has a type by now, and is to be taken off the list: {typed:#?}");
+    assert!(api::openapi::FREE.iter().all(|(_, why)| !why.is_empty()));
+}
+
+#[test]
+fn every_parameter_is_described_and_used() {
+    let document = openapi_document();
+    let paths = document["paths"].as_object().unwrap().values();
+    let used: BTreeSet<_> = paths
+        .flat_map(|methods| methods.as_object().unwrap().values())
+        .flat_map(|operation| operation["parameters"].as_array().unwrap())
+        .map(|parameter| (parameter["in"].as_str().unwrap(), parameter["name"].as_str().unwrap()))
+        .collect();
+    assert_eq!(used, api::openapi::known_parameters().collect());
 }

@@ -1,0 +1,62 @@
+//! Routes for the agent itself: status, members, logs, events and metrics.
+
+use std::collections::BTreeMap;
+
+use api::agent::{AgentSelf, HealthOf, Joined, Members, Schedulers, SchedulersConfig};
+use api::client::Frame;
+use api::events::Batch;
+use api::metrics::Metrics;
+use api::openapi::Content::{Html, Json, Lines, Text};
+use api::openapi::{no_query, query};
+use model::openapi_schema::Described;
+use serde_json::Value;
+
+use super::rows;
+use crate::http::routes::{Access, Row, Verb};
+use crate::http::{agent, agent_actions, events, monitor, openapi, operator, unsupported, workers};
+
+pub(super) const ROWS: &[Row] = rows! {
+    Get "/v1/status/leader" Local "" => operator::leader(),
+        no_query().answers(&[Json(String::schema)]);
+    Get "/v1/status/peers" Local "" => operator::peers(),
+        no_query().answers(&[Json(Vec::<String>::schema)]);
+    Get "/v1/openapi.json" Local "" => openapi::document(),
+        no_query().answers(&[Json(Value::schema)]);
+    Get "/v1/regions" Local "" => operator::regions(),
+        no_query().answers(&[Json(Vec::<String>::schema)]);
+    Get "/v1/agent/self" Local "agent:read" => agent::own(),
+        no_query().answers(&[Json(AgentSelf::schema)]);
+    Get "/v1/agent/health" Local "" => agent::health(),
+        query("type").answers(&[Json(BTreeMap::<String, HealthOf>::schema)]);
+    Get "/v1/agent/members" Local "node:read" => agent::members(),
+        no_query().answers(&[Json(Members::schema)]);
+    Get "/v1/agent/servers" Local "agent:read" => agent_actions::servers(),
+        no_query().answers(&[Json(Vec::<String>::schema)]).also(&[501]);
+    Put "/v1/agent/servers" Local "agent:write" => agent_actions::set_servers(),
+        query("address").refused().also(&[501]);
+    Put "/v1/agent/join" Local "agent:write" => agent_actions::join(),
+        query("address").answers(&[Json(Joined::schema)]);
+    Put "/v1/agent/force-leave" Write "agent:write" => agent_actions::force_leave(),
+        query("node prune");
+    Get "/v1/agent/schedulers" Local "agent:read" => workers::list(),
+        no_query().answers(&[Json(Schedulers::schema)]);
+    Get "/v1/agent/schedulers/config" Local "agent:read" => workers::config(),
+        no_query().answers(&[Json(SchedulersConfig::schema)]);
+    Put "/v1/agent/schedulers/config" Local "agent:write" => workers::set_config(),
+        no_query().takes(SchedulersConfig::schema).answers(&[Json(SchedulersConfig::schema)]);
+    Other "/v1/agent/keyring/*rest" Local "" => unsupported::gossip_keyring();
+    Get "/v1/agent/monitor/export" Local "agent:read" => monitor::export(),
+        query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]).also(&[501]);
+    Get "/v1/agent/monitor" Local "agent:read" => monitor::stream(),
+        query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]).also(&[501]);
+    Get "/v1/agent/host" Local "agent:read" => unsupported::profiling(),
+        no_query().refused().also(&[403]);
+    Get "/v1/agent/pprof/*rest" Local "agent:read" => unsupported::profiling(),
+        no_query().refused().also(&[403]);
+    Get "/v1/event/stream" Local "" => events::stream(),
+        query("index topic namespace").answers(&[Lines(Batch::schema)]);
+    Get "/ui/*rest" Local "" => unsupported::ui(),
+        no_query().answers(&[Html]);
+    Get "/v1/metrics" Local "" => operator::metrics(),
+        query("format").answers(&[Json(Metrics::schema), Text]).also(&[415]);
+};

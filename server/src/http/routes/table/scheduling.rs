@@ -1,0 +1,70 @@
+//! Routes for allocations, evaluations and deployments.
+
+use std::collections::BTreeMap;
+
+use api::actions::{
+    DeploymentAllocHealthRequest, DeploymentPauseRequest, DeploymentPromoteRequest, DeploymentUnblockRequest,
+    DeploymentUpdated, EvalCount, EvalDeleteRequest, EvalsDeleted,
+};
+use api::allocations::{AllocStub, Allocation};
+use api::client::{AllocStopResponse, CheckStatus};
+use api::deployments::Deployment;
+use api::evaluations::Evaluation;
+use api::explain::EvaluationExplanation;
+use api::openapi::Content::Json;
+use api::openapi::{no_query, query};
+use api::services::ServiceRegistration;
+use model::openapi_schema::Described;
+
+use super::rows;
+use crate::http::routes::{Access, Row, Verb};
+use crate::http::{
+    allocations, client, deployment_actions, deployments, eval_actions, evaluations, explain, services,
+};
+
+pub(super) const ROWS: &[Row] = rows! {
+    Get "/v1/allocations" Read "read-job" => allocations::list(),
+        query("@read @page resources task_states").answers(&[Json(Vec::<AllocStub>::schema)]);
+    Get "/v1/allocation/:alloc" Read "read-job" => allocations::read(alloc),
+        query("@read").answers(&[Json(Allocation::schema)]);
+    Put "/v1/allocation/:alloc/stop" Write "alloc-lifecycle" => allocations::stop(alloc),
+        query("namespace no_shutdown_delay reschedule").answers(&[Json(AllocStopResponse::schema)]);
+    Get "/v1/allocation/:alloc/services" Read "read-job" => services::of_alloc(alloc),
+        query("@read").answers(&[Json(Vec::<ServiceRegistration>::schema)]);
+    Get "/v1/allocation/:alloc/checks" Session "read-job" => allocations::checks(alloc),
+        query("namespace").answers(&[Json(Option::<BTreeMap<String, CheckStatus>>::schema)]);
+    Get "/v1/allocation/:alloc/:what" Local "" => client::no_resource(),
+        no_query().refused();
+    Get "/v1/evaluations" Read "read-job" => evaluations::list(),
+        query("@read @page job status").answers(&[Json(Vec::<Evaluation>::schema)]);
+    Delete "/v1/evaluations" Write "management" => eval_actions::delete(),
+        query("namespace").takes(EvalDeleteRequest::schema).answers(&[Json(EvalsDeleted::schema)]);
+    Get "/v1/evaluations/count" Read "read-job" => eval_actions::count(),
+        query("@read prefix filter").answers(&[Json(EvalCount::schema)]);
+    Get "/v1/evaluation/:eval/explain" Read "read-job" => explain::evaluation(eval),
+        query("@read").answers(&[Json(EvaluationExplanation::schema)]);
+    Get "/v1/evaluation/*eval/allocations" Read "read-job" => allocations::of_eval(eval),
+        query("@read").answers(&[Json(Vec::<AllocStub>::schema)]);
+    Get "/v1/evaluation/*eval" Read "read-job" => evaluations::read(eval),
+        query("@read related").answers(&[Json(Evaluation::schema)]);
+    Get "/v1/deployments" Read "read-job" => deployments::list(),
+        query("@read @page").answers(&[Json(Vec::<Deployment>::schema)]);
+    Put "/v1/deployment/fail/:deployment" Write "submit-job|fail-deployment" => deployment_actions::fail(deployment),
+        no_query().answers(&[Json(DeploymentUpdated::schema)]);
+    Put "/v1/deployment/pause/:deployment" Write "submit-job|pause-deployment"
+        => deployment_actions::pause(deployment),
+        no_query().takes(DeploymentPauseRequest::schema).answers(&[Json(DeploymentUpdated::schema)]);
+    Put "/v1/deployment/promote/:deployment" Write "submit-job|promote-deployment"
+        => deployment_actions::promote(deployment),
+        no_query().takes(DeploymentPromoteRequest::schema).answers(&[Json(DeploymentUpdated::schema)]);
+    Put "/v1/deployment/unblock/:deployment" Write "submit-job|unblock-deployment"
+        => deployment_actions::unblock(deployment),
+        no_query().takes(DeploymentUnblockRequest::schema).answers(&[Json(DeploymentUpdated::schema)]);
+    Put "/v1/deployment/allocation-health/:deployment" Write "submit-job|set-alloc-health-deployment"
+        => deployment_actions::health(deployment),
+        no_query().takes(DeploymentAllocHealthRequest::schema).answers(&[Json(DeploymentUpdated::schema)]);
+    Get "/v1/deployment/allocations/:deployment" Read "read-job" => allocations::of_deployment(deployment),
+        query("@read").answers(&[Json(Vec::<AllocStub>::schema)]);
+    Get "/v1/deployment/*deployment" Read "read-job" => deployments::read(deployment),
+        query("@read").answers(&[Json(Deployment::schema)]);
+};
