@@ -3,9 +3,8 @@
 //! A selector is looked up in the declared type, so that one which the stored object does not have is refused even
 //! where a list shows a field of that name (`JobSummary` of jobs, `Drain` of nodes, `JobVersion` of allocations).
 
-mod cluster;
-mod job;
-mod work;
+mod derive;
+mod differences;
 
 use std::sync::LazyLock;
 
@@ -13,8 +12,7 @@ use filter::{EvalError, Filter, Shape, Shapes};
 use serde::Serialize;
 use serde_json::Value;
 
-/// A struct's name and its fields with their types, `Field type` and separated by commas.
-type Struct = (&'static str, &'static str);
+static SHAPES: LazyLock<Shapes> = LazyLock::new(derive::shapes);
 
 /// How items of a list look to a filter.
 pub(super) struct FilterView<T> {
@@ -68,42 +66,9 @@ pub(super) fn json<S: Serialize>(object: S) -> Value {
     serde_json::to_value(object).unwrap_or_default()
 }
 
-static SHAPES: LazyLock<Shapes> = LazyLock::new(|| {
-    let mut shapes = Shapes::default();
-    for (name, fields) in [job::STRUCTS, work::STRUCTS, cluster::STRUCTS].into_iter().flatten() {
-        for field in fields.split(',') {
-            let (field, kind) = field.trim().split_once(' ').expect("a field stands before its type");
-            shapes.define(name, &[(field, kind.trim())]).expect("the types of fields are Go's");
-        }
-    }
-    shapes
-});
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_declared_type_can_be_read_and_every_struct_is_declared() {
-        let known: Vec<&str> = [job::STRUCTS, work::STRUCTS, cluster::STRUCTS]
-            .into_iter()
-            .flatten()
-            .map(|(name, _)| *name)
-            .collect();
-        LazyLock::force(&SHAPES);
-        for (name, fields) in [job::STRUCTS, work::STRUCTS, cluster::STRUCTS].into_iter().flatten() {
-            for kind in fields.split(',').filter_map(|field| field.trim().split_once(' ')) {
-                let inner = kind.1.trim_start_matches(['*', '[', ']']).trim_start_matches("map[string]");
-                let inner = inner.trim_start_matches(['*', '[', ']']);
-                let basic = !matches!(Shape::parse(inner), Ok(Shape::Struct(_)));
-                assert!(
-                    basic || known.contains(&inner),
-                    "{name}.{} is of the undeclared type {inner}",
-                    kind.0
-                );
-            }
-        }
-    }
 
     #[test]
     fn single_fields_of_a_job_are_those_of_its_json() {
