@@ -1,7 +1,7 @@
-//! Protobuf in gRPC messages, with buffers that begin small.
+//! A protobuf codec for gRPC with small initial buffers.
 //!
-//! Each call has two of them for as long as it lasts. The session of a client agent lasts for weeks and says little, and a
-//! server has thousands.
+//! Each call holds two buffers until it ends. A server has thousands of agent sessions, which last for weeks and carry
+//! little traffic.
 
 use std::marker::PhantomData;
 
@@ -9,12 +9,12 @@ use prost::Message;
 use tonic::codec::{self, BufferSettings};
 use tonic_prost::{ProstCodec, ProstDecoder, ProstEncoder};
 
-/// What a buffer begins with, bytes. Larger messages make it grow.
+/// Initial buffer size in bytes. Buffers grow for larger messages.
 const BEGIN: usize = 512;
-/// Messages that are ready go out together up to this size, bytes.
+/// Ready messages are sent in batches of up to this many bytes.
 const TOGETHER: usize = 32 << 10;
 
-/// What the generated services encode `T` and decode `U` with.
+/// The codec of the generated services: encodes `T` and decodes `U`.
 #[derive(Debug, Default)]
 pub struct Codec<T, U>(PhantomData<(T, U)>);
 

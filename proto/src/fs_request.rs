@@ -1,74 +1,59 @@
-//! Requests for files of an allocation, read the same way by the server that passes them on and the agent that answers.
+//! Parses requests for an allocation's files, for both the forwarding server and the answering agent.
 //!
-//! The server needs the reading because a request that makes no sense is refused before its allocation is looked for.
+//! The server parses them too because an invalid request must be rejected before its allocation is looked up.
 
 /// A request below `/v1/client/fs/`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FsRequest {
-    /// Names in a directory.
-    List {
-        /// The directory.
-        path: String,
-    },
-    /// Facts about a file.
-    Stat {
-        /// The file.
-        path: String,
-    },
-    /// A file as it is.
-    Cat {
-        /// The file.
-        path: String,
-    },
-    /// Part of a file as it is.
+    /// Lists a directory.
+    List { path: String },
+    /// Returns a file's metadata.
+    Stat { path: String },
+    /// Returns a file's raw contents.
+    Cat { path: String },
+    /// Returns a byte range of a file.
     ReadAt {
-        /// The file.
         path: String,
-        /// First byte.
         offset: i64,
-        /// Most bytes; 0 or less for all.
+        /// Maximum number of bytes; 0 or less for no limit.
         limit: i64,
     },
-    /// A file in frames, for as long as it grows.
+    /// Streams a file in frames.
     Stream {
-        /// The file.
         path: String,
         /// Bytes from the origin.
         offset: i64,
-        /// The origin is the end.
+        /// Count `offset` from the end of the file.
         from_end: bool,
-        /// Wait for more.
+        /// Keep streaming as the file grows.
         follow: bool,
     },
-    /// The log of a task.
+    /// Streams a task's log.
     Logs {
-        /// The task.
         task: String,
         /// `stdout` or `stderr`.
         kind: &'static str,
-        /// Wait for more.
+        /// Keep streaming as the log grows.
         follow: bool,
-        /// Without frames.
+        /// Send raw bytes instead of frames.
         plain: bool,
         /// Bytes from the origin.
         offset: i64,
-        /// The origin is the end.
+        /// Count `offset` from the end of the log.
         from_end: bool,
     },
 }
 
-/// A request that makes no sense, in the original's words.
+/// An invalid request, with Nomad's error message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text}")]
 pub struct FsError {
     /// HTTP status.
     pub status: u16,
-    /// What is wrong.
     pub text: String,
 }
 
 impl FsError {
-    /// An error of the status.
     pub fn new(status: u16, text: impl Into<String>) -> Self {
         FsError { status, text: text.into() }
     }
@@ -78,7 +63,7 @@ fn refuse<T>(text: &str) -> Result<T, FsError> {
     Err(FsError::new(400, text))
 }
 
-/// Go's reading of a whole number.
+/// Parses an integer, with Go's error messages.
 fn number(field: &str, text: &str, status: u16) -> Result<i64, FsError> {
     text.parse::<i64>().map_err(|_| {
         let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
@@ -108,17 +93,16 @@ fn from_end(origin: &str) -> Result<bool, FsError> {
     }
 }
 
-/// Status of an answer that begins with an error: those that stream a file as it is have said 200 by then.
+/// The status to send with an error. For `cat` and `readat` it is 200, because Nomad has sent its header by then.
 pub fn error_status(what: &str, status: u16) -> u16 {
     if matches!(what, "cat" | "readat") { 200 } else { status }
 }
 
 impl FsRequest {
-    /// Reads a request: `what` follows `/v1/client/fs/`, `alloc` follows that, `get` gives a decoded parameter, empty
-    /// when it is missing.
+    /// Parses `/v1/client/fs/{what}/{alloc}`. `get` returns a decoded query parameter, or "" if it is missing.
     ///
     /// # Errors
-    /// In the original's order: allocation, file or task, then the other parameters.
+    /// The first invalid part in Nomad's order: allocation, file or task, then the other parameters.
     pub fn read<'a>(what: &str, alloc: &str, get: impl Fn(&str) -> &'a str) -> Result<Self, FsError> {
         let named = || match get("path") {
             "" => refuse("must provide a file name"),
@@ -191,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_told_as_recorded() {
+    fn invalid_requests_get_nomads_errors() {
         const PATH: (&str, &str) = ("path", "/a");
         let cases: &[(&str, &str, Parameters, u16, &str)] = &[
             ("ls", "", &[PATH], 400, "must provide a valid alloc id"),
@@ -230,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_out_has_its_default() {
+    fn omitted_parameters_have_defaults() {
         let get = |name: &str| if name == "path" { "a" } else { "" };
         let stream = FsRequest::read("stream", "x", get).unwrap();
         let expected = FsRequest::Stream { path: "a".into(), offset: 0, from_end: false, follow: true };

@@ -1,7 +1,7 @@
-//! What crosses a process boundary: the gRPC services and their status codes.
+//! The protocols between processes: gRPC services, peer connections and status codes.
 //!
-//! Nothing here decides anything. Nouns travel as the model's own encoding inside typed envelopes, so that log, tables
-//! and wire carry the same bytes (`docs/adr/0001`); [`v1`] is generated from the `.proto` files, which document it.
+//! This crate makes no decisions. Model types travel in their own encoding inside typed envelopes, so the log, the
+//! tables and the wire carry the same bytes. [`v1`] is generated from the `.proto` files, which document it.
 
 pub mod codec;
 pub mod fs_request;
@@ -13,8 +13,8 @@ pub mod v1 {
     tonic::include_proto!("drover.v1");
 }
 
-/// Frames of a conversation's input that an agent may have to keep.
+/// Maximum number of unacknowledged input frames of an exec stream.
 pub const INPUT_WINDOW: usize = 32;
 
-/// Largest gRPC message, bytes (decision 3).
+/// Maximum size of a gRPC message in bytes.
 pub const MESSAGE_MAX: usize = 16 << 20;

@@ -1,8 +1,8 @@
-//! Questions and answers between two servers over one connection, beside gRPC: a message costs a fraction of what a call
-//! costs, or a message of a gRPC stream (`docs/adr/0018`).
+//! Requests and replies between two servers over one TCP connection. A message here costs a fraction of a gRPC call or
+//! stream message (`docs/design/write-path.md`).
 //!
-//! Questions and answers are matched by number. A question whose asker has given up is not sent any more, and its body
-//! is not kept. When the connection breaks, all open questions fail at once; whoever asks next opens another.
+//! Replies are matched to requests by number. A request that its caller has abandoned is dropped unsent. When the
+//! connection breaks, all pending requests fail at once and the next caller opens a new one.
 
 mod accept;
 mod serve;
@@ -25,51 +25,50 @@ pub use self::serve::serve;
 use self::wire::{Failure, Lines};
 use crate::v1::{Question, Reply, Subject};
 
-/// Questions that wait to be sent, and answers.
+/// Maximum number of requests waiting to be sent.
 const QUEUE: usize = 1_024;
-/// Connections kept at most; beyond it all are opened anew.
+/// Maximum number of cached connections. When it is reached, the cache is cleared.
 const TALKS: usize = 256;
 
-/// What a connection is for: nobody waits behind what is asked about something else.
+/// The purpose of a connection. Each topic has its own, so one cannot delay the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Topic {
-    /// What raft asks often.
+    /// Raft's frequent RPCs.
     Raft,
-    /// Short requests that a server passes on to the leader.
+    /// Small HTTP requests that a server forwards to the leader.
     Relay,
 }
 
-/// A question without an answer.
+/// A failed request.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{status}")]
 pub struct Unanswered {
-    /// Why.
     pub status: Status,
-    /// Whether the peer may have seen the question.
+    /// Whether the peer may have received the request.
     pub sent: bool,
 }
 
 type Answer = Result<Bytes, Unanswered>;
 
-/// The asking side of a connection.
+/// The client side of a connection.
 pub struct PeerConnection {
     open: Arc<Open>,
     numbers: mpsc::Sender<u64>,
     next: AtomicU64,
 }
 
-/// Questions without an answer yet.
+/// State shared between callers and the connection's task.
 #[derive(Default)]
 struct Open {
     questions: Mutex<BTreeMap<u64, Waiting>>,
-    /// Nothing will be answered any more.
+    /// The connection is closed.
     ended: AtomicBool,
-    /// The peer is of a version that knows calls only.
+    /// The peer supports only gRPC.
     unknown: AtomicBool,
 }
 
 struct Waiting {
-    /// Gone once it was sent.
+    /// `None` once the request has been sent.
     question: Option<Question>,
     answer: oneshot::Sender<Answer>,
 }
@@ -80,7 +79,7 @@ impl Open {
     }
 }
 
-/// What goes out.
+/// The stream of requests to send.
 struct Questions {
     open: Arc<Open>,
     numbers: mpsc::Receiver<u64>,
@@ -91,7 +90,7 @@ impl Stream for Questions {
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Question>> {
         while let Some(number) = ready!(self.numbers.poll_recv(context)) {
-            // Nobody may wait for it any more.
+            // The caller may have abandoned the request.
             let question = self.open.questions().get_mut(&number).and_then(|waiting| waiting.question.take());
             if question.is_some() {
                 return Poll::Ready(question);
@@ -101,7 +100,7 @@ impl Stream for Questions {
     }
 }
 
-/// Forgets a question when nobody waits for its answer any more.
+/// Removes a pending request when its caller stops waiting.
 struct Asked<'a>(&'a Open, u64);
 
 impl Drop for Asked<'_> {
@@ -111,7 +110,7 @@ impl Drop for Asked<'_> {
 }
 
 impl PeerConnection {
-    /// Connects to the server at `address` (`ip:port`); what is asked meanwhile waits for it.
+    /// Connects to `address` (`ip:port`) in the background. Requests queue until the connection is up.
     pub fn open(address: String, topic: Topic) -> PeerConnection {
         let open = Arc::new(Open::default());
         let (numbers, queue) = mpsc::channel(QUEUE);
@@ -119,20 +118,20 @@ impl PeerConnection {
         PeerConnection { open, numbers, next: AtomicU64::new(1) }
     }
 
-    /// Whether another connection is needed.
+    /// True if the connection is closed and must be replaced.
     pub fn ended(&self) -> bool {
         self.open.ended.load(Ordering::Acquire)
     }
 
-    /// Whether the peer has to be called instead.
+    /// True if the peer supports only gRPC.
     pub fn unknown(&self) -> bool {
         self.open.unknown.load(Ordering::Acquire)
     }
 
-    /// Asks, and waits for the answer as long as the caller likes.
+    /// Sends a request and waits for the reply. The caller sets the timeout.
     ///
     /// # Errors
-    /// What the peer answered instead, or why it could not.
+    /// The peer's error status, or the failure of the connection.
     pub async fn ask(&self, subject: Subject, body: Bytes) -> Answer {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let question = Question { number, subject: subject.into(), body };
@@ -155,19 +154,18 @@ impl PeerConnection {
     }
 }
 
-/// Connections about one topic, by address.
+/// The connections of one topic, by address.
 pub struct PeerConnections {
     topic: Topic,
     open: Mutex<BTreeMap<String, Arc<PeerConnection>>>,
 }
 
 impl PeerConnections {
-    /// None yet.
     pub fn new(topic: Topic) -> PeerConnections {
         PeerConnections { topic, open: Mutex::default() }
     }
 
-    /// The connection to `address`, opened unless there is one; `None` where only calls are understood.
+    /// Returns the connection to `address`, opening it if needed. `None` if the peer supports only gRPC.
     pub fn get(&self, address: &str) -> Option<Arc<PeerConnection>> {
         let mut talks = self.talks();
         if let Some(talk) = talks.get(address)
@@ -183,7 +181,7 @@ impl PeerConnections {
         Some(talk)
     }
 
-    /// A peer that could not be reached may come back in another version.
+    /// Forgets that a peer supports only gRPC. An unreachable peer may restart with another version.
     pub fn forget_unknown(&self, address: &str) {
         let mut talks = self.talks();
         if talks.get(address).is_some_and(|talk| talk.unknown()) {
@@ -214,16 +212,16 @@ async fn run(address: String, topic: Topic, questions: Questions) {
         }
         Err(Failure::Io(error)) => Status::unavailable(format!("{address}: {error}")),
     };
-    // Before the questions are taken: whoever asks after this looks at it.
+    // Set before draining the pending requests, so that a later caller sees it and does not wait forever.
     open.ended.store(true, Ordering::Release);
     for (_, waiting) in std::mem::take(&mut *open.questions()) {
         let sent = waiting.question.is_none();
-        // Nobody may wait any more.
+        // The caller may have stopped waiting.
         let _ = waiting.answer.send(Err(Unanswered { status: why.clone(), sent }));
     }
 }
 
-/// Sends questions and hands out answers until either ends, and says why.
+/// Sends requests and delivers replies until either direction ends. Returns the reason.
 async fn exchange(lines: Lines<Reply, Question>, questions: Questions, open: &Open) -> Status {
     let Lines { mut input, output } = lines;
     let sending = questions.map(Ok).forward(output);
@@ -248,7 +246,7 @@ fn hand_out(reply: Reply, open: &Open) {
         Code::Ok => Ok(reply.body),
         code => Err(Unanswered { status: Status::new(code, reply.text), sent: true }),
     };
-    // Nobody may wait any more.
+    // The caller may have stopped waiting.
     let _ = waiting.answer.send(answer);
 }
 

@@ -1,25 +1,23 @@
-//! The one place where reasons become gRPC status codes.
+//! Maps RPC errors to gRPC status codes.
 
 use tonic::Status;
 
 /// Why a peer or agent is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
-    /// A message that makes no sense.
+    /// The message is invalid.
     #[error("malformed {what}: {why}")]
     Malformed {
-        /// Which part.
+        /// The invalid part of the message.
         what: &'static str,
-        /// What is wrong with it.
         why: String,
     },
-    /// The caller is not who it says it is.
+    /// Authentication failed.
     #[error("{0}")]
     Denied(String),
-    /// Nobody can answer now; asking again may help.
+    /// A temporary failure; a retry may succeed.
     #[error("{0}")]
     Unavailable(String),
-    /// A fault of ours.
     #[error("{0}")]
     Internal(String),
 }

@@ -1,4 +1,4 @@
-//! Use cases: authorise, admit, mint, propose, read. Neither axum nor tonic shows here.
+//! Use cases: validate requests, generate ids, propose commands and read state. Nothing here depends on `http`.
 
 pub(crate) mod admission;
 pub(crate) mod allocs;
@@ -37,7 +37,7 @@ use crate::options::Options;
 use crate::sessions::Sessions;
 use crate::watch::TableWatch;
 
-/// Everything that a request needs.
+/// The shared state of a server, available to every request.
 pub struct App {
     pub(crate) options: Options,
     pub(crate) raft: Raft,
@@ -61,19 +61,19 @@ pub struct App {
     pub(crate) restoring: tokio::sync::Mutex<()>,
 }
 
-/// Why a command came to nothing, or may have.
+/// Why a command failed or has an unknown outcome.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum CommandError {
-    /// This server does not lead: nothing happened.
+    /// This server is not the leader. The command was not applied.
     #[error("not the leader")]
     NotLeader,
-    /// Too much is waiting: nothing happened.
+    /// The proposal queue is full. The command was not applied.
     #[error("too many requests are waiting to be committed")]
     Busy,
-    /// It may have happened.
+    /// The command may have been applied.
     #[error("outcome unknown: {0}")]
     Unknown(String),
-    /// Nothing happened, for a reason that asking again will not change.
+    /// The command was not applied, and a retry will not help.
     #[error("{0}")]
     Refused(String),
 }
@@ -124,12 +124,12 @@ impl App {
         self.leadership.borrow().is_leader
     }
 
-    /// Milliseconds since some moment before this server started: for limits, never stored.
+    /// Monotonic milliseconds from an arbitrary origin. Used for timeouts and never stored.
     pub(crate) fn now_ms(&self) -> u64 {
         u64::try_from(self.clock.ticks().as_ns() / 1_000_000).unwrap_or(0)
     }
 
-    /// Gives a command its time and trace, and commits it. Only a leader can.
+    /// Stamps a command with the time and trace context, and commits it. Fails on a follower.
     pub(crate) async fn propose(&self, command: Command) -> Result<Committed, CommandError> {
         let envelope =
             Envelope { trace: runtime::trace::current_traceparent(), now_ns: self.clock.now_ns(), command };
@@ -149,7 +149,7 @@ impl App {
         Ok(committed)
     }
 
-    /// A seed for ids that only apply can count.
+    /// A random seed from which `apply` derives ids when their number is not known in advance.
     pub(crate) fn seed(&self) -> state::Seed {
         state::Seed(self.mint.uuid())
     }

@@ -1,4 +1,4 @@
-//! The one place where reasons become a status and a text.
+//! API errors, and their only mapping to an HTTP status and message.
 
 use api::json::JsonError;
 use api::query::{InvalidBool, InvalidQuery};
@@ -7,36 +7,32 @@ use raft::ReadError;
 
 use crate::message::Response;
 
-/// Why a request is not answered as asked.
+/// Why a request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ApiError {
-    /// The request makes no sense.
     BadRequest(String),
-    /// The one who asks may not.
     Forbidden(String),
-    /// What it names is not there.
     NotFound(String),
-    /// No such path; answered without a text.
+    /// Unknown path: 404 with an empty body.
     NoRoute,
-    /// The path is there, the method is not.
     MethodNotAllowed,
-    /// Documented, but not built yet; the text says what.
+    /// A documented feature that is not implemented yet. Holds its name.
     NotBuilt(String),
-    /// Drover works in another way; the text says how.
+    /// A feature that does not apply to Drover. Holds the explanation.
     NotOffered(&'static str),
-    /// Refused while being processed: the original answers 500 with the plain text.
+    /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
     Server(String),
-    /// A fault of ours.
+    /// An unexpected failure in the server.
     Internal(String),
-    /// Nobody leads, after the time that a request is held.
+    /// No leader was elected while the request waited.
     NoLeader,
-    /// This server does not lead (any more): another has to be asked. Never reaches a client.
+    /// This server is not the leader, so the request must go to another. Never reaches a client.
     NotLeader,
     /// The write may or may not have happened.
     OutcomeUnknown(String),
-    /// Too much is waiting.
+    /// A queue is full.
     Busy,
-    /// The body is larger than is read.
+    /// The body exceeds the size limit.
     TooLarge,
 }
 

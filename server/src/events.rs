@@ -1,6 +1,6 @@
-//! The last events of the cluster, for whoever follows them: `/v1/event/stream`.
+//! The buffer of recent events behind `/v1/event/stream`.
 //!
-//! What is kept are the objects themselves, shared with the state; they become JSON only for those who listen.
+//! It holds the objects themselves, shared with the state. They are encoded as JSON only for subscribers.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,12 +12,12 @@ use raft::Batch;
 use state::Event;
 use tokio::sync::watch;
 
-/// Commands whose events are kept for listeners that are behind, at least: all of the newest batch stay.
+/// Minimum number of commands whose events are kept for slow subscribers. The newest batch is always kept whole.
 const KEPT_MAX: usize = 1_024;
 
-/// What one command did.
+/// The events of one command.
 pub(crate) struct Happened {
-    /// Counts what was kept since this server started.
+    /// Sequence number, counted from this server's start.
     pub(crate) number: u64,
     /// Index of the command.
     pub(crate) index: u64,
@@ -25,7 +25,7 @@ pub(crate) struct Happened {
 }
 
 impl Happened {
-    /// A job among the events, as it was right after the command; `None` when it was gone.
+    /// A job in these events as it was right after the command. `None` if it was purged.
     pub(crate) fn job(&self, name: &JobKey) -> Option<&Job> {
         self.events.iter().rev().find_map(|event| match event {
             Event::Job { key, job } if key == name => Some(job.as_deref()),
@@ -34,13 +34,12 @@ impl Happened {
     }
 }
 
-/// The last events.
 pub(crate) struct Events {
     kept: Mutex<VecDeque<Arc<Happened>>>,
     newest: watch::Sender<u64>,
-    /// Whoever waits for a smaller number hears no more.
+    /// Streams that wait for a lower sequence number are closed.
     first: AtomicU64,
-    /// Commands whose events a listener gets at first who names no index.
+    /// Number of past commands replayed to a subscriber that gives no index.
     buffer: usize,
 }
 
@@ -49,7 +48,7 @@ impl Events {
         Events { kept: Mutex::default(), newest: watch::Sender::new(0), first: AtomicU64::new(0), buffer }
     }
 
-    /// Keeps what a batch of commands did.
+    /// Appends the events of a batch of commands.
     pub(crate) fn keep(&self, batch: &Batch) {
         let (mut rest, mut commands) = (batch.events.as_slice(), 0);
         while let Some(&(index, _)) = rest.first() {
@@ -72,7 +71,7 @@ impl Events {
         self.newest.send_replace(number);
     }
 
-    /// Forgets everything and ends the streams: what happened before has been undone, and no event says so.
+    /// Clears the buffer and closes all streams. A restore rolls back earlier events without emitting any.
     pub(crate) fn end(&self) {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         kept.clear();
@@ -82,7 +81,7 @@ impl Events {
         self.newest.send_replace(number);
     }
 
-    /// The number of the first thing kept at that index or later; 0 stands for the last ones.
+    /// The sequence number of the first buffered command at or after `index`. 0 selects the last `buffer` commands.
     pub(crate) fn number_at(&self, index: u64) -> u64 {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let before = if index == 0 { kept.len().saturating_sub(self.buffer) } else { 0 };
@@ -91,8 +90,8 @@ impl Events {
         found.unwrap_or(*self.newest.borrow() + 1)
     }
 
-    /// The thing with that number; waits for it. `None` ends the stream: also where it is no longer kept, so that no
-    /// listener takes the rest for the whole.
+    /// Waits for the command with this sequence number. `None` closes the stream, also when the command has been
+    /// evicted, so that a subscriber never misses events silently.
     pub(crate) async fn next(&self, number: u64) -> Option<Arc<Happened>> {
         let mut newest = self.newest.subscribe();
         loop {
@@ -122,12 +121,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_listener_hears_everything_or_that_it_has_not() {
+    async fn a_subscriber_gets_every_event_or_its_stream_ends() {
         let events = Events::new(100);
         events.keep(&batch(1..301));
         assert_eq!(events.number_at(0), 201);
         let first = events.number_at(7);
-        // More than is kept otherwise, at once.
+        // One batch that is larger than the buffer.
         events.keep(&batch(301..3_301));
         assert!(events.next(first).await.is_none());
         assert_eq!(events.next(301).await.unwrap().index, 301);

@@ -1,5 +1,7 @@
-//! Where axum ends: requests become [`crate::message::Request`], answers [`crate::message::Response`]; everything between is ours,
-//! so that a request forwarded by another server meets the very same router.
+//! The HTTP API. Only this module uses axum: handlers see [`crate::message::Request`] and [`crate::message::Response`],
+//! so a forwarded request goes through the same router as a direct one.
+//!
+//! The rest of the crate uses only `serve` and `proxy`, to start listening, and `forwarded`.
 
 pub(crate) mod forwarded;
 pub(crate) mod proxy;

@@ -1,5 +1,5 @@
-//! Jobs as they are answered, encoded once and not for every reader. A job in the state is never changed, only
-//! replaced, so what was made of it stands for as long as it is the same object.
+//! A cache of the JSON encoding of jobs. A job in the state is replaced, never mutated, so its address identifies its
+//! contents and serves as the key.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -13,22 +13,22 @@ use state::JobSummary;
 use crate::error::ApiError;
 use crate::job_summary::summary_of;
 
-/// Bytes that are kept, twice: what was read lately, and what was read before that.
+/// Capacity of each of the two generations, in bytes.
 const KEPT: usize = 16 << 20;
-/// So many bytes are there before anybody looks for those that nobody can ask for any more.
+/// Stale entries are not pruned until the young generation holds this many bytes.
 const WEEDED: usize = 1 << 20;
-/// What a fragment takes up besides its text.
+/// The size of an entry, not counting its JSON.
 const FRAME: usize = size_of::<(Address, Fragment)>();
 
-/// What was encoded.
+/// Which form of a job an entry holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum What {
     Job,
     Stub { meta: bool },
 }
 
-/// An encoded object. It keeps the places of what it was made of, so that nobody else gets their addresses, and not the
-/// objects: of a job that changes all the time, every version that was ever listed would stay.
+/// A cached encoding. Its weak references keep the source addresses from being reused. Strong references would keep
+/// every listed version of a frequently updated job in memory.
 #[derive(Clone)]
 struct Fragment {
     job: Weak<model::Job>,
@@ -41,14 +41,14 @@ impl Fragment {
         self.text.len() + FRAME
     }
 
-    /// Nobody asks for what the state has no more.
+    /// False once the job or summary has been dropped, since the entry can then never be hit.
     fn is_of_use(&self) -> bool {
         self.job.strong_count() > 0 && self.summary.as_ref().is_none_or(|summary| summary.strong_count() > 0)
     }
 }
 
-/// Encoded jobs, by two generations: when the younger one is full, the older one goes. What the state has no more goes
-/// before that, each time when there is twice as much as was left the last time.
+/// A two-generation cache: when the young generation is full, it replaces the old one. Stale entries are also pruned
+/// whenever the young generation has doubled since the last pruning.
 #[derive(Default)]
 pub(crate) struct JsonCache(Mutex<Generations>);
 
@@ -56,13 +56,13 @@ pub(crate) struct JsonCache(Mutex<Generations>);
 struct Generations {
     young: HashMap<Address, Fragment>,
     old: HashMap<Address, Fragment>,
-    /// Of the younger one.
+    /// Size of the young generation.
     bytes: usize,
-    /// How many of them there were after the last weeding.
+    /// The value of `bytes` after the last pruning.
     weeded: usize,
 }
 
-/// Objects by their addresses.
+/// The cache key: the form, and the addresses of the job and its summary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Address(What, usize, usize);
 
@@ -104,7 +104,7 @@ impl JsonCache {
         if let Some(text) = self.lock().find(address) {
             return Ok(text);
         }
-        // Whoever else makes it at the same time makes the same.
+        // Encode outside the lock. Concurrent callers produce the same bytes.
         let made = make()?;
         let text = made.text.clone();
         self.lock().keep(address, made);
@@ -148,7 +148,7 @@ fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
     bytes.map(Bytes::from).map_err(|error| ApiError::Internal(format!("encoding the answer: {error}")))
 }
 
-/// A list of what was encoded one by one.
+/// Joins encoded values into a JSON array.
 pub(crate) fn list(fragments: &[Bytes]) -> Bytes {
     let length = fragments.iter().map(|fragment| fragment.len() + 1).sum::<usize>() + 2;
     let mut list = Vec::with_capacity(length);
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_is_what_would_be_encoded() {
+    fn cached_json_equals_a_fresh_encoding() {
         let fragments = JsonCache::default();
         let (job, summary) = (job("a"), Arc::new(JobSummary::default()));
         for meta in [false, true, false] {
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn no_more_is_kept_than_two_generations() {
+    fn the_cache_holds_at_most_two_generations() {
         let fragments = JsonCache::default();
         let text = Bytes::from(vec![b'x'; KEPT / 8]);
         let jobs: Vec<_> = (0..100).map(|number| job(&number.to_string())).collect();
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_job_that_changes_all_the_time_little_stays() {
+    fn replaced_job_versions_are_pruned() {
         let fragments = JsonCache::default();
         let (lasting, summary) = (job("lasting"), Arc::new(JobSummary::default()));
         let text = fragments.job(&lasting).unwrap();

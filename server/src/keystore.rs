@@ -1,7 +1,7 @@
-//! The secrets of root keys: one file each, mode 0600, on every server of the cluster.
+//! The secret parts of root keys: one file per key, mode 0600, on every server.
 //!
-//! They are in no command or row, and only sealed in a backup; servers hand them to each other (`app/keys.rs`). A root key
-//! signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
+//! They never appear in a command or row, and a backup holds them only sealed. Servers exchange them directly
+//! (`app/keys.rs`). A root key signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
 
 pub(crate) mod snapshot_key;
 
@@ -25,7 +25,6 @@ use rsa::{RsaPrivateKey, rand_core};
 use runtime::Mint;
 use serde::{Deserialize, Serialize};
 
-/// Size of the signing half, bits.
 const RSA_BITS: usize = 2_048;
 /// Size of a nonce, bytes.
 const NONCE: usize = 12;
@@ -48,7 +47,7 @@ struct KeyFile {
     signing_key: String,
 }
 
-/// What is secret of a root key.
+/// The secret parts of a root key.
 pub(crate) struct Secrets {
     id: String,
     data_key: [u8; 32],
@@ -57,12 +56,12 @@ pub(crate) struct Secrets {
 }
 
 impl Keystore {
-    /// Keys in `dir`, which is made when the first key is.
+    /// `dir` is created when the first key is written.
     pub(crate) fn new(dir: PathBuf) -> Self {
         Keystore { dir, loaded: Mutex::default(), writing: Arc::default() }
     }
 
-    /// Where it is, for errors.
+    /// The directory, for error messages.
     pub(crate) fn dir(&self) -> &Path {
         &self.dir
     }
@@ -79,7 +78,7 @@ impl Keystore {
         Some(secrets)
     }
 
-    /// Makes a key and keeps its file. Takes about a second of one core.
+    /// Generates a key and writes its file. Takes about a second of CPU time.
     pub(crate) fn make(&self, mint: &Mint) -> io::Result<Arc<Secrets>> {
         let signing_key = RsaPrivateKey::new(&mut Dice(mint), RSA_BITS).map_err(io::Error::other)?;
         let mut data_key = [0u8; 32];
@@ -94,7 +93,7 @@ impl Keystore {
         self.keep(Secrets { id: content.id, data_key, signing_key, file })
     }
 
-    /// Keeps a key that another server made. The write runs on a blocking thread, so a disk that hangs holds up no request.
+    /// Stores a key from another server. The write runs on a blocking thread, so a hung disk does not stall requests.
     pub(crate) async fn receive(self: &Arc<Self>, file: Vec<u8>) -> io::Result<Arc<Secrets>> {
         let (keystore, writing) = (Arc::clone(self), Arc::clone(&self.writing).lock_owned().await);
         let write = move || {
@@ -123,7 +122,7 @@ impl Keystore {
         Ok(secrets)
     }
 
-    /// The id comes from a peer: it must not lead out of the directory.
+    /// The path of a key's file. The id comes from a peer, so it is checked against path traversal.
     fn path(&self, key_id: &str) -> Option<PathBuf> {
         let plain = !key_id.is_empty() && key_id.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
         plain.then(|| self.dir.join(format!("{key_id}.json")))
@@ -140,12 +139,12 @@ impl Secrets {
         Ok(Secrets { id: content.id, data_key, signing_key, file })
     }
 
-    /// The file, for a server that lacks it.
+    /// The contents of the key file, for sending to another server.
     pub(crate) fn file(&self) -> &[u8] {
         &self.file
     }
 
-    /// What the cluster may know of it.
+    /// The public part, which is replicated through raft.
     pub(crate) fn public(&self) -> RootKey {
         RootKey {
             id: self.id.clone(),
@@ -155,7 +154,7 @@ impl Secrets {
         }
     }
 
-    /// A JSON web token (RS256) that says what `claims` say.
+    /// Signs `claims` as a JSON web token (RS256).
     pub(crate) fn token(&self, claims: &serde_json::Value) -> Option<String> {
         let header = serde_json::json!({ "alg": "RS256", "kid": self.id, "typ": "JWT" });
         let encode = |part: &serde_json::Value| URL_SAFE_NO_PAD.encode(part.to_string());
@@ -165,12 +164,12 @@ impl Secrets {
         Some(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature.to_bytes())))
     }
 
-    /// Nonce and ciphertext. `context` has to be the same when it is opened.
+    /// Encrypts `plain`, returning nonce and ciphertext. Decryption needs the same `context`.
     pub(crate) fn seal(&self, mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec<u8>> {
         seal(&self.data_key, mint, plain, context)
     }
 
-    /// What [`Secrets::seal`] was given; `None` when it was another key or context.
+    /// Decrypts the output of [`Secrets::seal`]. `None` if the key or context differs.
     pub(crate) fn open(&self, sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
         open(&self.data_key, sealed, context)
     }
@@ -189,7 +188,7 @@ fn open(key: &[u8; 32], sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
     Aes256Gcm::new(key.into()).decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
 }
 
-/// Writes a whole file or none: a full disk or a power cut must leave nothing that looks like a key.
+/// Writes a file atomically, so that a full disk or a power cut cannot leave a partial key.
 fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let new = path.with_extension("new");
     let mut file =
@@ -201,7 +200,7 @@ fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     path.ancestors().skip(1).take(2).try_for_each(|dir| std::fs::File::open(dir)?.sync_all())
 }
 
-/// The mint as a generator of the interface that the key maker wants.
+/// Adapts the mint to the random number interface of the RSA crate.
 struct Dice<'a>(&'a Mint);
 
 impl rand_core::RngCore for Dice<'_> {
@@ -230,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_seals_is_read_again_and_travels() {
+    fn a_key_encrypts_reloads_and_transfers_to_another_keystore() {
         let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let mint = Mint::random();
         let made = Keystore::new(here.path().to_owned()).make(&mint).unwrap();
@@ -239,7 +238,7 @@ mod tests {
         let read = Keystore::new(here.path().to_owned()).get(&made.id).unwrap();
         assert_eq!(read.open(&sealed, b"default\0a/b").as_deref(), Some(&b"secret"[..]));
         assert_eq!(read.open(&sealed, b"default\0other"), None);
-        // What a full disk has left of a key is replaced when a server is given the key again.
+        // Receiving a key again replaces a file that a full disk truncated.
         let path = there.path().join(format!("{}.json", made.id));
         std::fs::write(&path, "").unwrap();
         let cut_off = Keystore::new(there.path().to_owned());

@@ -1,4 +1,5 @@
-//! What only a leader does: shells around the controllers. They live for one tenure and hold no truth.
+//! Tasks that run only on the leader and do the I/O for the controllers. They last for one tenure, and a new leader
+//! rebuilds them from the state.
 
 pub(crate) mod autopilot;
 pub(crate) mod drainer;

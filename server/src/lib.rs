@@ -1,7 +1,8 @@
-//! The server: HTTP and gRPC at the edges, use cases inside, a leader's work behind.
+//! The Drover server.
 //!
-//! `http/` is where axum ends and `rpc/` where tonic ends; both call `app/`, the only place that reads the clock and
-//! the id mint for commands. `leader/` holds the shells around the controllers, alive only during a tenure.
+//! `http/` and `rpc/` are the entry points. Both call the use cases in `app/`, which owns the clock and the id mint for
+//! commands. `leader/` runs the controllers while this server leads. `error`, `message` and `upload` are shared by all
+//! of them and depend on none.
 
 mod app;
 mod error;
@@ -44,12 +45,12 @@ pub struct Server {
     app: Arc<App>,
     tasks: TaskTracker,
     cancel: CancellationToken,
-    /// Where a leader's own work is done.
+    /// The threads for the leader's tasks.
     _background: Background,
 }
 
 impl Server {
-    /// Binds nothing itself: takes bound listeners, starts raft, gRPC, HTTP and the leader's watch.
+    /// Starts raft, gRPC, HTTP and the leadership watcher on listeners that are already bound.
     ///
     /// # Errors
     /// [`StartError`] names what could not be started and why.
@@ -87,14 +88,14 @@ impl Server {
         Ok(Server { app, tasks, cancel, _background: background })
     }
 
-    /// What answers requests: for whoever shares the process.
+    /// The server's shared state, for other components in the process.
     pub fn app(&self) -> &Arc<App> {
         &self.app
     }
 
-    /// Stops raft, then answering. Waits at most ten seconds for answers under way.
+    /// Stops raft, then the listeners. Waits up to ten seconds for requests in flight.
     pub async fn shutdown(self) {
-        // Raft first: it answers what is under way and lets go of the data directory.
+        // Stop raft first: it completes pending proposals and releases the data directory.
         self.app.raft.shutdown().await;
         self.cancel.cancel();
         if tokio::time::timeout(std::time::Duration::from_secs(10), self.tasks.wait()).await.is_err() {

@@ -1,36 +1,35 @@
-//! What a server's configuration allows of jobs, searches and the event stream.
+//! Configurable limits on jobs, searches and the event stream.
 
 use model::job::canonicalize::DEFAULT_PRIORITY;
 use model::job::submission::SOURCE_MAX;
 use model::job::validate::{JOB_MAX_COUNT, PRIORITY_MAX};
 
-/// The limits of one server. For writes, those of the leader count.
+/// The limits of one server. Writes are checked against the leader's.
 #[derive(Debug, Clone)]
 pub struct Limits {
-    /// Of a job that names none.
+    /// The priority of a job that sets none.
     pub default_priority: i64,
-    /// Of jobs.
+    /// Maximum job priority.
     pub priority_max: i64,
-    /// The sum of a job's counts.
+    /// Maximum sum of a job's group counts.
     pub count_max: i64,
-    /// Of a job's source that is kept, bytes.
+    /// Maximum size of a stored job source, in bytes.
     pub source_max: usize,
-    /// Commands whose events a new listener gets; `None` without an event stream.
+    /// Number of past commands replayed to a new subscriber. `None` disables the event stream.
     pub event_buffer: Option<usize>,
-    /// Of the fuzzy search.
     pub search: SearchLimits,
 }
 
 /// The limits of the fuzzy search.
 #[derive(Debug, Clone, Copy)]
 pub struct SearchLimits {
-    /// Whether it is offered.
+    /// Whether fuzzy search is enabled.
     pub fuzzy: bool,
-    /// Shortest text that is searched for, bytes.
+    /// Minimum length of the search text, in bytes.
     pub text_min: usize,
-    /// Objects of each context that are looked at.
+    /// Maximum number of objects examined per context.
     pub objects_max: usize,
-    /// Matches of each kind in an answer.
+    /// Maximum number of matches returned per kind.
     pub matches_max: usize,
 }
 
@@ -48,7 +47,7 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// A job with the default priority, unless it names one.
+    /// Applies the default priority to a job that sets none.
     pub(crate) fn with_priority(&self, job: api::job::Job) -> api::job::Job {
         let named = job.priority.filter(|priority| *priority != 0);
         api::job::Job { priority: named.or(Some(self.default_priority)), ..job }

@@ -1,4 +1,4 @@
-//! Requests and answers, free of axum and tonic.
+//! HTTP requests and responses, independent of axum and tonic.
 
 use std::io;
 
@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use crate::upload::Upload;
 
-/// A request, wherever it came in.
+/// A request, received directly or forwarded.
 #[derive(Debug, Clone)]
 pub(crate) struct Request {
     pub(crate) method: Method,
@@ -21,19 +21,17 @@ pub(crate) struct Request {
     pub(crate) params: Params,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
-    /// A body that is too large for memory, in place of the other.
+    /// Replaces `body` when that is too large for memory.
     pub(crate) upload: Option<Upload>,
-    /// Servers that passed it on.
+    /// Number of servers that have forwarded the request.
     pub(crate) hops: u32,
 }
 
-/// The body of an answer.
 pub(crate) enum Body {
     Full(Bytes),
     Stream(BoxStream<'static, io::Result<Bytes>>),
 }
 
-/// An answer.
 pub(crate) struct Response {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
@@ -69,12 +67,12 @@ impl Response {
         Response { status, headers: HeaderMap::new(), body: Body::Full(Bytes::new()) }
     }
 
-    /// A write that has nothing to tell but its index.
+    /// An empty response that carries only the index of a write.
     pub(crate) fn written(index: u64) -> Self {
         Response::empty(StatusCode::OK).with_header("x-nomad-index", index)
     }
 
-    /// A text, as errors are answered.
+    /// A plain-text response, as used for errors.
     pub(crate) fn text(status: StatusCode, text: impl Into<String>) -> Self {
         Response::typed(status, "text/plain; charset=utf-8", Bytes::from(text.into()))
     }
@@ -88,7 +86,7 @@ impl Response {
         response
     }
 
-    /// A value as JSON: minified, or indented by four blanks where that was asked for.
+    /// A JSON response: compact, or indented by four spaces if `pretty` is set.
     pub(crate) fn json<T: Serialize>(value: &T, pretty: bool) -> Self {
         match api::json::to_vec(value, pretty) {
             Ok(bytes) => Response::typed(StatusCode::OK, "application/json", bytes.into()),

@@ -1,4 +1,4 @@
-//! What a server is told at its start, and why it may not start.
+//! Startup options and errors.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -9,34 +9,30 @@ use controllers::heartbeat::HeartbeatTimes;
 use serde_json::Value;
 use tokio::net::TcpListener;
 
-/// What a server is told at its start.
 #[derive(Clone)]
 pub struct Options {
     /// Consensus: name, region, addresses, directory, peers.
     pub raft: raft::Options,
-    /// The second port of RPC, which lists of members show.
+    /// The second RPC port, shown in member lists.
     pub serf_port: u16,
     /// Where private keys are kept, mode 0700.
     pub keystore_dir: PathBuf,
-    /// The operator's key for backups, where servers are given it.
+    /// The file with the operator's key for backups, if configured.
     pub snapshot_key_file: Option<PathBuf>,
-    /// What jobs, searches and the event stream may be.
     pub limits: crate::Limits,
-    /// How jobs are scheduled until an operator says otherwise.
+    /// The scheduler configuration until an operator changes it.
     pub scheduler: model::SchedulerConfiguration,
-    /// How long nodes may be silent.
     pub heartbeats: HeartbeatTimes,
-    /// How long ended things are kept.
+    /// How long terminal objects are kept.
     pub gc: Thresholds,
-    /// How often they are looked for, ms.
     pub gc_interval_ms: u64,
     /// Evaluations processed at a time while this server leads.
     pub workers: usize,
-    /// Connections from one address; 0 for any number.
+    /// 0 for no limit.
     pub http_connections_per_address: usize,
     /// Offer `/v1/metrics?format=prometheus`.
     pub prometheus: bool,
-    /// Headers added to every answer.
+    /// Headers added to every response.
     pub http_headers: Vec<(String, String)>,
     /// The configuration as `/v1/agent/self` shows it, without secrets.
     pub config_json: Value,
@@ -44,13 +40,13 @@ pub struct Options {
     pub local_agent: Option<Arc<dyn LocalAgent>>,
 }
 
-/// What a server asks of the client agent that shares its process.
+/// The server's interface to a client agent in the same process.
 pub trait LocalAgent: Send + Sync {
-    /// True once it has a session with a server.
+    /// True once the agent has a session with a server.
     fn healthy(&self) -> bool;
-    /// Id of its node, once it has started.
+    /// `None` until the agent has started.
     fn node_id(&self) -> Option<model::NodeId>;
-    /// Its id and figures, as `stats.client` of `/v1/agent/self` shows them.
+    /// The values for `stats.client` in `/v1/agent/self`.
     fn stats(&self) -> Vec<(String, String)>;
 }
 
@@ -67,18 +63,10 @@ pub struct Listeners {
 pub enum StartError {
     /// An address could not be listened on.
     #[error("cannot listen on {address} for {purpose}: {source}")]
-    Bind {
-        /// What for.
-        purpose: &'static str,
-        /// Where.
-        address: SocketAddr,
-        /// Why not.
-        source: std::io::Error,
-    },
+    Bind { purpose: &'static str, address: SocketAddr, source: std::io::Error },
     /// The threads for background work could not be started.
     #[error("cannot start threads for background work: {0}")]
     Threads(std::io::Error),
-    /// Consensus could not be started.
     #[error("{0}")]
     Raft(raft::StartError),
 }

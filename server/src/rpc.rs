@@ -1,4 +1,4 @@
-//! Where tonic ends: raft peers, other servers, client agents.
+//! The RPC listener for raft peers, other servers and client agents.
 
 mod agent;
 mod peer;
@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::app::App;
 
-/// Serves gRPC, and what servers ask beside it, on one listener until the server stops.
+/// Serves gRPC and peer connections on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
     let peers = peer::PeerService::new(app.clone(), cancel.clone());
     let incoming = peer_connection::incoming(listener, door(Arc::clone(&app), peers.clone()));
@@ -32,7 +32,7 @@ pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: Cancella
     }
 }
 
-/// Who answers on a connection beside gRPC.
+/// Dispatches peer connections by topic.
 fn door(app: Arc<App>, peers: peer::PeerService) -> Acceptor {
     Arc::new(move |topic, stream| match topic {
         Topic::Raft => {

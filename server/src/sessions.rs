@@ -1,4 +1,4 @@
-//! The client agents that hold a session with this server: how to wake them, ask them, and say that they live.
+//! The client agent sessions on this server: wakes them, sends them requests and reports their heartbeats.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,14 +15,14 @@ use tokio_util::sync::CancellationToken;
 
 use crate::app::App;
 
-/// How often the leader is told who lives (decision 16).
+/// Interval between heartbeat reports to the leader.
 const ALIVE_INTERVAL: Duration = Duration::from_millis(250);
-/// A server that cannot tell the leader for so long who lives has its agents look for another server.
+/// A server that cannot report to the leader for this long closes idle sessions, so that agents try another server.
 const CUT_OFF: Duration = Duration::from_secs(10);
-/// Frames of one answer that may wait for a slow reader; a faster agent is held back.
+/// Frames of one response buffered for a slow reader before the agent gets backpressure.
 const FRAMES: usize = 64;
 
-/// Sessions by node, and what is under way on them.
+/// Sessions by node, and their pending requests.
 #[derive(Default)]
 pub(crate) struct Sessions {
     inner: Mutex<Inner>,
@@ -32,23 +32,23 @@ pub(crate) struct Sessions {
 #[derive(Default)]
 struct Inner {
     by_node: BTreeMap<NodeId, Session>,
-    /// What the leader has to be told next.
+    /// The next report to the leader.
     signs: BTreeMap<NodeId, Sign>,
     answers: BTreeMap<u64, Asked>,
 }
 
-/// The newest thing that happened to a node's session.
+/// The latest event on a node's session.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Sign {
     Heard,
     Ended,
 }
 
-/// A question that an agent is answering.
+/// A request that an agent is answering.
 struct Asked {
     node: NodeId,
     frames: mpsc::Sender<HttpChunkFrame>,
-    /// How many messages of a conversation the agent may still be sent.
+    /// Flow control: how many more exec input messages may be sent.
     window: Arc<Semaphore>,
 }
 
@@ -60,14 +60,14 @@ struct Session {
     to_agent: mpsc::Sender<ServerMessage>,
 }
 
-/// One session's own end; dropping it ends the session in the books.
+/// Held by a session's task. Dropping it unregisters the session.
 pub(crate) struct SessionGuard {
     app: Arc<App>,
     node: NodeId,
     number: u64,
-    /// Told when the node's desired set may have changed.
+    /// Notified when the node's desired set may have changed.
     pub(crate) wake: Arc<Notify>,
-    /// Cancelled when the agent has to begin another session.
+    /// Cancelled when the agent must reconnect.
     pub(crate) ended: CancellationToken,
 }
 
@@ -76,7 +76,7 @@ impl Sessions {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Enters a session; an older one of the same node is forgotten.
+    /// Registers a session, replacing an older one of the same node.
     pub(crate) fn enter(app: &Arc<App>, node: NodeId, to_agent: mpsc::Sender<ServerMessage>) -> SessionGuard {
         let number = app.sessions.next.fetch_add(1, Ordering::Relaxed);
         let wake = Arc::new(Notify::new());
@@ -88,7 +88,7 @@ impl Sessions {
         SessionGuard { app: app.clone(), node, number, wake, ended }
     }
 
-    /// A sign of life.
+    /// Records a heartbeat.
     pub(crate) fn heard(&self, node: NodeId) {
         self.lock().signs.insert(node, Sign::Heard);
     }
@@ -105,14 +105,14 @@ impl Sessions {
         }
     }
 
-    /// Has every agent begin another session, and register anew with it.
+    /// Closes all sessions, so that every agent reconnects and registers again.
     pub(crate) fn end_all(&self) {
         for session in self.lock().by_node.values() {
             session.ended.cancel();
         }
     }
 
-    /// Has agents that are not answering anything begin another session, with another server if this one refuses.
+    /// Closes sessions without pending requests. Their agents reconnect, to another server if this one refuses them.
     fn end_idle(&self) {
         let inner = self.lock();
         let busy: BTreeSet<NodeId> = inner.answers.values().map(|asked| asked.node).collect();
@@ -126,12 +126,11 @@ impl Sessions {
         self.lock().by_node.contains_key(&node)
     }
 
-    /// How many sessions there are.
     pub(crate) fn count(&self) -> usize {
         self.lock().by_node.len()
     }
 
-    /// Asks a node's agent for one of its own paths; the answer comes in frames.
+    /// Sends an HTTP request to a node's agent. The response arrives in frames.
     pub(crate) async fn ask(&self, node: NodeId, question: Question<'_>) -> Option<Answer<'_>> {
         let request = self.next.fetch_add(1, Ordering::Relaxed);
         let (sender, frames) = mpsc::channel(FRAMES);
@@ -155,7 +154,7 @@ impl Sessions {
         Some(answer)
     }
 
-    /// An agent has taken part of what was said in a conversation.
+    /// Reopens the input window of an exec stream by the number of frames that the agent acknowledged.
     pub(crate) fn acknowledged(&self, node: NodeId, ack: &HttpInputAck) {
         let inner = self.lock();
         if let Some(asked) = inner.answers.get(&ack.request).filter(|asked| asked.node == node) {
@@ -164,7 +163,7 @@ impl Sessions {
         }
     }
 
-    /// A frame came from an agent. A reader that went away makes it be dropped.
+    /// Passes a response frame to its reader, or drops it if the reader is gone.
     pub(crate) async fn frame(&self, node: NodeId, frame: HttpChunkFrame) {
         let sender = {
             let mut inner = self.lock();
@@ -176,19 +175,19 @@ impl Sessions {
             sender
         };
         if let Some(sender) = sender {
-            // A reader that is gone has asked the agent to stop already.
+            // A dropped reader has already cancelled the request.
             let _ = sender.send(frame).await;
         }
     }
 }
 
-/// What an agent is asked.
+/// An HTTP request to an agent.
 pub(crate) struct Question<'a> {
     pub(crate) method: &'a str,
     /// Path and query.
     pub(crate) target: &'a str,
     pub(crate) body: bytes::Bytes,
-    /// More is said later.
+    /// True for an exec stream, where input frames follow.
     pub(crate) conversation: bool,
 }
 
@@ -196,7 +195,7 @@ fn message(body: server_message::Body) -> ServerMessage {
     ServerMessage { traceparent: runtime::trace::current_traceparent(), body: Some(body) }
 }
 
-/// An agent's answer under way; dropping it tells the agent to stop.
+/// An agent's streaming response. Dropping it cancels the request.
 pub(crate) struct Answer<'a> {
     sessions: &'a Sessions,
     request: u64,
@@ -206,13 +205,12 @@ pub(crate) struct Answer<'a> {
 }
 
 impl Answer<'_> {
-    /// How to go on with a conversation.
     pub(crate) fn voice(&self) -> ExecInput {
         ExecInput { request: self.request, window: self.window.clone(), to_agent: self.to_agent.clone() }
     }
 }
 
-/// The asking side of a conversation.
+/// The input side of an exec stream.
 pub(crate) struct ExecInput {
     request: u64,
     window: Arc<Semaphore>,
@@ -220,10 +218,10 @@ pub(crate) struct ExecInput {
 }
 
 impl ExecInput {
-    /// Says something, once the agent has taken enough of what was said before; false when it is gone.
+    /// Sends a message once the flow control window allows. Returns false if the agent is gone.
     pub(crate) async fn say(&self, body: bytes::Bytes) -> bool {
         let Ok(place) = self.window.acquire().await else { return false };
-        // The agent's acknowledgement gives the place back.
+        // The agent's acknowledgement returns the permit.
         place.forget();
         let frame = HttpInputFrame { request: self.request, body };
         self.to_agent.send(message(server_message::Body::Input(frame))).await.is_ok()
@@ -236,7 +234,7 @@ impl Drop for Answer<'_> {
         if open {
             let cancel =
                 HttpRequestFrame { request: self.request, cancel: true, ..HttpRequestFrame::default() };
-            // A full queue means that the agent is slow to read; it ends with its session at the latest.
+            // If the queue is full, the cancellation is lost and the request ends with the session at the latest.
             let _ = self.to_agent.try_send(message(server_message::Body::Http(cancel)));
         }
     }
@@ -253,7 +251,7 @@ impl Drop for SessionGuard {
     }
 }
 
-/// Tells the leader who lives, four times a second, until the server stops.
+/// Reports node heartbeats to the leader four times a second until the server stops.
 pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
     let mut interval = tokio::time::interval(ALIVE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
@@ -264,14 +262,14 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
             _ = interval.tick() => {}
         }
         let signs = std::mem::take(&mut app.sessions.lock().signs);
-        // Also without news: a server that says nothing is taken to be gone, and its sessions with it.
+        // Report even without changes: the leader presumes a silent server and its sessions dead.
         if (signs.is_empty() && app.sessions.count() == 0) || told(&app, &signs).await {
             last_told = Instant::now();
             continue;
         }
         let mut inner = app.sessions.lock();
         for (node, sign) in signs {
-            // What happened since is newer.
+            // Keep any event recorded since, because it is newer.
             inner.signs.entry(node).or_insert(sign);
         }
         drop(inner);

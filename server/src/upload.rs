@@ -1,4 +1,4 @@
-//! Bodies that are too large for memory: they wait in a file without a name, which is gone with its last reader.
+//! Request bodies too large for memory. They are spooled to an unnamed file, which disappears with its last handle.
 
 use std::fs::File;
 use std::io;
@@ -14,15 +14,15 @@ use tokio::io::AsyncWriteExt;
 
 use crate::error::ApiError;
 
-/// The path that takes such a body.
+/// The only path that accepts an upload.
 pub(crate) const SNAPSHOT: &str = "/v1/operator/snapshot";
-/// Largest such body, bytes.
+/// Maximum size of an upload.
 const UPLOAD_BYTES: u64 = 4 << 30;
-/// How long one may take.
+/// Timeout for a whole upload.
 const UPLOAD_LIMIT: Duration = Duration::from_secs(600);
-/// How long the next part of one may take.
+/// Timeout for each part of an upload.
 const SILENCE_LIMIT: Duration = Duration::from_secs(60);
-/// Size of the parts in which it is passed on.
+/// Chunk size for forwarding an upload, in bytes.
 const PART: usize = 1 << 20;
 
 /// A body in a file.
@@ -38,7 +38,7 @@ pub(crate) fn wanted(method: &Method, path: &str) -> bool {
 }
 
 impl Upload {
-    /// Reads a body into a file on the disk of `dir`, within limits of its own.
+    /// Spools a body to a temporary file in `dir`, enforcing the upload limits.
     pub(crate) async fn receive<E>(
         body: impl Stream<Item = Result<Bytes, E>>,
         dir: &Path,
@@ -47,17 +47,17 @@ impl Upload {
         kept.unwrap_or_else(|_elapsed| Err(late()))
     }
 
-    /// Its size, bytes.
+    /// Size in bytes.
     pub(crate) fn size(&self) -> u64 {
         self.size
     }
 
-    /// The file; who reads it keeps a place of their own.
+    /// The shared file. Readers must use positional reads.
     pub(crate) fn file(&self) -> Arc<File> {
         self.file.clone()
     }
 
-    /// Its parts, in order.
+    /// Streams the contents in chunks.
     pub(crate) fn parts(&self) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
         let upload = self.clone();
         futures::stream::try_unfold(0, move |at| {
@@ -113,7 +113,7 @@ mod tests {
     use futures::TryStreamExt;
 
     #[tokio::test]
-    async fn a_body_is_kept_whole_and_read_again_as_often_as_one_likes() {
+    async fn an_upload_is_stored_whole_and_can_be_read_repeatedly() {
         let part = |byte: u8| Ok::<_, io::Error>(Bytes::from(vec![byte; 700_000]));
         let body = || futures::stream::iter([part(1), part(2), part(3)]);
         let upload = Upload::receive(body(), &std::env::temp_dir()).await.unwrap();

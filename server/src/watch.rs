@@ -1,6 +1,6 @@
-//! Wakes those who wait: blocking queries by table, sessions by node.
+//! Wakes blocking queries by table and agent sessions by node.
 //!
-//! A parked query costs a slot in a watch channel, not a task of ours: whoever waits re-reads the snapshot when woken.
+//! A waiting query costs a slot in a watch channel and no extra task. It re-reads the state when woken.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,16 +12,15 @@ use tokio_util::sync::CancellationToken;
 
 use crate::app::App;
 
-/// Batches between raft and this watch before it is told to look at everything anew.
+/// Batches buffered for this task. If it falls further behind, it resubscribes and rechecks everything.
 const CAPACITY: usize = 4_096;
 
-/// The last index of each table, as a channel for each.
+/// One watch channel per table, carrying its last index.
 pub(crate) struct TableWatch {
     tables: Vec<watch::Sender<u64>>,
 }
 
 impl TableWatch {
-    /// All tables at the index that the state has.
     pub(crate) fn new(state: &State) -> Self {
         let sender = |&table: &Table| watch::Sender::new(state.table_index(table));
         TableWatch { tables: Table::ALL.iter().map(sender).collect() }
@@ -49,18 +48,18 @@ impl TableWatch {
             })
         };
         let any = futures::future::select_all(tables.iter().map(wait_for));
-        // Running out of time is an ordinary end: the query then answers with what there is.
+        // A timeout is normal: the query then returns the current data.
         let _ = tokio::time::timeout_at(deadline, any).await;
     }
 }
 
-/// Carries every applied batch to those who wait, until the server stops.
+/// Notifies waiters of every applied batch until the server stops.
 pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
     let mut epoch = app.state().epoch();
     while !cancel.is_cancelled() {
         let mut batches = app.raft.subscribe(CAPACITY);
         if batches.start().epoch() != epoch {
-            // A snapshot was restored: what streams and sessions have told may have been undone.
+            // A snapshot was restored, so data already sent on streams and sessions may have been rolled back.
             epoch = batches.start().epoch();
             app.events.end();
             app.sessions.end_all();
@@ -83,7 +82,7 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
                 }
             }
         }
-        // A gap: everything may have changed. Raft asks readers to begin anew; a stopping server never closes it.
+        // Batches were missed, so resubscribe. Shutdown does not close the subscription and is checked separately.
         tokio::select! {
             () = cancel.cancelled() => return,
             () = tokio::time::sleep(Duration::from_millis(20)) => {}

@@ -1,9 +1,9 @@
-//! The ACL pages.
+//! Types of the ACL API.
 
 use crate::shape::shape;
 
 shape! {
-    /// The token of a request.
+    /// An ACL token.
     Token {
         "AccessorID" accessor_id: String,
         "CreateIndex" create_index: u64,
@@ -19,12 +19,12 @@ shape! {
         "SecretID" secret_id: String,
         "Type" kind: String,
     }
-    /// Body that asks for a token which introduces a new client node.
+    /// Requests an introduction token for a new client node.
     IntroductionRequest {
         "NodeName" node_name: String,
         "NodePool" node_pool: String,
         "TTL" ttl: crate::time::GoDuration,
     }
-    /// Such a token, signed.
+    /// A signed introduction token.
     Introduction { "JWT" jwt: String }
 }

@@ -1,4 +1,4 @@
-//! Bodies and answers of what operators do with nodes, evaluations and deployments.
+//! Requests and responses of operator actions on nodes, evaluations and deployments.
 
 use std::collections::BTreeMap;
 
@@ -8,25 +8,23 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
-    /// Body of a drain. Without a specification the drain ends.
+    /// Starts a drain, or ends it if `DrainSpec` is missing.
     NodeUpdateDrainRequest {
         "DrainSpec" drain_spec: Option<DrainSpec>,
         "MarkEligible" mark_eligible: bool,
         "Meta" meta: Option<BTreeMap<String, String>>,
         "NodeID" node_id: String,
     }
-    /// How to drain.
     DrainSpec { "Deadline" deadline: Ns, "IgnoreSystemJobs" ignore_system_jobs: bool }
-    /// Body of a change of eligibility.
     NodeUpdateEligibilityRequest { "Eligibility" eligibility: String, "NodeID" node_id: String }
-    /// Answer to a drain or a change of eligibility.
+    /// The response to a drain or an eligibility change.
     NodeChanged {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalIDs" eval_ids: Option<Vec<String>>,
         "Index" index: u64,
         "NodeModifyIndex" node_modify_index: u64,
     }
-    /// Answer to an evaluation or removal of a node.
+    /// The response to evaluating or purging a node.
     NodeUpdated {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalIDs" eval_ids: Option<Vec<String>>,
@@ -43,11 +41,8 @@ shape! {
         "Servers" servers: Option<Vec<Value>> as Option<()>,
         "SignedIdentity" signed_identity: Option<String>,
     }
-    /// Body of a removal of evaluations.
     EvalDeleteRequest { "EvalIDs" eval_ids: Option<Vec<String>>, "Filter" filter: String }
-    /// Answer to a removal of evaluations.
     EvalsDeleted { "Count" count: u64, "Index" index: u64 }
-    /// Answer to a count of evaluations.
     EvalCount {
         "Count" count: u64,
         "Index" index: u64,
@@ -55,23 +50,21 @@ shape! {
         "LastContact" last_contact: u64,
         "NextToken" next_token: String,
     }
-    /// Body that holds a deployment or goes on with it.
+    /// Pauses or resumes a deployment.
     DeploymentPauseRequest { "DeploymentID" deployment_id: String, "Pause" pause: bool }
-    /// Body that promotes canaries.
     DeploymentPromoteRequest {
         "All" all: bool,
         "DeploymentID" deployment_id: String,
         "Groups" groups: Option<Vec<String>>,
     }
-    /// Body that sets the health of allocations.
     DeploymentAllocHealthRequest {
         "DeploymentID" deployment_id: String,
         "HealthyAllocationIDs" healthy: Option<Vec<String>>,
         "UnhealthyAllocationIDs" unhealthy: Option<Vec<String>>,
     }
-    /// Body that lets a deployment go on which waits for another region.
+    /// Unblocks a multi-region deployment that is waiting for another region.
     DeploymentUnblockRequest { "DeploymentID" deployment_id: String }
-    /// Answer to an action on a deployment.
+    /// The response to any deployment action.
     DeploymentUpdated {
         "DeploymentModifyIndex" deployment_modify_index: u64,
         "EvalCreateIndex" eval_create_index: u64,

@@ -1,4 +1,4 @@
-//! The Agent, Status and Operator pages.
+//! Types of the agent API and of raft membership.
 
 mod config;
 mod unset;
@@ -11,7 +11,7 @@ use crate::shape::shape;
 pub use config::complete_config;
 
 shape! {
-    /// What an agent says of itself.
+    /// The response of `/v1/agent/self`.
     AgentSelf {
         "config" config: Value,
         "member" member: Value as Member,
@@ -38,13 +38,12 @@ shape! {
         "Status" status: String,
         "Tags" tags: BTreeMap<String, String>,
     }
-    /// Health of one half of an agent.
+    /// The health of an agent's server or client.
     HealthOf { "message" message: String, "ok" ok: bool }
-    /// Answer to a request to join servers.
+    /// The response of `/v1/agent/join`.
     Joined { "error" error: String, "num_joined" num_joined: u64 }
     /// The workers of a server.
     Schedulers { "schedulers" schedulers: Vec<Worker>, "server_id" server_id: String }
-    /// One worker.
     Worker {
         "enabled_schedulers" enabled_schedulers: Vec<String>,
         "id" id: String,
@@ -52,24 +51,21 @@ shape! {
         "status" status: String,
         "workload_status" workload_status: String,
     }
-    /// How many workers a server has, and for what.
+    /// The number of scheduler workers and the evaluation types they process.
     SchedulersConfig {
         "enabled_schedulers" enabled_schedulers: Vec<String>,
         "num_schedulers" num_schedulers: i64,
         "server_id" server_id: String,
     }
-    /// Answer to a transfer of leadership.
+    /// The response to a leadership transfer.
     Transferred {
         "Err" error: Option<String>,
         "From" from: RaftPeer,
         "Noop" noop: bool,
         "To" to: RaftPeer,
     }
-    /// A member of the consensus by address and id.
     RaftPeer { "Address" address: Option<String>, "ID" id: String }
-    /// The members of the consensus.
     RaftConfiguration { "Index" index: u64, "Servers" servers: Vec<RaftServer> }
-    /// One member of the consensus.
     RaftServer {
         "Address" address: String,
         "ID" id: String,

@@ -1,4 +1,4 @@
-//! The Allocations page.
+//! Types of the allocations API.
 
 pub mod legacy;
 pub mod task_state;
@@ -48,18 +48,18 @@ shape! {
         "TaskGroup" task_group: String,
         "TaskStates" task_states: Option<BTreeMap<String, TaskState>>,
     }
-    /// The failures that an allocation stands at the end of.
+    /// The reschedule history of an allocation.
     Tracker { "Events" events: Vec<Rescheduled>, "LastReschedule" last_reschedule: String }
-    /// One of them.
+    /// One reschedule event.
     Rescheduled {
         "Delay" delay: i64,
         "PrevAllocID" prev_alloc_id: String,
         "PrevNodeID" prev_node_id: String,
         "RescheduleTime" reschedule_time: i64,
     }
-    /// A change of a status that the servers made themselves.
+    /// A client status change made by the servers.
     StatusChange { "Field" field: String, "Time" time: String, "Value" value: String }
-    /// What operators asked of an allocation.
+    /// An allocation's desired transition.
     Transition {
         "ForceReschedule" force_reschedule: Option<bool>,
         "Migrate" migrate: Option<bool>,
@@ -74,7 +74,7 @@ shape! {
         "ModifyIndex" modify_index: u64,
         "Timestamp" timestamp: String,
     }
-    /// An allocation. What says nothing is left out.
+    /// An allocation. Empty fields are omitted.
     Allocation {
         "AllocModifyIndex" alloc_modify_index: u64 = empty,
         "AllocStates" alloc_states: Option<Vec<StatusChange>> = empty,
@@ -113,20 +113,20 @@ shape! {
         "TaskResources" task_resources: BTreeMap<String, legacy::Resources> = empty,
         "TaskStates" task_states: Option<BTreeMap<String, TaskState>> = empty,
     }
-    /// The network of an allocation that its tasks share; in the host's network there is none of its own.
+    /// The network shared by an allocation's tasks. An allocation in host mode has none.
     NetworkStatus {
         "Address" address: String,
         "AddressIPv6" address_ipv6: String,
         "DNS" dns: Option<Value> as Option<Dns>,
         "InterfaceName" interface_name: String,
     }
-    /// What an allocation was given.
+    /// The resources assigned to an allocation.
     Allocated {
         "Shared" shared: Shared,
         "TaskLifecycles" task_lifecycles: BTreeMap<String, Option<Value>> as BTreeMap<String, Option<Lifecycle>>,
         "Tasks" tasks: BTreeMap<String, AllocatedTask>,
     }
-    /// What a task was given.
+    /// The resources assigned to a task.
     AllocatedTask {
         "Cpu" cpu: Cpu,
         "Devices" devices: Option<Vec<Value>> as Option<Vec<AllocatedDevice>>,
@@ -140,19 +140,18 @@ shape! {
         "Type" kind: String,
         "Vendor" vendor: String,
     }
-    /// When a task runs that is not a main one.
+    /// When a task runs relative to the main tasks.
     Lifecycle { "Hook" hook: String, "Sidecar" sidecar: bool }
     /// CPU of a task.
     Cpu { "CpuShares" cpu_shares: i64, "ReservedCores" reserved_cores: Option<Vec<u16>> }
     /// Memory of a task.
     Memory { "MemoryMB" memory_mb: i64, "MemoryMaxMB" memory_max_mb: i64 }
-    /// What tasks of an allocation share.
+    /// The resources shared by an allocation's tasks.
     Shared {
         "DiskMB" disk_mb: i64,
         "Networks" networks: Option<Vec<Value>> as Option<Vec<legacy::Network>>,
         "Ports" ports: Option<Vec<PortMapping>>,
     }
-    /// A port.
     PortMapping {
         "HostIP" host_ip: String,
         "HostNetwork" host_network: String,
@@ -198,7 +197,7 @@ impl From<&model::Allocation> for AllocStub {
 }
 
 impl AllocStub {
-    /// The stub as a list shows it that was asked for what allocations were given, or not for the states of tasks.
+    /// `resources` includes the allocated resources and `states` the task states.
     pub fn new(alloc: &model::Allocation, resources: bool, states: bool) -> Self {
         let mut stub = AllocStub::from(alloc);
         stub.allocated_resources = resources.then(|| Allocated::from(alloc));
@@ -216,7 +215,7 @@ impl From<&model::Allocation> for Allocation {
 }
 
 impl Allocation {
-    /// The allocation without its job, which is most of it.
+    /// Converts an allocation without its job, which is the largest part.
     pub fn without_job(alloc: &model::Allocation) -> Self {
         Allocation {
             id: alloc.id.text(),
@@ -347,7 +346,7 @@ fn status_changes(alloc: &model::Allocation) -> Option<Vec<StatusChange>> {
 
 fn health(alloc: &model::Allocation) -> Option<Health> {
     let status = alloc.deployment_status?;
-    // Until something has been said of it, the original shows nothing.
+    // Nomad omits the status unless health is decided or the allocation is a canary.
     (status.healthy.is_some() || status.canary).then(|| Health {
         healthy: status.healthy,
         timestamp: rfc3339(status.timestamp_ns),

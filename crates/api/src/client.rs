@@ -1,4 +1,4 @@
-//! The Client page: what a client agent is asked for an allocation or its node.
+//! Types of the client API (`/v1/client`).
 
 use std::collections::BTreeMap;
 
@@ -15,12 +15,11 @@ shape! {
         "AllTasks" all_tasks: bool,
         "TaskName" task_name: String,
     }
-    /// Changes the metadata of a node; `null` takes a key away.
+    /// Changes a node's metadata. `null` removes a key.
     NodeMetaApplyRequest {
         "Meta" meta: Option<BTreeMap<String, Option<String>>>,
         "NodeID" node_id: String,
     }
-    /// An allocation is being stopped.
     AllocStopResponse {
         "EvalID" eval_id: String,
         "Index" index: u64,
@@ -28,9 +27,9 @@ shape! {
 }
 
 shape! {
-    /// What was asked for is done. The index is always 0.
+    /// An empty success response. The index is always 0.
     Done { "Index" index: u64 }
-    /// The metadata of a node: as configured, as set since, and both together.
+    /// A node's metadata: static, dynamic and merged.
     NodeMeta {
         "Dynamic" dynamic: BTreeMap<String, Option<String>>,
         "Meta" meta: BTreeMap<String, String>,
@@ -45,14 +44,14 @@ shape! {
         "Name" name: String,
         "Size" size: i64,
     }
-    /// A piece of a file or log. One without anything says that the stream lives.
+    /// A chunk of a file or log. An empty frame is a heartbeat.
     Frame {
         "Data" data: Option<String> = empty,
         "File" file: String = empty,
         "FileEvent" file_event: String = empty,
         "Offset" offset: u64 = empty,
     }
-    /// The newest answer of a check.
+    /// The latest result of a check.
     CheckStatus {
         "Check" check: String,
         "Group" group: String,
@@ -65,21 +64,18 @@ shape! {
         "Task" task: String = empty,
         "Timestamp" timestamp: i64,
     }
-    /// What an allocation uses.
     AllocUsage {
         "ResourceUsage" resource_usage: Usage,
         "Tasks" tasks: BTreeMap<String, TaskUsage>,
         "Timestamp" timestamp: i64,
     }
-    /// What a task uses.
     TaskUsage {
         "Pids" pids: BTreeMap<String, Usage>,
         "ResourceUsage" resource_usage: Usage,
         "Timestamp" timestamp: i64,
     }
-    /// Memory and processors in use.
     Usage { "CpuStats" cpu: CpuUsage, "DeviceStats" devices: Vec<()>, "MemoryStats" memory: MemoryUsage }
-    /// Processors in use: per cent of one core, and MHz.
+    /// CPU usage, in percent of one core and in MHz.
     CpuUsage {
         "Measured" measured: Option<Vec<String>>,
         "Percent" percent: f64,
@@ -101,7 +97,7 @@ shape! {
         "Swap" swap: u64,
         "Usage" usage: u64,
     }
-    /// What a node uses. Sizes are bytes, times seconds.
+    /// A node's resource usage. Sizes are in bytes, times in seconds.
     HostStats {
         "AllocDirStats" alloc_dir: DiskStats,
         "CPU" cpu: Vec<CpuStats>,
@@ -112,7 +108,6 @@ shape! {
         "Timestamp" timestamp: i64,
         "Uptime" uptime: u64,
     }
-    /// Memory of a node.
     HostMemory { "Available" available: u64, "Free" free: u64, "Total" total: u64, "Used" used: u64 }
     /// Use of one processor, per cent.
     CpuStats {

@@ -1,4 +1,4 @@
-//! The Deployments page.
+//! Types of the deployments API.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,6 @@ use crate::shape::shape;
 use crate::time::rfc3339_or_null;
 
 shape! {
-    /// A deployment.
     Deployment {
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,

@@ -1,7 +1,7 @@
-//! Structural differences of two versions of a job, in the order and the words of the original.
+//! Structural diffs between two job versions, in Nomad's order and wording.
 //!
-//! A difference is taken between the JSON of two canonical jobs, by a table of nouns (`diff/noun.rs`): which of their
-//! fields count, which objects they hold, and how the elements of a list find their partner.
+//! The JSON of two canonical jobs is compared according to the tables in `diff/noun.rs`. They list each block's fields
+//! and nested objects, and how list elements are matched.
 
 mod list;
 mod noun;
@@ -14,17 +14,12 @@ use crate::shape::shape;
 use noun::{GROUP, How, JOB, Noun, TASK};
 use text::Texts;
 
-/// Nothing differs.
 pub const NONE: &str = "None";
-/// Only the new one has it.
 pub const ADDED: &str = "Added";
-/// Only the old one has it.
 pub const DELETED: &str = "Deleted";
-/// Both have it, and it differs.
 pub const EDITED: &str = "Edited";
 
 shape! {
-    /// Difference of two jobs.
     JobDiff {
         "Fields" fields: Option<Vec<FieldDiff>>,
         "ID" id: String,
@@ -32,7 +27,6 @@ shape! {
         "TaskGroups" task_groups: Option<Vec<GroupDiff>>,
         "Type" kind: String,
     }
-    /// Difference of two groups.
     GroupDiff {
         "Fields" fields: Option<Vec<FieldDiff>>,
         "Name" name: String,
@@ -41,7 +35,6 @@ shape! {
         "Type" kind: String,
         "Updates" updates: Option<std::collections::BTreeMap<String, u64>>,
     }
-    /// Difference of two tasks.
     TaskDiff {
         "Annotations" annotations: Option<Vec<String>>,
         "Fields" fields: Option<Vec<FieldDiff>>,
@@ -49,14 +42,12 @@ shape! {
         "Objects" objects: Option<Vec<ObjectDiff>>,
         "Type" kind: String,
     }
-    /// Difference of two objects.
     ObjectDiff {
         "Fields" fields: Option<Vec<FieldDiff>>,
         "Name" name: String,
         "Objects" objects: Option<Vec<ObjectDiff>>,
         "Type" kind: String,
     }
-    /// Difference of two values.
     FieldDiff {
         "Annotations" annotations: Option<Vec<String>>,
         "Name" name: String,
@@ -66,7 +57,7 @@ shape! {
     }
 }
 
-/// The difference of two jobs; without an old one everything is new.
+/// Diffs two jobs. Without `old`, everything is reported as added.
 pub fn job(old: Option<&Job>, new: &Job) -> JobDiff {
     let json = |job: &Job| serde_json::to_value(job).unwrap_or_default();
     let (old_json, new_json) = (old.map(json), json(new));
@@ -114,12 +105,12 @@ fn task(name: String, old: Option<&Value>, new: Option<&Value>) -> TaskDiff {
     }
 }
 
-/// Some members count as a difference of their noun and are not shown.
+/// Compares the members that mark a block as edited but are not shown.
 fn unlisted_equal(noun: &Noun, old: Option<&Value>, new: Option<&Value>) -> bool {
     noun.silent.iter().all(|member| part(old, member) == part(new, member))
 }
 
-/// Fields and objects of a noun that differ; with `context` fields that do not differ are shown too.
+/// Diffs the fields and nested objects of a block. `context` includes unchanged fields.
 fn parts(
     noun: &Noun,
     old: Option<&Value>,
@@ -162,13 +153,12 @@ fn parts(
     (fields, objects)
 }
 
-/// A member, unless it is nothing.
+/// A member, unless it is missing or `null`.
 fn part<'a>(value: Option<&'a Value>, member: &str) -> Option<&'a Value> {
     value?.get(member).filter(|value| !value.is_null())
 }
 
-/// The difference of two objects; `None` where there is none. What differs in members that are not shown makes a
-/// difference of its own.
+/// Diffs two objects. `None` if they are equal, including their hidden members.
 fn object(
     name: &str,
     noun: &Noun,
@@ -191,7 +181,7 @@ fn object(
     Some(ObjectDiff { name: name.to_owned(), kind, fields: some(fields), objects: some(objects) })
 }
 
-/// The difference of two objects that users write as they like.
+/// Diffs two free-form objects.
 fn free(name: &str, old: Option<&Value>, new: Option<&Value>, context: bool) -> Option<ObjectDiff> {
     if old == new {
         return None;
@@ -205,7 +195,7 @@ fn free(name: &str, old: Option<&Value>, new: Option<&Value>, context: bool) -> 
     })
 }
 
-/// The difference of two maps of addresses, each one field `address:port`.
+/// Diffs two maps of addresses, showing each as one `address:port` field.
 fn addresses(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<ObjectDiff> {
     let shown = |value: Option<&Value>| {
         let entries = value.and_then(Value::as_object).into_iter().flatten();

@@ -1,4 +1,4 @@
-//! The Evaluations page.
+//! Types of the evaluations API.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,6 @@ use crate::allocations::{AllocStub, legacy};
 use crate::shape::shape;
 
 shape! {
-    /// An evaluation.
     Evaluation {
         "AnnotatePlan" annotate_plan: bool,
         "BlockedEval" blocked_eval: String,
@@ -43,7 +42,7 @@ shape! {
         "Wait" wait: i64,
         "WaitUntil" wait_until: Option<String>,
     }
-    /// An evaluation that another one leads to, or comes from.
+    /// A related evaluation.
     EvaluationStub {
         "BlockedEval" blocked_eval: String,
         "CreateIndex" create_index: u64,
@@ -64,7 +63,7 @@ shape! {
         "Type" kind: String,
         "WaitUntil" wait_until: Option<String>,
     }
-    /// What the scheduler saw for one group.
+    /// The placement metrics of one group.
     Metric {
         "AllocationTime" allocation_time: i64,
         "ClassExhausted" class_exhausted: Option<BTreeMap<String, u64>>,
@@ -83,7 +82,7 @@ shape! {
         "ScoreMetaData" score_meta_data: Option<Vec<Score>>,
         "Scores" scores: Option<BTreeMap<String, f64>>,
     }
-    /// What a task asked of the dimension that ran out.
+    /// The amount that a task requested of an exhausted resource.
     Exhausted {
         "CPU" cpu: i64,
         "Cores" cores: i64,
@@ -102,12 +101,12 @@ shape! {
         "NormScore" norm_score: f64,
         "Scores" scores: BTreeMap<String, f64>,
     }
-    /// What a plan set out to do.
+    /// The changes that a plan intended.
     Annotations {
         "DesiredTGUpdates" desired_tg_updates: BTreeMap<String, Updates>,
         "PreemptedAllocs" preempted_allocs: Option<Vec<AllocStub>>,
     }
-    /// What a plan set out to do for one group.
+    /// The intended changes for one group.
     Updates {
         "Canary" canary: u64,
         "DestructiveUpdate" destructive_update: u64,

@@ -1,4 +1,4 @@
-//! The Events page.
+//! Types of the event stream.
 
 use model::openapi_schema::{Book, Described};
 use serde_json::{Value, json};
@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 use crate::shape::shape;
 
 shape! {
-    /// One line of the stream: everything that one index brought. A line without anything says that the stream lives.
+    /// One line of the stream: all events of one index. An empty object is a heartbeat.
     Batch { "Events" events: Vec<Event> = empty, "Index" index: u64 = empty }
-    /// Something that happened.
     Event {
         "FilterKeys" filter_keys: Vec<String>,
         "Index" index: u64,
@@ -20,12 +19,12 @@ shape! {
     }
 }
 
-/// The object that it happened to, under the name of its noun.
+/// The schema of an event's payload: the changed object, keyed by its type name.
 pub struct Payload;
 
 impl Described for Payload {
     fn schema(book: &mut Book) -> Value {
-        // Of a job that is gone only the name is left.
+        // For a purged job, only its name is left.
         let gone = json!({
             "type": "object",
             "properties": { "ID": { "type": "string" }, "Namespace": { "type": "string" }, "Stop": { "const": true } },

@@ -1,4 +1,4 @@
-//! Why: what no page of the original has. The current placement of a job, and what one evaluation saw and did.
+//! Types of the `explain` API, a Drover extension that explains a job's placement or an evaluation's decisions.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,6 @@ use crate::evaluations::{Metric, Score, Updates};
 use crate::shape::shape;
 
 shape! {
-    /// Why a job is where it is.
     JobExplanation {
         "Groups" groups: Vec<GroupExplanation>,
         "ID" id: String,
@@ -27,15 +26,15 @@ shape! {
         "Summary" summary: String,
         "Wanted" wanted: i64,
     }
-    /// One rule, in the order in which they are looked at, and what it leaves.
+    /// One feasibility rule, in evaluation order, with the number of nodes that it excludes and leaves.
     Rule { "Left" left: u64, "Rule" rule: String, "RuledOut" ruled_out: u64 }
-    /// A node that may hold the group, and what it lacks: `cpu` in MHz, `memory` and `disk` in MiB.
+    /// A feasible node and the resources that it lacks: `cpu` in MHz, `memory` and `disk` in MiB.
     Nearest {
         "Missing" missing: BTreeMap<String, i64>,
         "NodeID" node_id: String,
         "NodeName" node_name: String,
     }
-    /// An allocation, and what the scheduler saw when it chose the node.
+    /// An allocation with the metrics of its placement.
     Placement {
         "EvalID" eval_id: String,
         "ID" id: String,
@@ -45,7 +44,6 @@ shape! {
         "Score" score: Option<Score>,
         "Why" why: String,
     }
-    /// What one evaluation saw and did.
     EvaluationExplanation {
         "Groups" groups: BTreeMap<String, EvaluatedGroup>,
         "ID" id: String,
@@ -56,7 +54,7 @@ shape! {
         "StatusDescription" status_description: String,
         "TriggeredBy" triggered_by: String,
     }
-    /// What it did about one group.
+    /// An evaluation's result for one group.
     EvaluatedGroup {
         "Failed" failed: Option<Metric>,
         "Placed" placed: Option<Metric>,

@@ -1,4 +1,4 @@
-//! The job object. Requests leave out what they like: the conversion fills it from `model::job::canonicalize`.
+//! The JSON form of a job. Conversion to the model fills omitted fields from `model::job::canonicalize`.
 
 pub mod block;
 mod group;
@@ -22,7 +22,7 @@ pub use group::TaskGroup;
 pub use task::Task;
 
 shape! {
-    /// A job, as requests send and answers show it.
+    /// A job in requests and responses.
     Job {
         "Affinities" affinities: List<Affinity>,
         "AllAtOnce" all_at_once: Option<bool>,
@@ -68,7 +68,7 @@ shape! {
 }
 
 impl Job {
-    /// The canonical job. Faults name blocks that this edition does not offer.
+    /// Converts to a canonical job. Fails if the job uses an unsupported block.
     pub fn into_model(self) -> Result<model::Job, Faults> {
         if self.multiregion.as_ref().is_some_and(|block| !block.is_null()) {
             return Err(Faults::from_lines(vec!["Multiregion jobs are unlicensed.".to_owned()]));

@@ -1,4 +1,4 @@
-//! What the Jobs page does with a job that exists: requests and answers.
+//! Requests and responses of operations on an existing job.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,17 @@ use crate::shape::shape;
 use crate::time::Flag;
 
 shape! {
-    /// Body of a revert.
     RevertRequest {
         "EnforcePriorVersion" enforce_prior_version: Option<u64>,
         "JobID" job_id: String,
         "JobVersion" job_version: u64,
         "TaggedVersion" tagged_version: String,
     }
-    /// Body of a change of stability.
     StableRequest { "JobID" job_id: String, "JobVersion" job_version: u64, "Stable" stable: bool }
-    /// Answer to it: the newest shape has only the index, the documents show the other.
+    /// Current Nomad returns only `Index`; its documentation shows `JobModifyIndex`.
     StableResponse { "Index" index: u64, "JobModifyIndex" job_modify_index: u64 }
-    /// Body of an evaluation by hand.
     EvaluateRequest { "EvalOptions" eval_options: EvalOptions, "JobID" job_id: String }
-    /// Its options.
     EvalOptions { "ForceReschedule" force_reschedule: bool }
-    /// Body of a dispatch.
     DispatchRequest {
         "IdPrefixTemplate" id_prefix_template: String,
         "JobID" job_id: String,
@@ -32,7 +27,6 @@ shape! {
         "Payload" payload: Blob,
         "Priority" priority: i64,
     }
-    /// Answer to a dispatch.
     DispatchResponse {
         "DispatchedJobID" dispatched_job_id: String,
         "EvalCreateIndex" eval_create_index: u64,
@@ -40,15 +34,13 @@ shape! {
         "Index" index: u64,
         "JobCreateIndex" job_create_index: u64,
     }
-    /// Answer to a launch of a periodic job by hand.
     PeriodicForceResponse {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
         "Index" index: u64,
     }
-    /// Body of a tag.
     TagRequest { "Description" description: String, "Latest" latest: bool, "Version" version: Option<u64> }
-    /// Answer to a tag, given or taken away.
+    /// The response to tagging or untagging a version.
     TagResponse {
         "Description" description: String,
         "Index" index: u64,
@@ -58,7 +50,6 @@ shape! {
         "NextToken" next_token: String,
         "TaggedTime" tagged_time: i64,
     }
-    /// Body of a scaling.
     ScaleRequest {
         "Count" count: Option<i64>,
         "EnforceIndex" enforce_index: Flag,
@@ -69,7 +60,7 @@ shape! {
         "PolicyOverride" policy_override: bool,
         "Target" target: Dict,
     }
-    /// How far the groups of a job are scaled.
+    /// The counts and scaling events of a job's groups.
     ScaleStatus {
         "JobCreateIndex" job_create_index: u64,
         "JobID" job_id: String,
@@ -78,7 +69,6 @@ shape! {
         "Namespace" namespace: String,
         "TaskGroups" task_groups: BTreeMap<String, GroupScale>,
     }
-    /// One of its groups.
     GroupScale {
         "Desired" desired: i64,
         "Events" events: List<ScalingEvent>,
@@ -87,7 +77,6 @@ shape! {
         "Running" running: i64,
         "Unhealthy" unhealthy: i64,
     }
-    /// An action of a task.
     JobAction {
         "Args" args: List<String>,
         "Command" command: String,
@@ -95,7 +84,6 @@ shape! {
         "TaskGroupName" task_group_name: String,
         "TaskName" task_name: String,
     }
-    /// A scaling policy in a list.
     ScalingPolicyStub {
         "CreateIndex" create_index: u64,
         "Enabled" enabled: bool,
@@ -104,7 +92,6 @@ shape! {
         "Target" target: Dict,
         "Type" kind: String,
     }
-    /// A scaling policy.
     ScalingPolicyAnswer {
         "CreateIndex" create_index: u64,
         "Enabled" enabled: bool,
@@ -118,7 +105,7 @@ shape! {
     }
 }
 
-/// Whether a scaling reports a fault: documented as a text, sent as a switch. Either is taken.
+/// The `Error` field of a scaling request. It is documented as a string but sent as a boolean, so both are accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize)]
 #[serde(transparent)]
 pub struct Failed(pub bool);
@@ -143,7 +130,7 @@ impl<'de> serde::Deserialize<'de> for Failed {
     }
 }
 
-/// A stopped job's policies rest.
+/// The policies of a stopped job are disabled.
 fn enabled(job: &model::Job, policy: &ScalingPolicy) -> bool {
     policy.enabled.unwrap_or(true) && !job.stop
 }
@@ -153,7 +140,6 @@ fn changed(job: &model::Job, policy: &ScalingPolicy) -> u64 {
 }
 
 impl ScalingPolicyStub {
-    /// The stub of a job's policy.
     pub fn new(job: &model::Job, policy: &ScalingPolicy) -> Self {
         ScalingPolicyStub {
             id: policy.id.clone(),
@@ -167,7 +153,6 @@ impl ScalingPolicyStub {
 }
 
 impl ScalingPolicyAnswer {
-    /// A job's policy.
     pub fn new(job: &model::Job, policy: &ScalingPolicy) -> Self {
         ScalingPolicyAnswer {
             id: policy.id.clone(),

@@ -1,4 +1,4 @@
-//! The Jobs page: requests, answers, list stubs, summaries.
+//! Types of the jobs API: registration, lists, summaries and versions.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,6 @@ use crate::shape::shape;
 use crate::time::Flag;
 
 shape! {
-    /// Body of a registration.
     RegisterRequest {
         "EnforceIndex" enforce_index: Flag,
         "EvalPriority" eval_priority: i64,
@@ -23,7 +22,6 @@ shape! {
         "Region" region: String,
         "Submission" submission: Option<JobSubmission>,
     }
-    /// Answer to a registration.
     RegisterResponse {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
@@ -34,7 +32,6 @@ shape! {
         "NextToken" next_token: String,
         "Warnings" warnings: String,
     }
-    /// Answer to a stop.
     DeregisterResponse {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
@@ -90,7 +87,6 @@ shape! {
     }
     /// Jobs that a periodic or parameterized job started.
     Children { "Dead" dead: i64, "Pending" pending: i64, "Running" running: i64 }
-    /// The versions of a job.
     JobVersions {
         "Diffs" diffs: Option<Vec<JobDiff>>,
         "Index" index: u64,
@@ -102,7 +98,7 @@ shape! {
 }
 
 impl JobStub {
-    /// The stub of a job; `meta` only where it was asked for.
+    /// `meta` includes the job's metadata.
     pub fn new(job: &model::Job, job_summary: JobSummary, meta: bool) -> Self {
         JobStub {
             id: job.id.clone(),

@@ -1,7 +1,7 @@
-//! Reading and writing JSON the way the original's clients expect it.
+//! Reads and writes JSON as Nomad's clients expect.
 //!
-//! Keys match whatever their case, unknown ones are passed over, `null` stands for "left out", only the first value
-//! of a body is read, and errors are worded as Go's decoder words them, because clients show them to people.
+//! Keys are case-insensitive, unknown keys are ignored, `null` means "omitted", and only the first value of a body is
+//! read. Errors use the wording of Go's decoder, because clients show them to users.
 
 mod indent;
 mod lenient;
@@ -13,21 +13,20 @@ use serde::de::DeserializeOwned;
 pub use indent::indent;
 pub use written::{Numbers, to_vec};
 
-/// Why a body could not be read. The text is what the client is shown, with status 400.
+/// Why a body could not be decoded. The message is sent to the client with status 400.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum JsonError {
-    /// Nothing was sent.
     #[error("Request body is empty")]
     Empty,
-    /// It is no JSON.
+    /// The body is not valid JSON.
     #[error("{0}")]
     Syntax(String),
-    /// It is JSON of another shape.
+    /// The JSON does not match the expected type.
     #[error("{0}")]
     Shape(String),
 }
 
-/// Reads the first JSON value of a body as a documented shape.
+/// Decodes the first JSON value of a body.
 pub fn from_slice<T: DeserializeOwned>(body: &[u8]) -> Result<T, JsonError> {
     if body.iter().all(u8::is_ascii_whitespace) {
         return Err(JsonError::Empty);
@@ -80,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_read_like_those_of_the_original() {
+    fn errors_match_nomads() {
         assert_eq!(text(""), "Request body is empty");
         assert_eq!(text("{"), "unexpected EOF");
         assert_eq!(text("nonsense"), "invalid character 'o' in literal null (expecting 'u')");

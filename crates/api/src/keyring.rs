@@ -1,9 +1,8 @@
-//! Root keys, and the public halves of those that sign.
+//! Types of the keyring API and the JWKS endpoint.
 
 use crate::shape::shape;
 
 shape! {
-    /// A root key.
     RootKey {
         "Algorithm" algorithm: String,
         "CreateIndex" create_index: u64,
@@ -13,11 +12,11 @@ shape! {
         "PublishTime" publish_time: i64,
         "State" state: String,
     }
-    /// Answer to a rotation.
+    /// The response to a key rotation.
     Rotated { "Index" index: u64, "Key" key: Option<RootKey> }
-    /// The public halves.
+    /// The public signing keys.
     Jwks { "keys" keys: Vec<Jwk> }
-    /// One of them: modulus and exponent in base64, as RFC 7517 has it.
+    /// One public key (RFC 7517), with modulus and exponent in base64.
     Jwk {
         "alg" algorithm: String,
         "e" exponent: String,

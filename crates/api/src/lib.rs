@@ -1,7 +1,7 @@
-//! The documented JSON, one file per page of the API, and its conversions to and from the model.
+//! The JSON types of the HTTP API, one file per area, and their conversions to and from the model.
 //!
-//! Only spelling lives here: names of fields, shapes of answers, what may be left out of a request. Defaults come
-//! from `model::job::canonicalize`, decisions from nowhere in this crate.
+//! This crate defines only the format: field names, response shapes and optional fields. Defaults come from
+//! `model::job::canonicalize`.
 
 pub mod acl;
 pub mod actions;

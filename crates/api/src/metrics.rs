@@ -1,11 +1,10 @@
-//! The Metrics page.
+//! Types of `/v1/metrics`.
 
 use std::collections::BTreeMap;
 
 use crate::shape::shape;
 
 shape! {
-    /// What an agent measures.
     Metrics {
         "Counters" counters: Vec<Counter>,
         "Gauges" gauges: Vec<Gauge>,
@@ -14,9 +13,7 @@ shape! {
         "Samples" samples: Vec<Sample>,
         "Timestamp" timestamp: String,
     }
-    /// A figure as it is now.
     Gauge { "Labels" labels: BTreeMap<String, String>, "Name" name: String, "Value" value: f64 }
-    /// Something that is counted.
     Counter {
         "Count" count: u64,
         "Labels" labels: BTreeMap<String, String>,
@@ -28,7 +25,7 @@ shape! {
         "Stddev" stddev: f64,
         "Sum" sum: f64,
     }
-    /// Something that is measured again and again.
+    /// Aggregates of a repeated measurement.
     Sample {
         "Count" count: u64,
         "Labels" labels: BTreeMap<String, String>,

@@ -1,4 +1,4 @@
-//! The Namespaces page.
+//! Types of the namespaces API.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,6 @@ use serde_json::Value;
 use crate::shape::shape;
 
 shape! {
-    /// A namespace.
     Namespace {
         "Capabilities" capabilities: Option<Capabilities>,
         "ConsulConfiguration" consul_configuration: Option<Value> as Option<Allowance>,
@@ -26,13 +25,13 @@ shape! {
         "RequiredExtraClaims" required_extra_claims: Option<Vec<String>>,
         "VaultConfiguration" vault_configuration: Option<Value> as Option<Allowance>,
     }
-    /// Clusters or pools that jobs of a namespace may use, which the free edition knows by name only.
+    /// The clusters or pools that a namespace's jobs may use. Only Nomad Enterprise implements this.
     Allowance {
         "Allowed" allowed: Option<Vec<String>>,
         "Default" default: String,
         "Denied" denied: Option<Vec<String>>,
     }
-    /// What jobs of a namespace may use.
+    /// The drivers and network modes that a namespace's jobs may use.
     Capabilities {
         "DisabledNetworkModes" disabled_network_modes: Option<Vec<String>>,
         "DisabledTaskDrivers" disabled_task_drivers: Option<Vec<String>>,
@@ -41,7 +40,7 @@ shape! {
     }
 }
 
-/// What an object holds, in short: equal objects have equal texts.
+/// A content hash in base64.
 pub(crate) fn hash(content: &[u8]) -> String {
     STANDARD.encode(model::codec::digest(content))
 }

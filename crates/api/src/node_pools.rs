@@ -1,4 +1,4 @@
-//! The Node Pools page.
+//! Types of the node pools API.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,6 @@ use crate::shape::shape;
 use crate::time::TextOrNs;
 
 shape! {
-    /// A node pool.
     NodePool {
         "CreateIndex" create_index: u64,
         "Description" description: String,
@@ -22,7 +21,7 @@ shape! {
         "NodeIdentityTTL" node_identity_ttl: TextOrNs,
         "SchedulerConfiguration" scheduler_configuration: Option<Value> as Option<PoolScheduler>,
     }
-    /// How jobs of a pool are scheduled, which the free edition knows by name only.
+    /// A pool's scheduler settings, which in Nomad are an Enterprise feature.
     PoolScheduler {
         "MemoryOversubscriptionEnabled" memory_oversubscription: Option<bool>,
         "SchedulerAlgorithm" algorithm: String,
@@ -32,7 +31,7 @@ shape! {
 impl From<&model::NodePool> for NodePool {
     fn from(pool: &model::NodePool) -> Self {
         let plain = model::NodePool { create_index: 0, modify_index: 0, ..pool.clone() };
-        // Pools that nobody wrote have never been hashed in the original.
+        // In Nomad, built-in pools have no hash.
         let written = !model::NodePool::is_built_in(&pool.name);
         NodePool {
             name: pool.name.clone(),

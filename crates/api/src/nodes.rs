@@ -1,4 +1,4 @@
-//! The Nodes page. A node's secret is never shown: the servers do not even have it.
+//! Types of the nodes API. A node's secret is never shown; the servers store only its hash.
 
 pub mod resources;
 
@@ -41,7 +41,6 @@ shape! {
         "Healthy" healthy: bool,
         "UpdateTime" update_time: String,
     }
-    /// A node.
     Node {
         "Attributes" attributes: BTreeMap<String, String>,
         "CSIControllerPlugins" csi_controller_plugins: Option<Value> as Option<()>,
@@ -79,14 +78,12 @@ shape! {
         "StatusUpdatedAt" status_updated_at: i64,
         "TLSEnabled" tls_enabled: bool,
     }
-    /// How a node is being drained.
     DrainStrategy {
         "Deadline" deadline: i64,
         "ForceDeadline" force_deadline: String,
         "IgnoreSystemJobs" ignore_system_jobs: bool,
         "StartedAt" started_at: String,
     }
-    /// The last drain of a node.
     LastDrain {
         "AccessorID" accessor_id: String,
         "Meta" meta: Option<BTreeMap<String, String>>,
@@ -94,7 +91,6 @@ shape! {
         "Status" status: String,
         "UpdatedAt" updated_at: String,
     }
-    /// Something that happened to a node.
     Event {
         "CreateIndex" create_index: u64,
         "Details" details: Option<BTreeMap<String, String>>,
@@ -129,7 +125,7 @@ impl From<&model::Node> for NodeStub {
 }
 
 impl NodeStub {
-    /// The stub as a list shows it that was asked for what nodes have, or for their systems' names.
+    /// `resources` includes the node's resources and `os` its `os.name` attribute.
     pub fn new(node: &model::Node, resources: bool, os: bool) -> Self {
         let name = || node.attributes.get("os.name").map(|name| ("os.name".to_owned(), name.clone()));
         NodeStub {

@@ -1,4 +1,4 @@
-//! The OpenAPI 3.1 document: paths from the route table, schemas from the types of this crate.
+//! Builds the OpenAPI 3.1 document from the server's route table and the types of this crate.
 
 mod free;
 mod operation;
@@ -13,7 +13,7 @@ pub use free::{FREE, free_form};
 pub use operation::{Content, Operation, Schema, no_query, query};
 pub use parameters::known_parameters;
 
-/// Statuses that any request may be refused with, and why. The body is a text.
+/// Error statuses that any request may get, with a plain-text body.
 const REFUSALS: &[(u16, &str)] = &[
     (400, "the request makes no sense"),
     (404, "what the request names is not there"),
@@ -22,7 +22,7 @@ const REFUSALS: &[(u16, &str)] = &[
     (500, "the request was refused, or could not be worked on"),
 ];
 
-/// Statuses of some operations.
+/// Error statuses that only some operations return.
 const OTHERS: &[(u16, &str)] = &[
     (403, "the request is not allowed"),
     (409, "something else was written first"),
@@ -30,8 +30,8 @@ const OTHERS: &[(u16, &str)] = &[
     (501, "not a part of this edition, or not built yet"),
 ];
 
-/// The document over the given methods (in lower case) and paths of the route table. PUT and POST mean the same, so a
-/// row for one is shown as both.
+/// Builds the document from (lower-case method, path, operation). PUT and POST are equivalent, so a `put` route is
+/// listed under both.
 pub fn document(routes: impl Iterator<Item = (&'static str, &'static str, &'static Operation)>) -> Value {
     let mut book = Book::default();
     let mut paths: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
@@ -104,12 +104,12 @@ fn contents(all: &[Content], book: &mut Book) -> Value {
     all.iter().map(content).collect::<Map<String, Value>>().into()
 }
 
-/// Names of the parts of a path that vary.
+/// The names of a path's parameters.
 fn names(path: &'static str) -> impl Iterator<Item = &'static str> {
     path.split('/').filter_map(|part| part.strip_prefix([':', '*']))
 }
 
-/// `/v1/job/*job` as `/v1/job/{job}`.
+/// Rewrites `/v1/job/*job` as `/v1/job/{job}`.
 fn templated(path: &str) -> String {
     let part = |part: &str| match part.strip_prefix([':', '*']) {
         Some(name) => format!("{{{name}}}"),

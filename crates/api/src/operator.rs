@@ -1,4 +1,4 @@
-//! The configurations of the Operator page.
+//! Types of the scheduler configuration and autopilot APIs.
 
 use model::operator::{PreemptionConfig, SchedulerAlgorithm};
 
@@ -6,7 +6,7 @@ use crate::shape::shape;
 use crate::time::GoDuration;
 
 shape! {
-    /// Answer to a read of the scheduler's configuration.
+    /// The response to reading the scheduler configuration.
     SchedulerAnswer {
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
@@ -14,9 +14,8 @@ shape! {
         "NextToken" next_token: String,
         "SchedulerConfig" scheduler_config: SchedulerConfiguration,
     }
-    /// Answer to a change of the scheduler's configuration.
+    /// The response to changing the scheduler configuration.
     SchedulerUpdated { "Index" index: u64, "Updated" updated: bool }
-    /// How jobs are scheduled.
     SchedulerConfiguration {
         "CreateIndex" create_index: u64,
         "MemoryOversubscriptionEnabled" memory_oversubscription: bool,
@@ -27,14 +26,14 @@ shape! {
         "RejectJobRegistration" reject_job_registration: bool,
         "SchedulerAlgorithm" algorithm: String,
     }
-    /// Which kinds of jobs may displace others.
+    /// The job types that may preempt others.
     Preemption {
         "BatchSchedulerEnabled" batch: bool,
         "ServiceSchedulerEnabled" service: bool,
         "SysBatchSchedulerEnabled" sysbatch: bool,
         "SystemSchedulerEnabled" system: bool,
     }
-    /// How servers look after each other.
+    /// The autopilot configuration.
     Autopilot {
         "CleanupDeadServers" cleanup_dead_servers: bool,
         "CreateIndex" create_index: u64,
@@ -47,7 +46,6 @@ shape! {
         "ModifyIndex" modify_index: u64,
         "ServerStabilizationTime" server_stabilization_time: GoDuration,
     }
-    /// Health of the servers.
     AutopilotHealth {
         "FailureTolerance" failure_tolerance: u64,
         "Healthy" healthy: bool,
@@ -55,7 +53,6 @@ shape! {
         "Servers" servers: Vec<ServerHealth>,
         "Voters" voters: Vec<String>,
     }
-    /// Health of one server.
     ServerHealth {
         "Address" address: String,
         "Healthy" healthy: bool,
@@ -94,10 +91,10 @@ impl From<&model::SchedulerConfiguration> for SchedulerConfiguration {
 }
 
 impl SchedulerConfiguration {
-    /// The configuration, or the name of an algorithm that there is not.
+    /// Converts to the model.
     ///
     /// # Errors
-    /// The text that refuses the algorithm.
+    /// The scheduler algorithm is unknown.
     pub fn into_model(self) -> Result<model::SchedulerConfiguration, String> {
         let algorithm = match self.algorithm.as_str() {
             "" | "binpack" => SchedulerAlgorithm::Binpack,

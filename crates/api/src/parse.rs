@@ -1,4 +1,4 @@
-//! The parse endpoint of the Jobs page.
+//! Types of `/v1/jobs/parse`.
 
 use model::openapi_schema::{Book, Described};
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use crate::job::block::{Migrate, Reschedule};
 use crate::shape::shape;
 
 shape! {
-    /// Body of a parse. `hclv1` is taken and means nothing: one parser reads both.
+    /// `hclv1` is accepted and ignored, because one parser reads both syntaxes.
     ParseRequest {
         "Canonicalize" canonicalize: bool,
         "JobHCL" job_hcl: String,
@@ -17,11 +17,11 @@ shape! {
     }
 }
 
-/// The answer: a job as clients of the original write it, which has blocks that servers do not keep, and lacks those
-/// that came with requests of old.
+/// The schema of the response: a job as Nomad's clients write it. It has blocks that servers do not store and lacks
+/// some legacy request fields.
 pub struct ParsedJob;
 
-/// What such a job does not have.
+/// Legacy fields that a parsed job does not have.
 const GONE: [&str; 2] = ["ConsulToken", "VaultToken"];
 
 impl Described for ParsedJob {

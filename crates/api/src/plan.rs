@@ -1,4 +1,4 @@
-//! The plan of a job: what would change if it were registered.
+//! Types of `job plan`, the dry run of a registration.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,7 @@ use crate::shape::shape;
 use model::eval::DesiredUpdates;
 
 shape! {
-    /// Body of a plan.
     PlanRequest { "Diff" diff: bool, "Job" job: Option<Job>, "PolicyOverride" policy_override: bool }
-    /// Answer to it.
     PlanResponse {
         "Annotations" annotations: Option<Annotations>,
         "CreatedEvals" created_evals: Option<Vec<Evaluation>>,
@@ -29,7 +27,7 @@ const FORCES_DESTROY: &str = "forces destroy";
 const FORCES_IN_PLACE: &str = "forces in-place update";
 const FORCES_REPLACEMENT: &str = "forces create/destroy update";
 
-/// Writes into a difference what a scheduler would do for it.
+/// Annotates a diff with the scheduler's planned updates.
 pub fn annotate(diff: &mut JobDiff, updates: &BTreeMap<String, DesiredUpdates>) {
     for group in diff.task_groups.iter_mut().flatten() {
         group.updates = updates.get(&group.name).map(counts);
@@ -61,7 +59,7 @@ fn counts(updates: &DesiredUpdates) -> BTreeMap<String, u64> {
     named.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name.to_owned(), count)).collect()
 }
 
-/// What a changed task means for its allocations, judged by what is shown of the change.
+/// The effect of a task's change on its allocations, derived from the diff.
 fn forces(group: &str, task: &TaskDiff) -> Option<&'static str> {
     if task.kind == NONE {
         return None;

@@ -1,57 +1,53 @@
-//! Query parameters that every read takes, and the texts that refuse bad ones.
+//! Parses the query parameters common to all reads, with Nomad's error messages.
 
 use std::collections::BTreeMap;
 
-/// Longest time that a blocking query is held, ns: what the original does, whatever its documents say.
+/// Maximum wait of a blocking query. This is Nomad's actual limit, which differs from its documentation.
 pub const WAIT_MAX_NS: i64 = 300_000_000_000;
 
-/// A parameter that cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidQuery {
-    /// `index` is no number.
+    /// `index` is not a number.
     #[error("Invalid index")]
     Index,
-    /// `wait` is no duration.
+    /// `wait` is not a duration.
     #[error("Invalid wait time")]
     Wait,
     /// `stale` is neither true nor false.
     #[error("Expect `true` or `false` for `stale` query string parameter")]
     Stale,
-    /// `per_page` is no number.
+    /// `per_page` is not a number.
     #[error("Expect a number for `per_page` query string parameter")]
     PerPage,
 }
 
-/// A switch that is neither on nor off. Refused with status 500, as the original does.
+/// An invalid boolean parameter. As in Nomad, it is reported with status 500.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "Failed to parse value of \"{name}\" ({value}) as a bool: strconv.ParseBool: parsing \"{value}\": invalid syntax"
 )]
 pub struct InvalidBool {
-    /// Name of the parameter.
     pub name: String,
-    /// What was given.
     pub value: String,
 }
 
-/// Options of a read.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ReadOptions {
-    /// Answer only once the data is newer than this index; 0 for at once.
+    /// Block until the data is newer than this index; 0 does not block.
     pub index: u64,
-    /// How long to wait for that, ns.
+    /// Maximum time to block.
     pub wait_ns: i64,
     /// Answer from this server's own state, however old.
     pub stale: bool,
     /// Namespace, `*` for all.
     pub namespace: Option<String>,
-    /// Only what starts with this.
+    /// Return only items whose id or name has this prefix.
     pub prefix: String,
-    /// Items in a page; 0 for all. A negative number is a page without items, as the original counts.
+    /// Page size; 0 for no limit. As in Nomad, a negative size yields an empty page.
     pub per_page: i32,
     /// First item of the page.
     pub next_token: String,
-    /// Newest first.
+    /// Reverse the list's order.
     pub reverse: bool,
     /// Filter expression.
     pub filter: String,
@@ -62,7 +58,7 @@ pub struct ReadOptions {
 pub struct Params(BTreeMap<String, String>);
 
 impl Params {
-    /// Decodes a query text; the first of several values counts.
+    /// Decodes a query string. For a repeated parameter, the first value wins.
     pub fn parse(query: &str) -> Self {
         let mut params = BTreeMap::new();
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
@@ -72,12 +68,11 @@ impl Params {
         Params(params)
     }
 
-    /// The value of a parameter.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str)
     }
 
-    /// A switch, in any of the spellings of Go's `ParseBool`; off when it is missing.
+    /// Parses a boolean like Go's `ParseBool`. A missing parameter is false.
     pub fn flag(&self, name: &str) -> Result<bool, InvalidBool> {
         match self.get(name) {
             None | Some("") => Ok(false),
@@ -87,12 +82,11 @@ impl Params {
         }
     }
 
-    /// True when answers are to be indented.
+    /// True if the response should be indented.
     pub fn pretty(&self) -> bool {
         self.get("pretty").is_some_and(|value| value != "0")
     }
 
-    /// The options of a read.
     pub fn read_options(&self) -> Result<ReadOptions, InvalidQuery> {
         let index = match self.get("index") {
             None | Some("") => 0,
@@ -126,7 +120,7 @@ impl Params {
     }
 }
 
-/// Decodes `%XX`, and `+` as a blank where that is what it means; malformed escapes stay as they are.
+/// Decodes `%XX`, and optionally `+` as a space. Malformed escapes are left unchanged.
 pub fn percent_decode(text: &str, plus_is_blank: bool) -> String {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());

@@ -1,13 +1,11 @@
-//! The Search page.
+//! Types of the search API.
 
 use std::collections::BTreeMap;
 
 use crate::shape::shape;
 
 shape! {
-    /// Body of a search by prefix.
     SearchRequest { "Context" context: String, "Prefix" prefix: String }
-    /// Answer to a search by prefix.
     SearchResponse {
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
@@ -16,9 +14,7 @@ shape! {
         "NextToken" next_token: String,
         "Truncations" truncations: BTreeMap<String, bool>,
     }
-    /// Body of a fuzzy search.
     FuzzySearchRequest { "Context" context: String, "Text" text: String }
-    /// Answer to a fuzzy search.
     FuzzyResponse {
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
@@ -27,6 +23,6 @@ shape! {
         "NextToken" next_token: String,
         "Truncations" truncations: BTreeMap<String, bool>,
     }
-    /// Something found, and where it is.
+    /// A match and the objects that contain it.
     FuzzyMatch { "ID" id: String, "Scope" scope: Option<Vec<String>> = empty }
 }

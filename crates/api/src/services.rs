@@ -1,9 +1,9 @@
-//! The Services page.
+//! Types of the services API.
 
 use crate::shape::shape;
 
 shape! {
-    /// A service as one allocation stands for it.
+    /// One allocation's instance of a service.
     ServiceRegistration {
         "Address" address: String,
         "AllocID" alloc_id: String,

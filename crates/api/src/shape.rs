@@ -1,7 +1,7 @@
-//! One macro gives a documented shape its names: every field is written once, beside the name it has on the wire.
-//! Fields stand in the order of those names, because the original's encoder sorts them. A field that ends in
-//! `= empty` is left out while it says nothing. A field of one type `as` another is carried as the first and looks
-//! like the second, for the document that describes it.
+//! The `shape!` macro, which defines an API type, its JSON names and its schema from one list of fields.
+//!
+//! Fields are sorted by JSON name, because Nomad's encoder sorts them. A field marked `= empty` is omitted when empty.
+//! A field written `A as B` has the Rust type `A` and the schema of `B`.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +38,7 @@ macro_rules! shape {
 }
 pub(crate) use shape;
 
-/// The schema of a field: of what it looks like, where that is said.
+/// The schema of a field, using its `as` type if it has one.
 macro_rules! schema_of {
     ($book:ident, $ty:ty) => {
         <$ty as model::openapi_schema::Described>::schema($book)
@@ -49,7 +49,7 @@ macro_rules! schema_of {
 }
 pub(crate) use schema_of;
 
-/// Whether an answer always has a field.
+/// Whether a field is present in every response.
 macro_rules! always {
     () => {
         true
@@ -60,7 +60,7 @@ macro_rules! always {
 }
 pub(crate) use always;
 
-/// Whether a value says nothing, as the original's encoder sees it.
+/// Whether Nomad's encoder treats a value as empty.
 pub(crate) trait Blank {
     fn blank(&self) -> bool;
 }

@@ -1,14 +1,14 @@
-//! The headers with which a backup carries the root keys.
+//! HTTP headers for backups that include root keys.
 
-/// Of a request: the operator's key, which seals and opens them.
+/// Request header: the operator's key, which seals and unseals the root keys.
 pub const KEY_HEADER: &str = "x-drover-snapshot-key";
-/// Of a restore's answer: how many variables have a root key that no server holds.
+/// Response header of a restore: the number of variables whose root key no server has.
 pub const UNREADABLE_HEADER: &str = "x-drover-unreadable-variables";
 
-/// The key in a text, without what editors put around it.
+/// Extracts a key from text, dropping a byte order mark and surrounding whitespace.
 ///
 /// # Errors
-/// What a key has to look like.
+/// The key is malformed. The message describes the required format.
 pub fn key_in(text: &str) -> Result<&str, &'static str> {
     let key = text.trim_start_matches('\u{feff}').trim();
     let fits = (32..=1024).contains(&key.len()) && key.bytes().all(|byte| byte.is_ascii_graphic());

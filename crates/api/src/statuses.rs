@@ -1,13 +1,11 @@
-//! What the jobs page of the web interface shows: `/v1/jobs/statuses`.
+//! Types of `/v1/jobs/statuses`, which serves the job list of Nomad's web UI.
 
 use crate::shape::shape;
 
 shape! {
-    /// Body of a request for some jobs.
     JobStatusesRequest { "IncludeChildren" include_children: bool, "Jobs" jobs: Option<Vec<JobName>> }
-    /// A job by name.
     JobName { "ID" id: String, "Namespace" namespace: String }
-    /// A job with what runs of it.
+    /// A job with its allocations and latest deployment.
     JobStatus {
         "Allocs" allocs: Option<Vec<AllocStatus>>,
         "ChildStatuses" child_statuses: Option<Vec<String>>,
@@ -28,7 +26,6 @@ shape! {
         "Type" kind: String,
         "Version" version: u64,
     }
-    /// An allocation of such a job.
     AllocStatus {
         "ClientStatus" client_status: String,
         "DeploymentStatus" deployment_status: HealthStatus,
@@ -39,9 +36,7 @@ shape! {
         "JobVersion" job_version: u64,
         "NodeID" node_id: String,
     }
-    /// Health of an allocation.
     HealthStatus { "Canary" canary: bool, "Healthy" healthy: Option<bool> }
-    /// The newest deployment of such a job.
     LatestDeployment {
         "AllAutoPromote" all_auto_promote: bool,
         "ID" id: String,

@@ -4,8 +4,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 pub use model::wire::Ns;
 
-/// A duration as a Go text on the way out (`"24h0m0s"`), integer nanoseconds or a Go text on the way in; an empty
-/// text is 0.
+/// A duration encoded as a Go string (`"24h0m0s"`) and decoded from that or from nanoseconds. An empty string is 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct GoDuration(pub i64);
 
@@ -45,7 +44,7 @@ impl<'de> Deserialize<'de> for GoDuration {
     }
 }
 
-/// Nanoseconds on the way out; on the way in whatever [`GoDuration`] takes.
+/// A duration encoded as nanoseconds and decoded like [`GoDuration`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 #[serde(transparent)]
 pub struct TextOrNs(pub i64);
@@ -62,7 +61,7 @@ impl model::openapi_schema::Described for TextOrNs {
     }
 }
 
-/// A switch that old clients write as 0 or 1.
+/// A boolean that old clients send as 0 or 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 #[serde(transparent)]
 pub struct Flag(pub bool);
@@ -87,7 +86,7 @@ impl<'de> Deserialize<'de> for Flag {
     }
 }
 
-/// The time of Go's zero value: what "never" looks like on the wire.
+/// Go's zero time, which the API uses for "never".
 pub const ZERO_TIME: &str = "0001-01-01T00:00:00Z";
 
 /// RFC 3339 with nanoseconds, UTC; 0 is [`ZERO_TIME`].

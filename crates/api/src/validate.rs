@@ -1,12 +1,10 @@
-//! The Validate page.
+//! Types of `/v1/validate/job`.
 
 use crate::job::Job;
 use crate::shape::shape;
 
 shape! {
-    /// Body of a validation.
     JobValidateRequest { "Job" job: Option<Job>, "Namespace" namespace: String, "Region" region: String }
-    /// What is wrong with a job.
     JobValidateResponse {
         "DriverConfigValidated" driver_config_validated: bool,
         "Error" error: String,

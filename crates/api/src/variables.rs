@@ -1,4 +1,4 @@
-//! The Variables page.
+//! Types of the variables API.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,6 @@ use crate::shape::shape;
 use crate::time::GoDuration;
 
 shape! {
-    /// A variable with what it holds.
     VariableDecrypted {
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
@@ -17,12 +16,11 @@ shape! {
         "Namespace" namespace: String,
         "Path" path: String,
     }
-    /// A hold of a variable.
     VariableLock { "ID" id: String = empty, "LockDelay" lock_delay: GoDuration, "TTL" ttl: GoDuration }
 }
 
 impl VariableDecrypted {
-    /// A variable, with its items where the reader may know them.
+    /// `items` is `None` when only the metadata is returned.
     pub fn new(variable: &model::Variable, items: Option<BTreeMap<String, String>>) -> Self {
         VariableDecrypted {
             create_index: variable.create_index,

@@ -1,4 +1,4 @@
-//! The Volumes page: dynamic host volumes, and what a registration of CSI volumes is looked at for before it is refused.
+//! Types of the volumes API: dynamic host volumes, and enough of CSI volumes to validate and reject a registration.
 
 use model::node::DynamicVolume;
 use model::openapi_schema::{Book, Described};
@@ -11,10 +11,9 @@ use crate::shape::shape;
 /// A dynamic host volume with the allocations that use it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HostVolume {
-    /// Those that have not ended.
+    /// Only non-terminal allocations.
     #[serde(rename = "Allocations", default, skip_serializing_if = "Vec::is_empty")]
     pub allocations: Vec<AllocStub>,
-    /// Its definition and state.
     #[serde(flatten)]
     pub volume: DynamicVolume,
 }
@@ -28,18 +27,16 @@ impl Described for HostVolume {
 shape! {
     /// Body of a creation or registration of a host volume.
     HostVolumeRequest { "Volume" volume: Option<DynamicVolume> }
-    /// Its answer.
+    /// The response to creating or registering a host volume.
     HostVolumeWritten { "Index" index: u64, "Volume" volume: DynamicVolume, "Warnings" warnings: String }
-    /// The answer to a deletion.
     HostVolumeDeleted { "Index" index: u64 }
     /// Body of a registration of CSI volumes.
     VolumesRequest { "Volumes" volumes: Vec<Volume> }
-    /// One volume.
+    /// A CSI volume.
     Volume {
         "ID" id: String,
         "PluginID" plugin_id: String,
         "RequestedCapabilities" requested_capabilities: Vec<Value> as Vec<Capability>,
     }
-    /// A way in which it may be used.
     Capability { "AccessMode" access_mode: String, "AttachmentMode" attachment_mode: String }
 }

@@ -1,4 +1,4 @@
-//! What if: what would move, and what would not fit, if nodes or jobs were other than they are. Nothing is changed.
+//! Types of the `whatif` API, a Drover extension that simulates changes to nodes or jobs.
 
 use model::openapi_schema::{Book, Described};
 use serde::Deserialize;
@@ -8,40 +8,40 @@ use crate::evaluations::Metric;
 use crate::job::Job;
 use crate::shape::shape;
 
-/// What to imagine; at least one of them.
+/// The changes to simulate. At least one is required.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase", deny_unknown_fields)]
 pub struct WhatIfRequest {
-    /// Id, or the beginning of the id, of a node that is drained.
+    /// Id or id prefix of a node to drain.
     pub drain: String,
-    /// Id, or the beginning of the id, of a node that is lost.
+    /// Id or id prefix of a node to mark as down.
     pub lost_node: String,
-    /// Nodes that are added.
+    /// Nodes to add.
     pub new_node: Option<NewNode>,
-    /// A job that is registered.
+    /// A job to register.
     pub job: Option<Job>,
 }
 
-/// Nodes that are like one that there is.
+/// Copies of an existing node.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase", deny_unknown_fields)]
 pub struct NewNode {
-    /// Id, or the beginning of the id, of the node that they are like.
+    /// Id or id prefix of the node to copy.
     pub like: String,
-    /// How many; one unless given.
+    /// Defaults to 1.
     #[serde(default)]
     pub count: Option<u32>,
 }
 
 shape! {
-    /// What would become of it.
+    /// The result of a simulation.
     WhatIf {
         "Evaluations" evaluations: u64,
         "Index" index: u64,
         "Moves" moves: Vec<Move>,
         "Unplaced" unplaced: Vec<Unplaced>,
     }
-    /// An allocation that would stop, start, or do one here and the other there.
+    /// An allocation that would stop, start or move to another node.
     Move {
         "AllocID" alloc_id: String,
         "From" from: String,
@@ -52,7 +52,7 @@ shape! {
         "To" to: String,
         "Why" why: String,
     }
-    /// Allocations of a group that would find no place.
+    /// Allocations of a group that could not be placed.
     Unplaced {
         "Count" count: i64,
         "Group" group: String,

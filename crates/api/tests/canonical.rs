@@ -1,4 +1,4 @@
-//! Jobs as the original stored them, next to what we would store.
+//! Compares canonical jobs with those that Nomad stored.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use api::job::Job;
@@ -8,7 +8,7 @@ const CASES: &str = include_str!("../../../tests/vectors/canonical.json");
 /// Set by the servers when a job is stored.
 const STORED: [&str; 5] = ["CreateIndex", "ModifyIndex", "JobModifyIndex", "SubmitTime", "Status"];
 
-/// Where two values differ; a key that is missing may stand for nothing, as `check.py` has it.
+/// Collects the differences between two values. As in `check.py`, a missing key may equal an empty value.
 fn differences(want: &Value, got: &Value, at: &str, out: &mut Vec<String>) {
     let nothing = |value: &Value| match value {
         Value::Null => true,
@@ -52,7 +52,7 @@ fn stored(request: &Value) -> Result<Value, String> {
 }
 
 #[test]
-fn jobs_are_stored_as_the_original_stores_them() {
+fn jobs_are_stored_as_nomad_stores_them() {
     let cases: Vec<Value> = serde_json::from_str(CASES).unwrap();
     let mut bad = Vec::new();
     for case in &cases {

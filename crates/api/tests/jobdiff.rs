@@ -1,12 +1,11 @@
-//! Differences as the original shows them, next to ours. What a scheduler adds (updates and annotations) is not
-//! compared here.
+//! Compares job diffs with Nomad's, excluding the scheduler's updates and annotations.
 
 use api::job::Job;
 use serde_json::Value;
 
 const CASES: &str = include_str!("../../../tests/vectors/jobdiff.json");
 
-/// Cases in which ours is another difference, and why.
+/// Cases where Drover's diff differs, with the reason.
 const DIFFERENT: [(&str, &str); 2] = [
     (
         "scaling Type: edit",
@@ -22,7 +21,7 @@ fn canonical(request: &Value) -> Option<Job> {
     Some(Job::from(&job))
 }
 
-/// Without what a scheduler adds, and without what says nothing.
+/// Removes scheduler annotations and empty values.
 fn structure(value: &Value, unordered: bool) -> Value {
     match value {
         Value::Object(map) => {
@@ -45,7 +44,7 @@ fn structure(value: &Value, unordered: bool) -> Value {
 }
 
 #[test]
-fn differences_are_the_originals() {
+fn diffs_match_nomads() {
     let cases: Vec<Value> = serde_json::from_str(CASES).expect("the vectors are JSON");
     let (mut bad, mut names) = (Vec::new(), Vec::new());
     for case in &cases {
@@ -64,14 +63,14 @@ fn differences_are_the_originals() {
             bad.push(format!("{}\n   want {want}\n   got  {got}", case["name"]));
         }
     }
-    // More is a fault; fewer is progress that has to be noted here.
+    // A new mismatch is a regression. A fixed one must be removed from the list.
     let listed = DIFFERENT.map(|(name, _)| name);
     assert_eq!(names, listed, "{} of {} differ\n{}", bad.len(), cases.len(), bad.join("\n"));
 }
 
-/// What a registration warned of, where it was recorded with the differences and the placements.
+/// Uses the registration warnings that were recorded along with diffs and placements.
 #[test]
-fn warnings_are_the_originals() {
+fn warnings_match_nomads() {
     let placements = include_str!("../../../tests/vectors/placement.json");
     for text in [CASES, placements] {
         let cases: Vec<Value> = serde_json::from_str(text).expect("the vectors are JSON");

@@ -8,7 +8,7 @@ fn cases(text: &str) -> Vec<Value> {
 }
 
 #[test]
-fn durations_are_gos() {
+fn durations_match_go() {
     for case in cases(include_str!("../../../tests/vectors/duration.json")) {
         let Some(text) = case["parse"].as_str() else {
             let ns = case["ns"].as_i64().expect("nanoseconds");
@@ -25,9 +25,9 @@ fn durations_are_gos() {
     }
 }
 
-/// What the original says of a constraint at registration, one fault a line.
+/// Compares with Nomad's validation errors, one per line.
 #[test]
-fn constraints_are_refused_in_the_originals_words() {
+fn constraint_errors_match_nomads() {
     let (mut bad, mut refused) = (Vec::new(), 0);
     for case in cases(include_str!("../../../tests/vectors/constraint.json")) {
         if case.get("operand").is_none() {

@@ -1,4 +1,4 @@
-//! What the original finds wrong with jobs, next to what we find.
+//! Compares job validation errors with Nomad's.
 
 #[path = "validate/compared.rs"]
 mod compared;
@@ -9,13 +9,13 @@ use serde_json::{Value, json};
 
 const CASES: &str = include_str!("../../../tests/vectors/validate.json");
 
-/// Cases in which we find something else, and why.
+/// Cases where Drover's result differs, with the reason.
 const DIFFERENT: [(&str, &str); 2] = [
     ("lifecycle #4", "a sidecar that begins when everything has ended is refused here"),
     ("body deep config", "a body may nest 128 levels here, where the original reads 10,000"),
 ];
 
-/// Namespaces and pools are the server's to know: the recorded agent had no others than these.
+/// Stands in for the server's namespace and pool checks. The recorded agent had only the built-in ones.
 fn place_faults(job: &model::Job) -> Vec<String> {
     let mut faults = Vec::new();
     let (id, namespace, pool) = (&job.id, &job.namespace, &job.node_pool);
@@ -60,7 +60,7 @@ fn validated(body: &str) -> Value {
 }
 
 #[test]
-fn the_original_finds_the_same() {
+fn validation_matches_nomads() {
     let cases: Vec<Value> = serde_json::from_str(CASES).unwrap();
     let mut bad = Vec::new();
     let mut names = Vec::new();
@@ -89,7 +89,7 @@ fn the_original_finds_the_same() {
             bad.push(format!("{}\n   want {}\n   got  {}", case["name"], want["body"], got["body"]));
         }
     }
-    // More is a fault; fewer is progress that has to be noted here.
+    // A new mismatch is a regression. A fixed one must be removed from the list.
     let listed = DIFFERENT.map(|(name, _)| name);
     assert_eq!(names, listed, "{} of {} differ\n{}", bad.len(), cases.len(), bad.join("\n"));
 }

@@ -1,18 +1,17 @@
-//! Bytes in JSON: base64 with the standard alphabet. Trusts that texts are well formed; a foreign character ends one.
+//! Decodes standard base64 without validating it. An invalid character ends the input.
 
-/// How many bytes a text stands for.
+/// The decoded length in bytes.
 pub(crate) fn length(text: &str) -> usize {
     text.trim_end_matches('=').len() * 6 / 8
 }
 
-/// One byte, without reading those before it.
+/// Decodes one byte without decoding those before it.
 pub(crate) fn byte(text: &str, index: usize) -> Option<u8> {
     let group = index / 3 * 4;
     let end = text.len().min(group + 4);
     decode(text.get(group..end)?).get(index % 3).copied()
 }
 
-/// All bytes.
 pub(crate) fn decode(text: &str) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(text.len() / 4 * 3);
     let (mut bits, mut count) = (0u32, 0u8);
@@ -40,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_agree_with_the_whole() {
+    fn length_and_single_bytes_agree_with_a_full_decode() {
         for (text, bytes) in [("", ""), ("aA==", "h"), ("aGU=", "he"), ("aGVs", "hel"), ("aGVsbG8=", "hello")]
         {
             assert_eq!(decode(text), bytes.as_bytes());

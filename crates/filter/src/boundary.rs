@@ -1,4 +1,4 @@
-//! The filter itself: text in, verdicts out. Holds the parsed expression and refuses to keep anything between two items.
+//! The public [`Filter`] type and its limits. A filter keeps no state between items.
 
 use crate::error::{EvalError, ParseError};
 use crate::evaluate::Evaluation;
@@ -11,13 +11,13 @@ use std::collections::BTreeSet;
 /// The longest expression accepted, in bytes.
 pub const MAX_LENGTH: usize = 16 * 1024;
 
-/// How many parentheses and collection bodies may stand inside one another.
+/// Maximum nesting depth of parentheses and collection bodies.
 pub const MAX_DEPTH: usize = 64;
 
-/// How many patterns an expression may have; each costs time to compile before the first item is looked at.
+/// Maximum number of regular expressions, each of which is compiled up front.
 pub const MAX_PATTERNS: usize = 32;
 
-/// How many items the collections of an expression may ask for one datum, nested ones counted each time.
+/// Maximum number of collection items visited for one datum, including nested visits.
 pub const MAX_STEPS: usize = 1_000_000;
 
 /// A parsed filter expression.
@@ -43,7 +43,7 @@ fn gather_fields(expression: &Expression, fields: &mut BTreeSet<String>) {
 }
 
 impl Filter {
-    /// Reads an expression.
+    /// Parses an expression.
     ///
     /// # Errors
     /// The text breaks the grammar (message `line:column (offset): …`), is longer than [`MAX_LENGTH`] bytes or nested
@@ -54,21 +54,21 @@ impl Filter {
         Ok(Self { expression, fields })
     }
 
-    /// The first name of each selector: a verdict depends on no other field of a datum.
+    /// The top-level fields that the expression selects. Its result depends on no others.
     pub fn fields(&self) -> &BTreeSet<String> {
         &self.fields
     }
 
-    /// Decides about a datum of no declared type: objects are maps with any values, whole numbers are integers.
+    /// Evaluates the filter on untyped JSON: objects are maps, and whole numbers are integers.
     ///
     /// # Errors
-    /// A selector names nothing, or an operator or value does not suit the type found there, or collections take more than
-    /// [`MAX_STEPS`] steps.
+    /// A selector does not resolve, an operator or value does not suit the selected type, or evaluation exceeds
+    /// [`MAX_STEPS`].
     pub fn matches(&self, datum: &Value) -> Result<bool, EvalError> {
         self.matches_as(datum, &Shapes::default(), &Shape::Any)
     }
 
-    /// Decides about a datum whose declared type is `shape`; the structs it names are looked up in `shapes`.
+    /// Evaluates the filter on a datum of type `shape`, looking up structs in `shapes`.
     ///
     /// # Errors
     /// As [`Filter::matches`]; selectors naming a field the struct does not have fail too.

@@ -1,16 +1,16 @@
-//! A value's text as the type it is compared with, by Go's rules for numbers and booleans.
+//! Converts a literal to the type that it is compared with, by Go's rules for numbers and booleans.
 
 use crate::float;
 use gotext::quote;
 use thiserror::Error;
 
-/// Why a text is not of a type: which reading was tried, the quoted text, and what was wrong.
+/// A failed conversion: the Go function, the quoted input and the reason.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("strconv.{function}: parsing {text}: {}", if *out_of_range { "value out of range" } else { "invalid syntax" })]
 pub struct CoerceError {
     function: &'static str,
     text: String,
-    /// The text is a number of the kind, but too large.
+    /// The number is well formed but too large.
     pub out_of_range: bool,
 }
 
@@ -41,8 +41,8 @@ pub(crate) fn unsigned(text: &str) -> Result<u64, CoerceError> {
     magnitude(text).map_err(|out_of_range| error("ParseUint", text, out_of_range))
 }
 
-/// A whole number in any base Go writes, with `_` between digits; the error tells whether it was only too large. What
-/// follows the digit that makes it too large is not looked at.
+/// Parses an integer in any Go base, with `_` between digits. `Err(true)` means overflow; the rest of the input is then
+/// not checked.
 fn magnitude(text: &str) -> Result<u64, bool> {
     let mut lead = text.chars();
     let (radix, digits, prefixed) = match (lead.next(), lead.next().map(|c| c.to_ascii_lowercase())) {

@@ -1,4 +1,4 @@
-//! `any` and `all`: binding names to each item of a list or map and asking the inner expression.
+//! `any` and `all`: binds names to each item of a list or map and evaluates the inner expression.
 
 use crate::datum::{Datum, View};
 use crate::error::EvalError;
@@ -9,11 +9,11 @@ use gotext::quote;
 
 /// A name bound by a collection.
 pub(crate) enum Variable {
-    /// Stands for a place in the datum.
+    /// Bound to a path in the datum.
     Path(String, Vec<String>),
-    /// Stands for a map's key.
+    /// Bound to a map key.
     Key(String, String),
-    /// Stands for a list's index.
+    /// Bound to a list index.
     Index(String, usize),
 }
 
@@ -73,7 +73,7 @@ impl Evaluation<'_> {
     }
 }
 
-/// What tells an item from its neighbours.
+/// The key or index of an item.
 enum Item {
     Key(String),
     Index(usize),

@@ -5,7 +5,7 @@ use crate::operand::{selector, value};
 use crate::pattern::Pattern;
 use crate::syntax::{Match, Test};
 
-/// What a value is compared by, before the value is known.
+/// An operator whose value has not been parsed yet.
 #[derive(Clone, Copy)]
 enum Operator {
     Equal,
@@ -13,7 +13,7 @@ enum Operator {
     Matches,
 }
 
-/// A selector with its test, or a value sought in a selector.
+/// Parses `selector operator [value]` or `value in selector`.
 pub(crate) fn comparison(cursor: &mut Cursor<'_>) -> Option<Match> {
     cursor
         .attempt(|cursor| {

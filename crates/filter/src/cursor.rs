@@ -1,5 +1,4 @@
-//! Reading the text while remembering the furthest place reached and what was expected there, which is what a parse
-//! error reports. Knows no grammar.
+//! The parser's cursor. It tracks the furthest position reached and what was expected there, for error messages.
 
 use crate::boundary::{MAX_DEPTH, MAX_PATTERNS};
 use crate::error::ParseError;
@@ -74,19 +73,19 @@ impl<'a> Cursor<'a> {
         true
     }
 
-    /// Consumes as many characters of a class as there are; tells whether there was one.
+    /// Consumes a run of characters of a class. Returns true if there was at least one.
     pub(crate) fn class_run(&mut self, wanted: &'static str, belongs: impl Fn(char) -> bool) -> bool {
         let start = self.at;
         while self.class(wanted, &belongs) {}
         self.at > start
     }
 
-    /// Consumes white space; tells whether there was any.
+    /// Consumes whitespace. Returns true if there was any.
     pub(crate) fn space(&mut self) -> bool {
         self.class_run(SPACE, |c| matches!(c, ' ' | '\t' | '\r' | '\n'))
     }
 
-    /// Space, a word and, where asked, space again.
+    /// Consumes whitespace and `word`, then more whitespace if `then_space` is set.
     pub(crate) fn word(&mut self, word: &str, wanted: &'static str, then_space: bool) -> bool {
         self.space() && self.literal(word, wanted) && (!then_space || self.space())
     }
@@ -99,7 +98,7 @@ impl<'a> Cursor<'a> {
         ended
     }
 
-    /// Tries one alternative; when it does not match, the place is restored so that the next can be tried.
+    /// Tries one alternative, restoring the position if it does not match.
     pub(crate) fn attempt<T>(&mut self, rule: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
         let start = self.at;
         let found = rule(self);
@@ -121,7 +120,7 @@ impl<'a> Cursor<'a> {
         found
     }
 
-    /// Counts a pattern; past the limit it is not to be compiled.
+    /// Counts a pattern. `None` once the limit is exceeded, so that it is not compiled.
     pub(crate) fn pattern(&mut self) -> Option<()> {
         self.patterns += 1;
         if self.patterns > MAX_PATTERNS {
@@ -131,7 +130,7 @@ impl<'a> Cursor<'a> {
         Some(())
     }
 
-    /// Notes a mistake of a rule at `offset`. It stands even if another alternative matches later.
+    /// Records an error of `rule` at `offset`. The parse fails even if another alternative matches later.
     pub(crate) fn complain(&mut self, offset: usize, rule: &str, mistake: &str) {
         let error = format!("{}: rule \"{rule}\": {mistake}", self.place(offset));
         if !self.errors.contains(&error) {
@@ -139,7 +138,7 @@ impl<'a> Cursor<'a> {
         }
     }
 
-    /// The verdict over the whole text.
+    /// Returns the parsed value or the accumulated error.
     pub(crate) fn finish<T>(self, parsed: Option<T>) -> Result<T, ParseError> {
         if let Some(limit) = self.over {
             return Err(limit);

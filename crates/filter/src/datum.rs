@@ -1,4 +1,5 @@
-//! A JSON value seen through its declared type: pointers followed, nil told from empty. Never copies lists or maps.
+//! A JSON value viewed through its declared type, following pointers and distinguishing nil from empty. Lists and maps
+//! are never copied.
 
 use crate::base64;
 use crate::shape::{Shape, Shapes};
@@ -16,7 +17,7 @@ pub(crate) struct View<'a> {
     pub(crate) shape: &'a Shape,
 }
 
-/// What stands there once pointers are followed.
+/// A value after following pointers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Datum<'v> {
     /// A nil pointer or a nil value of any type.
@@ -27,9 +28,9 @@ pub(crate) enum Datum<'v> {
     Float32(f32),
     Float64(f64),
     Text(&'v str),
-    /// Bytes, with their number.
+    /// A byte slice, with its length.
     Bytes(usize),
-    /// A slice, with its length; nil has none.
+    /// A slice with its length, or `None` if it is nil.
     List(Option<usize>),
     Array(usize),
     Map(Option<usize>),
@@ -60,7 +61,7 @@ impl<'a> View<'a> {
         let mut shape = shape;
         while let Shape::Pointer(inner) = shape {
             if value.is_null() {
-                // A nil pointer has no type to go by any more.
+                // A nil pointer loses its declared type.
                 return Self { value: Cow::Borrowed(&NULL), shape: &ANY };
             }
             shape = inner;
@@ -111,7 +112,7 @@ impl<'a> View<'a> {
         self.value.as_str().map(base64::decode).unwrap_or_default()
     }
 
-    /// An item of a list that has it.
+    /// The list item at `index`.
     pub(crate) fn item(&self, index: usize) -> Option<View<'a>> {
         if *self.shape == Shape::Bytes {
             let byte = base64::byte(self.value.as_str()?, index)?;
@@ -125,7 +126,7 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The value of a map's key that it has.
+    /// The map value for `key`.
     pub(crate) fn entry(&self, key: &str) -> Option<View<'a>> {
         match &self.value {
             Cow::Borrowed(Value::Object(entries)) => {

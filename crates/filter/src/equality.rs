@@ -1,4 +1,4 @@
-//! What each operator means for each kind of datum. Refuses kinds an operator is not made for.
+//! The semantics of each operator for each kind of datum.
 
 use crate::coerce;
 use crate::datum::{Datum, View};
@@ -9,7 +9,7 @@ use gotext::quote;
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// Equality by the datum's type; nothing where the type has none.
+/// Compares by the datum's type. `None` if that type is not comparable.
 pub(crate) fn equal(datum: &Datum<'_>, raw: &str) -> Result<Option<bool>, coerce::CoerceError> {
     #[expect(clippy::float_cmp, reason = "the original compares floats exactly")]
     Ok(Some(match datum {
@@ -23,7 +23,7 @@ pub(crate) fn equal(datum: &Datum<'_>, raw: &str) -> Result<Option<bool>, coerce
     }))
 }
 
-/// `in` and `contains`: a part of a text, a key of a map, an item of a list.
+/// `in` and `contains`: tests for a substring, a map key or a list item.
 pub(crate) fn contains(view: &View<'_>, raw: &str, selector: &Selector) -> Result<bool, EvalError> {
     let length = match view.datum() {
         Datum::Text(text) => return Ok(text.contains(raw)),
@@ -34,7 +34,7 @@ pub(crate) fn contains(view: &View<'_>, raw: &str, selector: &Selector) -> Resul
     };
     let mixed = *view.item_shape() == Shape::Any;
     if !mixed {
-        // The value is read by the items' type even when there are none.
+        // The literal must convert to the item type even if the list is empty.
         let mut shape = view.item_shape();
         while let Shape::Pointer(inner) = shape {
             shape = inner;
@@ -67,7 +67,7 @@ pub(crate) fn empty(view: &View<'_>, selector: &Selector) -> Result<bool, EvalEr
     }
 }
 
-/// `is nil`; a value behind a pointer counts as itself.
+/// `is nil`, applied after following pointers.
 pub(crate) fn nil(view: &View<'_>, selector: &Selector) -> Result<bool, EvalError> {
     match view.datum() {
         Datum::Nil => Ok(true),

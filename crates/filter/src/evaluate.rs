@@ -1,4 +1,4 @@
-//! Deciding an expression over one datum: logic and comparisons. `any` and `all` are `collection`'s.
+//! Evaluates logic and comparisons on one datum. `any` and `all` are in `collection`.
 
 use crate::boundary::MAX_STEPS;
 use crate::collection::Variable;
@@ -51,13 +51,13 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Counts one item asked by a collection.
+    /// Counts one item visited by a collection.
     pub(crate) fn step(&mut self) -> Result<(), EvalError> {
         self.steps += 1;
         if self.steps > MAX_STEPS { Err(EvalError::TooManySteps) } else { Ok(()) }
     }
 
-    /// What a selector finds, bound names first.
+    /// Resolves a selector. Bound names take precedence over fields.
     pub(crate) fn find(&self, selector: &Selector) -> Result<Found<'a>, EvalError> {
         let mut path = Cow::Borrowed(&selector.path);
         for variable in self.variables.iter().rev() {

@@ -1,10 +1,10 @@
-//! Floats as Go writes them: decimal or hexadecimal, `_` between digits, `inf` and `nan` in letters of any size.
+//! Parses Go floats: decimal or hexadecimal, `_` between digits, and `inf` and `nan` in any case.
 
-/// Reads a float; nothing when it is none. One that is too large is infinite.
+/// Parses an `f64`. Overflow yields infinity.
 pub(crate) fn read(text: &str) -> Option<f64> {
     let text = without_underscores(text)?;
     match magnitude(&text) {
-        // A sign and "nan" do not go together.
+        // "nan" cannot have a sign.
         magnitude if magnitude.eq_ignore_ascii_case("nan") && magnitude != text => None,
         magnitude if magnitude.starts_with("0x") || magnitude.starts_with("0X") => {
             hexadecimal(&magnitude[2..]).map(|value| if text.starts_with('-') { -value } else { value })
@@ -13,7 +13,7 @@ pub(crate) fn read(text: &str) -> Option<f64> {
     }
 }
 
-/// The same with fewer digits. Reading a decimal twice would round it twice.
+/// Parses an `f32`. Converting a decimal through `f64` would round it twice.
 pub(crate) fn read_short(text: &str) -> Option<f32> {
     let value = read(text)?;
     let short = without_underscores(text).and_then(|text| text.parse().ok());
@@ -21,7 +21,7 @@ pub(crate) fn read_short(text: &str) -> Option<f32> {
     Some(short.unwrap_or(value as f32))
 }
 
-/// Tells a number that is too large from a written infinity.
+/// Distinguishes a literal infinity from an overflow.
 pub(crate) fn is_infinity(text: &str) -> bool {
     magnitude(text).starts_with(['i', 'I'])
 }
@@ -42,7 +42,7 @@ fn without_underscores(text: &str) -> Option<String> {
     all.then(|| text.replace('_', ""))
 }
 
-/// `1.8p-3`: sixteenths after the point, the exponent a power of two that must be there.
+/// Parses a hexadecimal float such as `1.8p-3`. The binary exponent is required.
 fn hexadecimal(text: &str) -> Option<f64> {
     let (digits, exponent) = text.split_once(['p', 'P'])?;
     let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
@@ -57,7 +57,7 @@ fn hexadecimal(text: &str) -> Option<f64> {
     if power.is_empty() || !power.bytes().all(|digit| digit.is_ascii_digit()) {
         return None;
     }
-    // Past these all numbers are zero or infinite.
+    // Beyond this exponent, every number is zero or infinite.
     let power = power.parse().unwrap_or(100_000).min(100_000);
     let power = if exponent.starts_with('-') { -power } else { power };
     let power = power - 4 * i32::try_from(fraction.len()).ok()?;

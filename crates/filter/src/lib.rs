@@ -1,9 +1,10 @@
-//! The filter language of list requests (go-bexpr's): one expression, decided item by item.
+//! The filter language of list requests, compatible with go-bexpr.
 //!
-//! A [`Filter`] is parsed once per request and asked once per item. Items are JSON values; a [`Shapes`] table says which
-//! declared types stand behind them, because selectors and comparisons go by declared types, not by what the JSON shows.
-//! It refuses expressions past [`MAX_LENGTH`], [`MAX_DEPTH`] or [`MAX_PATTERNS`], stops at [`MAX_STEPS`], and nothing in it panics on any expression or datum.
-//! It does not know HTTP: the prefixes and status codes around its error texts belong to the caller.
+//! A [`Filter`] is parsed once per request and evaluated once per item. Items are JSON values. A [`Shapes`] table gives
+//! their declared Go types, which determine how selectors and comparisons behave.
+//!
+//! Expressions are bounded by [`MAX_LENGTH`], [`MAX_DEPTH`], [`MAX_PATTERNS`] and [`MAX_STEPS`], and no input causes a
+//! panic. The caller adds HTTP statuses and message prefixes.
 
 mod base64;
 mod boundary;

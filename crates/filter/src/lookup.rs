@@ -1,4 +1,4 @@
-//! Following a selector's path through a datum. Decides nothing about what is found.
+//! Resolves a selector's path in a datum.
 
 use crate::coerce;
 use crate::datum::{Datum, View};
@@ -6,10 +6,10 @@ use crate::error::EvalError;
 use crate::shape::Shapes;
 use gotext::quote;
 
-/// Where a path leads.
+/// The result of resolving a path.
 pub(crate) enum Found<'a> {
     Value(View<'a>),
-    /// The last part is a key its map does not have, which is no error.
+    /// The last part is a missing map key, which is not an error.
     NotPresent,
 }
 
@@ -28,7 +28,7 @@ pub(crate) fn follow<'a>(
             })?,
             Datum::Map(_) => match current.entry(part) {
                 Some(next) => next,
-                // A missing key is forgiven below the top, at the path's end.
+                // A missing key is allowed at the end of a path, except at the top level.
                 None if at > 0 && at + 1 == path.len() => return Ok(Found::NotPresent),
                 None => return Err(failed(format!("couldn't find key {}", quote(part)))),
             },

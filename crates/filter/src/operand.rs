@@ -70,7 +70,7 @@ fn pointer(cursor: &mut Cursor<'_>) -> Option<Selector> {
         path.push(segment);
     }
     if path.is_empty() {
-        // An empty pointer is read as the one key of no characters.
+        // An empty pointer selects the empty key.
         path.push(String::new());
     }
     cursor.literal("\"", r#""\"""#).then_some(Selector { path, pointer: true })
@@ -93,8 +93,8 @@ fn pointer_character(c: char) -> bool {
     POINTER_LETTER.as_ref().is_some_and(|letter| letter.is_match(c.encode_utf8(&mut [0; 4])))
 }
 
-/// What a selector is compared with. A text that could be a selector is one, which for a JSON pointer means that its
-/// first `/` is lost: the original compares with the joined path as well.
+/// Parses a literal. As in go-bexpr, text that is a valid selector is parsed as one and its path is joined, so a JSON
+/// pointer loses its leading `/`.
 pub(crate) fn value(cursor: &mut Cursor<'_>) -> Option<String> {
     if let Some(found) = selector(cursor) {
         return Some(found.to_string());
@@ -142,7 +142,7 @@ fn string(cursor: &mut Cursor<'_>) -> Option<String> {
     let content = cursor.since(start + 1);
     let text = unquote(&content[..length], quote == '`');
     if text.is_none() {
-        // The rule itself matched; the mistake alone makes the parse fail.
+        // The rule matched, but the recorded error fails the parse.
         cursor.complain(start, "string", "invalid syntax");
     }
     Some(text.unwrap_or_default())

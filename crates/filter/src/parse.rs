@@ -1,7 +1,7 @@
-//! The grammar of expressions: or, and, not, grouping and collections. Comparisons are `comparison`'s.
+//! The grammar of expressions: or, and, not, grouping and collections. Comparisons are in `comparison`.
 //!
-//! Alternatives that start alike are tried with their common start read once, so parsing stays linear; what a failed
-//! parse reports is the same as if each had been tried from the beginning.
+//! A prefix shared by several alternatives is parsed once, which keeps parsing linear. Errors are the same as with full
+//! backtracking.
 
 use crate::boundary::MAX_LENGTH;
 use crate::comparison::comparison;
@@ -61,8 +61,8 @@ fn all_of(cursor: &mut Cursor<'_>) -> Option<Expression> {
     if parts.len() == 1 { parts.pop() } else { Some(Expression::And(parts)) }
 }
 
-/// Any number of `not`, which cancel in pairs. `not` may also be a selector or value, so when what follows the last one
-/// is no condition, the one before is tried as the start of one.
+/// Parses any number of `not`, which cancel in pairs. `not` may also be a selector or value, so the parser backs up by
+/// one `not` if no condition follows.
 fn negation(cursor: &mut Cursor<'_>) -> Option<Expression> {
     let mut starts = vec![cursor.at];
     while cursor

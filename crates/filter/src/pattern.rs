@@ -1,4 +1,4 @@
-//! Patterns of `matches`: compiled once, their mistakes told only when an item is asked.
+//! The regular expressions of `matches`. They are compiled once, but errors are reported only on evaluation.
 
 use gotext::regexp::bytes::Regex;
 

@@ -5,25 +5,21 @@ use std::collections::BTreeMap;
 use std::fmt;
 use thiserror::Error;
 
-/// The deepest type text accepted, in wrappers around the innermost name.
+/// Maximum number of nested pointers, slices and maps in a type.
 const MAX_WRAPPERS: usize = 32;
 
 /// A declared type.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Shape {
-    /// `any`: the value's own type counts.
+    /// `any`: the type is taken from the value.
     Any,
-    /// `bool`.
     Bool,
-    /// `string`.
     String,
     /// A signed integer; carries its name (`int`, `int64`, `time.Duration`).
     Int(&'static str),
     /// An unsigned integer; carries its name.
     Uint(&'static str),
-    /// `float32`.
     Float32,
-    /// `float64`.
     Float64,
     /// `[]byte`, base64 text in JSON.
     Bytes,
@@ -39,7 +35,7 @@ pub enum Shape {
     Map(Box<Shape>),
 }
 
-/// Why a type text was refused.
+/// An invalid Go type.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("{0:?} is not a type")]
 pub struct ShapeError(String);
@@ -48,10 +44,10 @@ const SIGNED: [&str; 6] = ["int", "int8", "int16", "int32", "int64", "time.Durat
 const UNSIGNED: [&str; 5] = ["uint", "uint8", "uint16", "uint32", "uint64"];
 
 impl Shape {
-    /// Reads a type text. A name that is no basic type is a struct's.
+    /// Parses a Go type. A name that is not a basic type refers to a struct.
     ///
     /// # Errors
-    /// The text is empty, has a bracket without its partner, keys that are not strings, or more than 32 wrappers.
+    /// The text is empty, has an unmatched bracket, has non-string map keys, or nests more than 32 levels.
     pub fn parse(text: &str) -> Result<Self, ShapeError> {
         Self::unwrap_text(text, 0).ok_or_else(|| ShapeError(text.to_owned()))
     }
@@ -140,7 +136,7 @@ impl Shapes {
     /// Adds fields to the struct `name`, each written `("Field", "type")`.
     ///
     /// # Errors
-    /// A type text cannot be read; fields before it are kept.
+    /// A type is invalid. The fields before it are kept.
     pub fn define(&mut self, name: &str, fields: &[(&str, &str)]) -> Result<(), ShapeError> {
         fields.iter().try_for_each(|(field, text)| self.define_renamed(name, field, field, text))
     }
@@ -148,7 +144,7 @@ impl Shapes {
     /// Adds one field that selectors call `field` and the JSON calls `wire`.
     ///
     /// # Errors
-    /// The type text cannot be read.
+    /// The type is invalid.
     pub fn define_renamed(
         &mut self,
         name: &str,

@@ -1,4 +1,4 @@
-//! What an expression is after parsing. Pure data; deciding is `evaluate`'s.
+//! The syntax tree of an expression.
 
 use crate::pattern::Pattern;
 use std::fmt;
@@ -13,7 +13,7 @@ pub(crate) enum Expression {
     Collection(Box<Collection>),
 }
 
-/// One comparison of what a selector finds.
+/// One comparison.
 #[derive(Debug, Clone)]
 pub(crate) struct Match {
     pub(crate) selector: Selector,
@@ -32,7 +32,7 @@ pub(crate) enum Test {
     IsNil,
 }
 
-/// Where in the datum to look.
+/// A path into the datum.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Selector {
     pub(crate) path: Vec<String>,

@@ -1,6 +1,6 @@
-//! Go's quoted strings, read. Bytes that are not UTF-8 become replacement characters.
+//! Unquotes Go string literals. Invalid UTF-8 becomes replacement characters.
 
-/// The text between the quotes of a Go string literal; nothing when it is not one.
+/// Decodes the content between a literal's quotes. `None` if it is invalid.
 pub(crate) fn unquote(content: &str, raw: bool) -> Option<String> {
     if raw {
         return Some(content.replace('\r', ""));

@@ -1,4 +1,4 @@
-//! No expression, however broken or large, does more than fail.
+//! Malformed and oversized expressions must fail cleanly, without a panic.
 
 use filter::{EvalError, Filter, MAX_DEPTH, MAX_LENGTH, ParseError, Shape, Shapes};
 use serde_json::{Value, json};

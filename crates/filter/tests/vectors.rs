@@ -1,4 +1,4 @@
-//! Every recorded answer of the original library, over the data and declared types recorded with them.
+//! Replays results recorded from go-bexpr, with their data and declared types.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use filter::{Filter, Shape, Shapes};
@@ -6,7 +6,7 @@ use serde_json::Value;
 
 const VECTORS: &str = include_str!("../../../tests/vectors/filter.json");
 
-/// The types of the recorded structs. `alias` and the unnameable fields are written in words there.
+/// The types of the recorded structs. The recording describes `alias` and unselectable fields in prose.
 fn shapes(vectors: &Value) -> Shapes {
     let mut shapes = Shapes::default();
     for (name, fields) in vectors["structs"].as_object().unwrap() {
@@ -25,7 +25,7 @@ fn shapes(vectors: &Value) -> Shapes {
 }
 
 #[test]
-fn every_recorded_answer_is_given() {
+fn results_match_go_bexpr() {
     let vectors: Value = serde_json::from_str(VECTORS).unwrap();
     let shapes = shapes(&vectors);
     let cases = vectors["cases"].as_array().unwrap();

@@ -1,4 +1,4 @@
-//! An allocation: one copy of a group on one node, as the servers want it and as the client agent reports it.
+//! An allocation: one instance of a task group on one node, with its desired and its reported state.
 
 pub mod task_state;
 
@@ -16,39 +16,36 @@ use crate::resources::AllocatedResources;
 use crate::service_registration::ServiceRegistration;
 
 named!(
-    /// What the servers want of an allocation.
     DesiredStatus {
-        /// Run.
         #[default]
         Run = "run",
-        /// Stop.
         Stop = "stop",
-        /// Stop for more important work.
+        /// Preempted by higher-priority work.
         Evict = "evict",
     }
 );
 
 named!(
-    /// What the client agent says of an allocation.
+    /// An allocation's status as its client agent reports it.
     ClientStatus {
         /// Not started yet.
         #[default]
         Pending = "pending",
         /// At least one task runs.
         Running = "running",
-        /// All tasks ended well, or it was stopped.
+        /// All tasks succeeded, or the allocation was stopped.
         Complete = "complete",
-        /// A task failed for good.
+        /// A task failed and will not be restarted.
         Failed = "failed",
         /// Its node is down.
         Lost = "lost",
-        /// Its node is silent, but may come back.
+        /// Its node is disconnected but may come back.
         Unknown = "unknown",
     }
 );
 
 impl ClientStatus {
-    /// True when nothing of it will run again.
+    /// True if no task will run again.
     pub fn terminal(self) -> bool {
         matches!(self, ClientStatus::Complete | ClientStatus::Failed | ClientStatus::Lost)
     }
@@ -60,43 +57,37 @@ impl ClientStatus {
 pub struct DeploymentHealth {
     /// `None` until the client agent has decided.
     pub healthy: Option<bool>,
-    /// When it decided, ns since 1970.
+    /// When health was decided, ns since 1970.
     pub timestamp_ns: i64,
-    /// Placed as a canary.
     pub canary: bool,
-    /// Index of the last change.
     pub modify_index: u64,
 }
 
-/// What was asked of an allocation beyond its job: the scheduler and the client agent act on it. `None` where nothing was
-/// ever said.
+/// Requests to the scheduler and the client agent about one allocation. A field is `None` if it was never set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct DesiredTransition {
-    /// Move it: stop it and place another.
+    /// Stop the allocation and place a replacement.
     pub migrate: Option<bool>,
-    /// Place another one in its stead, elsewhere if possible.
+    /// Place a replacement, on another node if possible.
     pub reschedule: Option<bool>,
-    /// Place another one whatever the reschedule policy says.
+    /// Place a replacement regardless of the reschedule policy.
     pub force_reschedule: Option<bool>,
-    /// Stop it without its `shutdown_delay`.
     pub no_shutdown_delay: Option<bool>,
-    /// Move it, but place no other.
+    /// Migrate without placing a replacement.
     pub migrate_disable_placement: Option<bool>,
 }
 
 impl DesiredTransition {
-    /// True when it is to be stopped and placed anew.
     pub fn should_migrate(&self) -> bool {
         self.migrate == Some(true)
     }
 
-    /// True when it stops without its `shutdown_delay`.
     pub fn skips_shutdown_delay(&self) -> bool {
         self.no_shutdown_delay == Some(true)
     }
 
-    /// Adds what `newer` says; what it leaves open stays as it was.
+    /// Overwrites the fields that are set in `newer`.
     pub fn merge(&mut self, newer: &DesiredTransition) {
         self.migrate = newer.migrate.or(self.migrate);
         self.reschedule = newer.reschedule.or(self.reschedule);
@@ -114,97 +105,72 @@ pub struct RescheduleEvent {
     pub time_ns: i64,
     /// The allocation that failed.
     pub previous_alloc: AllocId,
-    /// Node that it was on.
     pub previous_node: NodeId,
     /// How long its replacement waited, ns.
     pub delay_ns: i64,
 }
 
-/// A change of a client status that the servers made themselves.
+/// A client status change made by the servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct StatusChange {
-    /// What it became.
     pub status: ClientStatus,
-    /// When, ns since 1970.
+    /// Nanoseconds since 1970.
     pub time_ns: i64,
 }
 
-/// One copy of a group on one node.
+/// One instance of a task group on one node.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Allocation {
-    /// Its id.
     pub id: AllocId,
     /// Evaluation that placed it.
     pub eval_id: EvalId,
     /// `job.group[index]`.
     pub name: String,
-    /// Node that it is on.
     pub node_id: NodeId,
-    /// Name of that node.
     pub node_name: String,
-    /// Namespace of its job.
     pub namespace: String,
-    /// Its job.
     pub job_id: String,
-    /// `create_index` of the job's incarnation: with the version it names the specification.
+    /// The job's `create_index`, which distinguishes it from a purged job of the same id.
     pub job_create_index: u64,
-    /// Version of the job.
     pub job_version: u64,
-    /// The job's version itself. Shared by all of its allocations; not encoded, the tables attach it again.
+    /// The job version, shared by all its allocations. It is not encoded; loading the state reattaches it.
     #[serde(skip)]
     pub job: Arc<Job>,
-    /// Its group.
     pub task_group: String,
-    /// What it was given.
     pub resources: AllocatedResources,
-    /// What the servers want.
     pub desired_status: DesiredStatus,
-    /// Why.
     pub desired_description: String,
-    /// What was asked of it.
     pub desired_transition: DesiredTransition,
-    /// What the client agent says.
     pub client_status: ClientStatus,
-    /// Why.
     pub client_description: String,
-    /// State of each task.
     pub task_states: BTreeMap<String, TaskState>,
-    /// Deployment that it belongs to.
     pub deployment_id: DeploymentId,
-    /// Its health in that deployment.
     pub deployment_status: Option<DeploymentHealth>,
-    /// The allocation that it replaces.
+    /// The allocation that this one replaces.
     pub previous_allocation: AllocId,
-    /// The allocation that replaces it.
+    /// The allocation that replaces this one.
     pub next_allocation: AllocId,
-    /// Evaluation that will look after its failure.
+    /// The delayed evaluation that will replace this allocation.
     pub follow_up_eval: EvalId,
-    /// Failures that it stands at the end of, the oldest first: see [`RescheduleEvent`].
+    /// The reschedule history, oldest first.
     pub reschedule_events: Vec<RescheduleEvent>,
-    /// Allocations that made way for it.
     pub preempted_allocations: Vec<AllocId>,
-    /// The allocation that it made way for.
     pub preempted_by: AllocId,
-    /// When the servers last saw its client status change to or from `unknown`, the newest last.
+    /// Changes of the client status to or from `unknown`, oldest first.
     pub status_changes: Vec<StatusChange>,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
-    /// Index of the last change by the servers; the client agent acts on this one.
+    /// Index of the last change by the servers. The client agent acts when this changes.
     pub alloc_modify_index: u64,
-    /// Time of its creation, ns since 1970.
     pub create_time_ns: i64,
-    /// Time of its last change, ns since 1970.
     pub modify_time_ns: i64,
     /// W3C traceparent of the request that caused it; empty when nothing is traced.
     pub trace: String,
 }
 
 impl Allocation {
-    /// Key of its job.
     pub fn job_key(&self) -> JobKey {
         JobKey::new(&self.namespace, &self.job_id)
     }
@@ -214,12 +180,12 @@ impl Allocation {
         self.job.group(&self.task_group)
     }
 
-    /// True when the servers want it gone or the client agent says it has ended.
+    /// True if the servers have stopped the allocation or the client agent reports that it has ended.
     pub fn terminal(&self) -> bool {
         self.desired_status != DesiredStatus::Run || self.client_status.terminal()
     }
 
-    /// True while it takes up room on its node: until the client agent says that it has ended.
+    /// True while the allocation uses its node's resources, which is until its client status is terminal.
     pub fn occupies(&self) -> bool {
         !self.client_status.terminal()
     }
@@ -236,25 +202,21 @@ pub fn alloc_name(job_id: &str, group: &str, index: u64) -> String {
     format!("{job_id}.{group}[{index}]")
 }
 
-/// What a client agent reports of an allocation.
+/// A client agent's status report for an allocation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AllocUpdate {
-    /// The allocation.
     pub id: AllocId,
-    /// Its status.
     pub client_status: ClientStatus,
-    /// Why.
     pub client_description: String,
-    /// State of each task.
     pub task_states: BTreeMap<String, TaskState>,
     /// Health in its deployment, once decided.
     pub healthy: Option<bool>,
-    /// The deployment that this is about: an allocation may have gone over to another meanwhile.
+    /// The deployment that `healthy` refers to. The allocation may since have moved to another.
     pub deployment_id: DeploymentId,
-    /// When that was decided, ns since 1970.
+    /// When health was decided, ns since 1970.
     pub health_timestamp_ns: i64,
-    /// Every service that it stands for now; `None` leaves them as they were.
+    /// All current service registrations; `None` leaves them unchanged.
     pub services: Option<Vec<ServiceRegistration>>,
     /// Time of the report, ns since 1970.
     pub modify_time_ns: i64,

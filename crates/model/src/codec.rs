@@ -1,9 +1,9 @@
-//! The one encoding of nouns and commands: MessagePack with named fields.
+//! The encoding of model types and commands: MessagePack with named fields. The log, the tables, snapshots and the
+//! agent protocol all use it (`docs/design/storage.md`).
 //!
-//! Field names are the tags: once shipped they are frozen, a new field comes with a default, and an old
-//! reader passes over names that it does not know. Fields that say nothing are left out (`docs/adr/0007`), so
-//! every struct has `#[serde(default)]`, and its `Default` is false, 0, empty and `None` throughout. `docs/adr/0001` says why this lives in the leaf: log,
-//! tables, snapshots and the agents' protocol all carry the same bytes.
+//! Field names are frozen once released. A new field needs a default, and old readers skip unknown names. Default
+//! values are omitted, so every struct has `#[serde(default)]`, and its `Default` must be false, 0, empty or `None`
+//! throughout.
 
 mod blank;
 mod reader;
@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
 
-/// Bytes that are no encoding of what was asked for.
+/// The bytes are not a valid encoding of the expected type.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot decode {what}: {source}")]
 pub struct CodecError {
@@ -24,12 +24,11 @@ pub struct CodecError {
     source: token::ReadError,
 }
 
-/// SHA-256 of an encoding: equal nouns have equal ones.
+/// SHA-256. Equal values have equal encodings, and therefore equal digests.
 pub fn digest(bytes: &[u8]) -> [u8; 32] {
     Sha256::digest(bytes).into()
 }
 
-/// Encodes a noun or command.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(256);
     value

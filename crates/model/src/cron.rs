@@ -1,8 +1,8 @@
-//! When a clock strikes: cron texts as hashicorp/cronexpr reads them, and time zones.
+//! Cron expressions, compatible with hashicorp/cronexpr, and time zones.
 //!
-//! Five fields are minute, hour, day of the month, month, day of the week; a sixth is the **year**; with seven the first
-//! is the second. Days of the month and of the week that are both given are alternatives. An hour that a zone skips is
-//! skipped, an hour that comes twice strikes twice. Years are 1970 to 2099.
+//! Five fields are minute, hour, day of month, month and day of week. A sixth is the **year**. With seven, the first is
+//! the second. If both day fields are restricted, either may match. An hour that a zone skips never fires, and a
+//! repeated hour fires twice. Years range from 1970 to 2099.
 
 mod field;
 mod text;
@@ -16,7 +16,7 @@ use field::Entry;
 pub use text::CronError;
 pub use zone::{UnknownZone, Zone};
 
-/// A cron text, understood.
+/// A parsed cron expression.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cron {
     seconds: BTreeSet<i16>,
@@ -29,7 +29,7 @@ pub struct Cron {
 }
 
 impl Cron {
-    /// The first local time at or after `from` that it names; `None` when there is none before 2100.
+    /// The first matching local time at or after `from`; `None` if there is none before 2100.
     fn at_or_after(&self, from: DateTime) -> Option<DateTime> {
         let first = self.time_at_or_after(Time::midnight())?;
         let date = self.day_at_or_after(from.date())?;
@@ -74,7 +74,7 @@ impl Cron {
         None
     }
 
-    /// A field of days that leaves all open says nothing where the other one does not.
+    /// True if the date matches. A wildcard day field is ignored when the other one is restricted.
     fn names_day(&self, date: Date) -> bool {
         let open = |entries: &[Entry]| entries.contains(&Entry::Every);
         let of_month = || self.days.iter().any(|entry| names_day_of_month(*entry, date));
@@ -110,7 +110,7 @@ fn names_weekday(entry: Entry, date: Date) -> bool {
     }
 }
 
-/// The working day that is nearest to a day of the same month, and in it.
+/// The working day nearest to `day`, within the same month.
 fn nearest_weekday(date: Date, day: i8) -> Option<Date> {
     let wanted = date.with().day(day).build().ok()?;
     let shift = match wanted.weekday() {
@@ -123,7 +123,7 @@ fn nearest_weekday(date: Date, day: i8) -> Option<Date> {
     date.with().day(day + shift).build().ok()
 }
 
-/// Parts of dates and times are small; a larger one is none.
+/// Narrows a date or time component. An out-of-range value stays invalid.
 fn narrow(part: i16) -> i8 {
     i8::try_from(part).unwrap_or(i8::MAX)
 }

@@ -20,27 +20,16 @@ const LARGEST: u64 = 1 << 63;
 pub enum GoDurationError {
     /// Not of the form `[sign] number unit …`, or too large for 64 bits of nanoseconds.
     #[error("time: invalid duration {}", quote(.text))]
-    Invalid {
-        /// The whole text that was given.
-        text: String,
-    },
-    /// A number without a unit behind it.
+    Invalid { text: String },
+    /// A number without a unit.
     #[error("time: missing unit in duration {}", quote(.text))]
-    MissingUnit {
-        /// The whole text that was given.
-        text: String,
-    },
+    MissingUnit { text: String },
     /// A unit other than `ns us µs ms s m h`.
     #[error("time: unknown unit {} in duration {}", quote(.unit), quote(.text))]
-    UnknownUnit {
-        /// The unit as it was written.
-        unit: String,
-        /// The whole text that was given.
-        text: String,
-    },
+    UnknownUnit { unit: String, text: String },
 }
 
-/// Read a duration such as `1h2m`, `+1.5s`, `-300ms` or `0`; the result is in nanoseconds.
+/// Parses a duration such as `1h2m`, `+1.5s`, `-300ms` or `0` into nanoseconds.
 pub fn parse(text: &str) -> Result<i64, GoDurationError> {
     let invalid = || GoDurationError::Invalid { text: text.to_owned() };
     let (negative, mut rest) = match text.as_bytes().first() {
@@ -133,7 +122,7 @@ fn fraction_ns(digits: &str, scale: u64) -> u64 {
     (value as f64 * (scale as f64 / divisor)) as u64
 }
 
-/// Write nanoseconds as Go prints them: `1h30m0s`, `1.5s`, `10µs`, `0s`.
+/// Formats nanoseconds as Go prints them: `1h30m0s`, `1.5s`, `10µs`, `0s`.
 pub fn format(ns: i64) -> String {
     let magnitude = ns.unsigned_abs();
     let body = match magnitude {
@@ -227,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_go_refuses_with_its_words() {
+    fn invalid_durations_get_gos_errors() {
         let table: &[(&str, &str)] = &[
             ("", r#"time: invalid duration """#),
             ("1", r#"time: missing unit in duration "1""#),

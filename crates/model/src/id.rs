@@ -11,11 +11,10 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-/// A text that is not a UUID where an id was expected.
+/// An id that is not a UUID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{text}` is not a UUID")]
 pub struct InvalidId {
-    /// What was given.
     pub text: String,
 }
 
@@ -26,10 +25,9 @@ macro_rules! uuid_id {
         pub struct $name(pub Uuid);
 
         impl $name {
-            /// The id that stands for "none"; it is shown as the empty text.
+            /// The id that means "none". The API shows it as an empty string.
             pub const NIL: $name = $name(Uuid::nil());
 
-            /// True for [`Self::NIL`].
             pub fn is_nil(&self) -> bool {
                 self.0.is_nil()
             }
@@ -72,28 +70,28 @@ macro_rules! uuid_id {
 }
 
 uuid_id!(
-    /// Names an evaluation.
+    /// Identifies an evaluation.
     EvalId
 );
 uuid_id!(
-    /// Names an allocation.
+    /// Identifies an allocation.
     AllocId
 );
 uuid_id!(
-    /// Names a client node.
+    /// Identifies a client node.
     NodeId
 );
 uuid_id!(
-    /// Names a deployment.
+    /// Identifies a deployment.
     DeploymentId
 );
 uuid_id!(
-    /// Names one hold of a variable's lock.
+    /// Identifies one acquisition of a variable's lock.
     LockId
 );
 
-/// Sixteen random bytes, minted with a command, for ids whose number only the receiver knows: apply and the
-/// scheduler draw from it, so that every replica draws the same.
+/// Sixteen random bytes from which `apply` and the scheduler derive any number of ids. A command carries its seed, so
+/// every replica derives the same ids.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Seed(pub Uuid);
@@ -116,23 +114,23 @@ impl Seed {
 /// The namespace that exists without being created.
 pub const DEFAULT_NAMESPACE: &str = "default";
 
-/// A job's name in the cluster: namespace and id, ordered as lists show them.
+/// A job's namespace and id, ordered as in lists.
 ///
-/// One text with NUL between the two, which neither may hold: the names of jobs are compared and copied more often than
-/// anything else in the state.
+/// Stored as one string with a NUL separator, which neither part may contain, because job keys are the most often
+/// compared and copied values in the state.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(from = "NamedParts", into = "NamedParts")]
 pub struct JobKey(Name);
 
-/// A short name lies where it is used: to search a tree of a hundred thousand for it reads no memory but the tree's, and a
-/// copied node of the tree counts up none of the names in it.
+/// Short keys are stored inline, so searching a large tree follows no extra pointers and copying a tree node updates no
+/// reference counts for them.
 #[derive(Clone)]
 enum Name {
     Short(ArrayString<40>),
     Long(Arc<str>),
 }
 
-/// How a name is written down.
+/// The serialized form of a [`JobKey`].
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 struct NamedParts {
@@ -141,14 +139,12 @@ struct NamedParts {
 }
 
 impl JobKey {
-    /// A key out of its two parts.
     pub fn new(namespace: &str, id: &str) -> Self {
         let mut short = ArrayString::new();
         let fits = [namespace, "\0", id].into_iter().all(|part| short.try_push_str(part).is_ok());
         JobKey(if fits { Name::Short(short) } else { Name::Long([namespace, "\0", id].concat().into()) })
     }
 
-    /// Namespace of the job.
     pub fn namespace(&self) -> &str {
         self.parts().0
     }
@@ -158,7 +154,7 @@ impl JobKey {
         self.parts().1
     }
 
-    /// Both, with NUL between them.
+    /// Namespace and id, separated by NUL.
     pub fn text(&self) -> &str {
         match &self.0 {
             Name::Short(text) => text,
@@ -198,7 +194,7 @@ impl PartialOrd for JobKey {
 }
 
 impl Ord for JobKey {
-    // NUL comes before every character: a namespace that another one begins with comes first, as it would by itself.
+    // NUL sorts before every other character, so this equals comparing namespace first, then id.
     fn cmp(&self, other: &Self) -> Ordering {
         self.text().cmp(other.text())
     }

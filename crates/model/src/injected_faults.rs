@@ -1,49 +1,48 @@
-//! Bugs on purpose, with which the fault suites show that they would find them.
+//! Deliberate bugs, used to prove that the fault suites detect them.
 //!
-//! Without the feature `planted` every question is answered `false` at compile time and nothing of this is left in the
-//! program. With it, one build holds them all and [`plant`] chooses one at run time.
+//! Without the `planted` feature, [`is_active`] is false at compile time and the bugs are compiled out. With it, one
+//! build contains them all and [`plant`] selects one at run time.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-/// A bug that may be planted: what it breaks, and which promise a suite then has to miss.
+/// A bug that can be injected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Bug {
-    /// The log calls back before fdatasync (P1).
+    /// The log acknowledges an entry before fdatasync, so acknowledged writes can be lost.
     AcknowledgeBeforeSync = 1,
-    /// A leader takes an entry for committed that one follower has on disk, and nobody else (P1).
+    /// The leader commits an entry that only one follower has on disk, so acknowledged writes can be lost.
     CommitBeforeSync,
-    /// A vote is answered before it is durable: two leaders of one term (P1, P10).
+    /// A vote is sent before it is durable, which allows two leaders in one term.
     VoteBeforeSync,
-    /// A start takes a record whose checksum is wrong (P8).
+    /// Startup accepts a log record with a bad checksum.
     DamagedRecordAccepted,
-    /// The table store keeps its applied position in another batch than the rows (P7, P10).
+    /// The table store writes its applied position and its rows in separate batches, so replicas can diverge.
     AppliedOutsideBatch,
-    /// A blocking query is not woken by its table (P5).
+    /// A table change fails to wake a blocking query.
     LostWakeUp,
-    /// Apply takes a plan's word that it fits (P3).
+    /// `apply` does not recheck that a plan fits, so nodes can be overcommitted.
     PlanOnOldSnapshot,
-    /// Apply takes commands of a tenure that has ended (P3, P10).
+    /// `apply` accepts commands of an earlier tenure.
     OldTenureAccepted,
-    /// An evaluation that nobody acknowledged in time is not delivered again (P2).
+    /// An evaluation that is not acknowledged in time is never redelivered.
     EvaluationForgotten,
-    /// `EnforceIndex` is compared with the snapshot that the request saw, not in apply (P4).
+    /// `EnforceIndex` is checked against the request's snapshot instead of in `apply`, so two writers can both win.
     EnforceIndexEarly,
-    /// A read that should be consistent is answered from local state (P1, P9).
+    /// A linearizable read is answered from local state, which may be stale.
     ReadWithoutBarrier,
-    /// A leader's read point leaves out what it has told its followers to be committed and has not applied itself (P1).
+    /// The leader's read index omits entries that it has announced as committed but not yet applied.
     ReadBehindFollowers,
-    /// A snapshot leaves out one of its sections (P1, P10).
+    /// A snapshot omits one of its sections.
     SnapshotSectionDropped,
-    /// A client agent that restarts starts its tasks again (P6).
+    /// A restarted client agent starts its tasks a second time.
     DoubleStart,
-    /// A client agent acts on a set of allocations that is older than the last one (P6).
+    /// A client agent acts on a desired set that is older than the last one.
     OlderSetAccepted,
 }
 
 impl Bug {
-    /// Every bug, in the order of the list.
     pub const ALL: [Bug; 15] = [
         Bug::AcknowledgeBeforeSync,
         Bug::CommitBeforeSync,
@@ -68,7 +67,7 @@ impl Bug {
     }
 }
 
-/// Its name in words with hyphens: `acknowledge-before-sync`.
+/// The name in kebab case: `acknowledge-before-sync`.
 impl fmt::Display for Bug {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = format!("{self:?}");
@@ -84,20 +83,20 @@ impl fmt::Display for Bug {
 
 static CHOSEN: AtomicU8 = AtomicU8::new(0);
 
-/// Plants `bug` in this process, and only that one; `None` takes it out again. `false` where this build holds no bugs.
+/// Makes `bug` the only active bug in this process; `None` deactivates it. Returns false without the `planted` feature.
 #[must_use]
 pub fn plant(bug: Option<Bug>) -> bool {
     CHOSEN.store(bug.map_or(0, |bug| bug as u8), Ordering::SeqCst);
     cfg!(feature = "planted")
 }
 
-/// Plants the bug of that name. `false` where there is none, or where this build holds no bugs.
+/// Like [`plant`], by name. Also returns false for an unknown name.
 #[must_use]
 pub fn plant_named(name: &str) -> bool {
     Bug::named(name).is_some_and(|bug| plant(Some(bug)))
 }
 
-/// Whether `bug` is planted here: never, without the feature.
+/// Always false without the `planted` feature.
 #[inline]
 pub fn is_active(bug: Bug) -> bool {
     cfg!(feature = "planted") && CHOSEN.load(Ordering::Relaxed) == bug as u8

@@ -1,4 +1,4 @@
-//! A job: what somebody wants to run. Mirrors the Jobs API page (`../shared` editions A to E).
+//! A job: the specification of a workload, as in Nomad's jobs API.
 
 pub mod action;
 pub mod admission;
@@ -65,16 +65,16 @@ pub enum JobType {
     Service,
     /// Runs until it succeeds.
     Batch,
-    /// One on every fitting node.
+    /// Runs on every feasible node.
     System,
-    /// Once on every fitting node.
+    /// Runs to completion on every feasible node.
     Sysbatch,
-    /// Whatever else was sent; validation refuses it.
+    /// An unknown type, which validation rejects.
     Other(String),
 }
 
 impl JobType {
-    /// As clients spell it.
+    /// The name in the API.
     pub fn as_str(&self) -> &str {
         match self {
             JobType::Service => "service",
@@ -104,7 +104,6 @@ impl fmt::Display for JobType {
     }
 }
 
-/// What a job as a whole is doing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 pub enum JobStatus {
     /// Nothing has been placed yet.
@@ -112,12 +111,12 @@ pub enum JobStatus {
     Pending,
     /// An allocation is not terminal, or a deployment is active.
     Running,
-    /// Stopped, or everything that it wanted has ended.
+    /// Stopped, or all its work has ended.
     Dead,
 }
 
 impl JobStatus {
-    /// As clients spell it.
+    /// The name in the API.
     pub fn as_str(self) -> &'static str {
         match self {
             JobStatus::Pending => "pending",
@@ -131,15 +130,11 @@ impl JobStatus {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Job {
-    /// Namespace that the job lives in.
     pub namespace: String,
-    /// Id within the namespace.
     pub id: String,
-    /// Name for people; the id unless given.
+    /// Display name; defaults to the id.
     pub name: String,
-    /// Region of the cluster.
     pub region: String,
-    /// How it is scheduled.
     pub kind: JobType,
     /// 1 (lowest) to 100.
     pub priority: i64,
@@ -147,47 +142,36 @@ pub struct Job {
     pub all_at_once: bool,
     /// Datacenters it may run in; globs allowed.
     pub datacenters: Vec<String>,
-    /// Node pool it runs in.
     pub node_pool: String,
-    /// Constraints on every group.
     pub constraints: List<Constraint>,
-    /// Preferences of every group.
     pub affinities: List<Affinity>,
-    /// Spreads of every group.
     pub spreads: List<Spread>,
-    /// Launches children by a clock.
     pub periodic: Option<PeriodicConfig>,
-    /// Launches children on request.
     pub parameterized_job: Option<ParameterizedJob>,
-    /// The job that launched this one; empty for one that was registered.
+    /// The periodic or parameterized job that launched this one, or empty.
     pub parent_id: String,
     /// True for a child of a parameterized job.
     pub dispatched: bool,
-    /// Makes a repeated dispatch the same child.
+    /// Dispatches with the same token yield the same child.
     pub dispatch_idempotency_token: String,
-    /// What the dispatch sent.
+    /// The payload of the dispatch.
     pub payload: Blob,
-    /// Namespace of Consul, for old clients.
+    /// Kept for old clients.
     pub consul_namespace: String,
-    /// Namespace of Vault, for old clients.
+    /// Kept for old clients.
     pub vault_namespace: String,
-    /// What user interfaces show beside it.
     pub ui: Option<JobUi>,
-    /// Name of this version.
     pub version_tag: Option<VersionTag>,
-    /// Its groups, in the order given.
     pub task_groups: Vec<TaskGroup>,
-    /// What stays of the update block at job level: stagger and `max_parallel`.
+    /// Only `stagger` and `max_parallel` apply at job level.
     pub update: UpdateStrategy,
-    /// Free metadata.
     pub meta: BTreeMap<String, String>,
-    /// Id of the ACL token's accessor that registered it.
+    /// Accessor id of the ACL token that registered the job.
     pub nomad_token_id: String,
-    /// True once somebody stopped it.
+    /// True if the job has been stopped.
     pub stop: bool,
     /// Computed status.
     pub status: JobStatus,
-    /// Why it has that status.
     pub status_description: String,
     /// True once a deployment of this version succeeded.
     pub stable: bool,
@@ -195,7 +179,8 @@ pub struct Job {
     pub version: u64,
     /// When it was registered, ns since 1970.
     pub submit_time_ns: i64,
-    /// Index of the first registration of this incarnation.
+    /// Index of the first registration. It identifies the job's incarnation: a job that is purged and registered again
+    /// gets a new one.
     pub create_index: u64,
     /// Index of the last change of any kind.
     pub modify_index: u64,
@@ -204,12 +189,10 @@ pub struct Job {
 }
 
 impl Job {
-    /// The key that it is stored under.
     pub fn key(&self) -> JobKey {
         JobKey::new(&self.namespace, &self.id)
     }
 
-    /// The key of the job that launched it.
     pub fn parent_key(&self) -> Option<JobKey> {
         (!self.parent_id.is_empty()).then(|| JobKey::new(&self.namespace, &self.parent_id))
     }
@@ -221,22 +204,20 @@ impl Job {
         })
     }
 
-    /// The group of that name.
     pub fn group(&self, name: &str) -> Option<&TaskGroup> {
         self.task_groups.iter().find(|group| group.name == name)
     }
 
-    /// True for a job that never runs itself: a clock or a dispatch launches children of it.
+    /// True for a periodic or parameterized job, which only launches children and has no allocations itself.
     pub fn launches_children(&self) -> bool {
         self.periodic.is_some() || (self.parameterized_job.is_some() && !self.dispatched)
     }
 
-    /// True when nothing of it should run.
     pub fn stopped(&self) -> bool {
         self.stop
     }
 
-    /// True when `other` asks for the same: everything but what the servers keep in it.
+    /// True if the jobs are equal apart from the fields that the servers maintain.
     pub fn same_specification(&self, other: &Job) -> bool {
         let plain = |job: &Job| Job {
             status: JobStatus::Pending,
@@ -254,8 +235,8 @@ impl Job {
         plain(self) == plain(other)
     }
 
-    /// The status that clients see and collection goes by. A system job runs until it is stopped, also while no node
-    /// takes it: the next node may.
+    /// The status for the API and for garbage collection. A system job is running until it is stopped, even without
+    /// allocations, because a future node may be feasible.
     pub fn reported_status(&self) -> JobStatus {
         if self.kind == JobType::System && !self.stop { JobStatus::Running } else { self.status }
     }

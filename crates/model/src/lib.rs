@@ -1,7 +1,8 @@
-//! The nouns of Drover and their arithmetic: jobs, nodes, allocations, evaluations, deployments, plans.
+//! Drover's domain types and their pure logic: jobs, nodes, allocations, evaluations, deployments and plans.
 //!
-//! A leaf of the house: it knows no protobuf, no HTTP JSON, no table and no clock. Maps are ordered
-//! everywhere, because the order of a map is part of what replicas agree on.
+//! This crate depends on no protobuf, HTTP, tables or clock. All maps are ordered, because replicas must agree on
+//! iteration order. Timestamps ending in `_ns` are nanoseconds since 1970. `create_index` and `modify_index` are the
+//! state indexes of an object's first and last write.
 
 pub mod alloc;
 pub mod codec;
@@ -42,5 +43,5 @@ pub use root_key::RootKey;
 pub use service_registration::ServiceRegistration;
 pub use variable::Variable;
 
-/// What is known by the names of a job's groups. There is mostly one, for which a node of a B-tree is ten times too large.
+/// A map keyed by group name. Most jobs have one group, for which a B-tree node would be ten times too large.
 pub type ByGroup<T> = litemap::LiteMap<String, T>;

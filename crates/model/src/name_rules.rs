@@ -1,4 +1,4 @@
-//! What names and descriptions of namespaces and node pools may look like.
+//! Rules for the names and descriptions of namespaces and node pools.
 
 /// Longest name, characters.
 pub const NAME_MAX: usize = 128;
@@ -8,7 +8,7 @@ pub const DESCRIPTION_MAX: usize = 256;
 /// Why a name or description is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NamedFault {
-    /// The name is empty, too long or has characters that names may not have.
+    /// The name is empty, too long or has invalid characters.
     #[error("invalid name")]
     Name,
     /// The description is too long.
@@ -16,7 +16,7 @@ pub enum NamedFault {
     Description,
 }
 
-/// Looks at a name: letters, digits and hyphens, and underscores where they are allowed.
+/// Checks that a name has only letters, digits, hyphens and, if allowed, underscores.
 ///
 /// # Errors
 /// [`NamedFault::Name`].
@@ -26,7 +26,7 @@ pub fn check_name(name: &str, underscores: bool) -> Result<(), NamedFault> {
     if good { Ok(()) } else { Err(NamedFault::Name) }
 }
 
-/// Looks at a description.
+/// Checks the length of a description.
 ///
 /// # Errors
 /// [`NamedFault::Description`].

@@ -1,4 +1,4 @@
-//! A namespace: the jobs, variables and rights of one team. Mirrors the Namespaces API page.
+//! A namespace, which separates one team's jobs, variables and permissions from others.
 
 use std::collections::BTreeMap;
 
@@ -8,37 +8,27 @@ use crate::id::DEFAULT_NAMESPACE;
 use crate::job::Job;
 use crate::name_rules::{check_description, check_name};
 
-/// A namespace.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Namespace {
-    /// Its name.
     pub name: String,
-    /// What it is for.
     pub description: String,
-    /// Quota that its jobs share; none exist in this edition.
+    /// Quotas are a Nomad Enterprise feature, so none exist.
     pub quota: String,
-    /// Free metadata.
     pub meta: BTreeMap<String, String>,
-    /// What its jobs may use; `None` for anything.
+    /// `None` allows everything.
     pub capabilities: Option<Capabilities>,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
 }
 
-/// What jobs of a namespace may use. An empty list of what is enabled enables everything.
+/// The drivers and network modes that a namespace's jobs may use. An empty `enabled_` list allows all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Capabilities {
-    /// Drivers that tasks may use.
     pub enabled_task_drivers: Vec<String>,
-    /// Drivers that tasks may not use.
     pub disabled_task_drivers: Vec<String>,
-    /// Network modes that groups may use.
     pub enabled_network_modes: Vec<String>,
-    /// Network modes that groups may not use.
     pub disabled_network_modes: Vec<String>,
 }
 
@@ -52,7 +42,7 @@ impl Namespace {
         }
     }
 
-    /// Everything that is wrong with it by itself.
+    /// The namespace's validation errors.
     pub fn faults(&self) -> Vec<String> {
         let mut faults = Vec::new();
         if check_name(&self.name, false).is_err() {
@@ -64,7 +54,7 @@ impl Namespace {
         faults
     }
 
-    /// What a job uses that this namespace does not allow, in the words of its author's error.
+    /// Errors for the drivers and network modes that a job uses but the namespace forbids.
     pub fn forbidden(&self, job: &Job) -> Vec<String> {
         let Some(capabilities) = &self.capabilities else { return Vec::new() };
         let refused = |enabled: &[String], disabled: &[String], used: &str| {

@@ -1,4 +1,4 @@
-//! A client node: what it has, what it can do, how it is.
+//! A client node: its resources, drivers and status.
 
 pub mod class;
 pub mod drain;
@@ -19,16 +19,14 @@ pub use resources::{
 pub use volume::{DynamicVolume, VolumeClaim};
 
 named!(
-    /// How a node is.
     NodeStatus {
-        /// Registered, not yet heard from.
+        /// Registered, but no heartbeat yet.
         #[default]
         Initializing = "initializing",
-        /// Alive.
         Ready = "ready",
-        /// Silent for too long.
+        /// Missed its heartbeat.
         Down = "down",
-        /// Silent, but its allocations may wait for it.
+        /// Missed its heartbeat, but has allocations that tolerate a disconnect.
         Disconnected = "disconnected",
     }
 );
@@ -36,64 +34,48 @@ named!(
 named!(
     /// Whether new work may be placed on a node.
     Eligibility {
-        /// It may.
         #[default]
         Eligible = "eligible",
-        /// It may not.
         Ineligible = "ineligible",
     }
 );
 
-/// What a driver of a node can do.
+/// A driver's fingerprint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct DriverInfo {
-    /// It is there.
     pub detected: bool,
-    /// It works.
     pub healthy: bool,
-    /// Why it does or does not.
     pub health_description: String,
-    /// Its attributes, with the prefix `driver.<name>`.
+    /// Keys have the prefix `driver.<name>`.
     pub attributes: BTreeMap<String, String>,
-    /// Time of the last change, ns since 1970.
     pub update_time_ns: i64,
 }
 
-/// Something that happened to a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct NodeEvent {
-    /// What happened.
     pub message: String,
-    /// Which part of the system says so, for example `Cluster`.
+    /// The source of the event, for example `Cluster`.
     pub subsystem: String,
-    /// When, ns since 1970.
     pub time_ns: i64,
-    /// Further facts.
     pub details: BTreeMap<String, String>,
-    /// Index at which it was recorded.
     pub create_index: u64,
 }
 
-/// Events kept for a node.
+/// Maximum number of events kept per node.
 pub const NODE_EVENTS_MAX: usize = 10;
 
-/// A client node.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Node {
-    /// Its id.
     pub id: NodeId,
     /// SHA-256 of its secret, hex; the secret itself is stored nowhere but on the node.
     pub secret_hash: String,
-    /// Datacenter.
     pub datacenter: String,
-    /// Name for people.
     pub name: String,
-    /// Class given by its operator.
+    /// Set by the operator, unlike `computed_class`.
     pub node_class: String,
-    /// Pool that it is in.
     pub node_pool: String,
     /// Fingerprinted attributes, such as `kernel.name`.
     pub attributes: BTreeMap<String, String>,
@@ -101,47 +83,37 @@ pub struct Node {
     pub meta: BTreeMap<String, String>,
     /// Address of the agent's HTTP server.
     pub http_addr: String,
-    /// What it has.
     pub resources: NodeResources,
-    /// What of it is not for tasks.
+    /// The part of `resources` that tasks may not use.
     pub reserved: ReservedResources,
-    /// Its drivers by name.
     pub drivers: BTreeMap<String, DriverInfo>,
     /// Networks that ports can be opened on.
     pub host_networks: BTreeMap<String, HostNetwork>,
     /// Directories that jobs may mount, by name.
     pub host_volumes: BTreeMap<String, HostVolume>,
-    /// Volumes that were made at run time, by name. Those that can be used are among `host_volumes` too.
+    /// Volumes created at run time, by name. Usable ones also appear in `host_volumes`.
     pub dynamic_volumes: BTreeMap<String, DynamicVolume>,
-    /// Allocations that return to its sticky volumes; kept by the servers.
+    /// Claims on the node's sticky volumes, maintained by the servers.
     pub volume_claims: Vec<VolumeClaim>,
-    /// Allocations that it takes at a time; 0 for any number.
+    /// Maximum number of concurrent allocations; 0 for no limit.
     pub max_allocs: u32,
     /// How cgroups are mounted: `v1`, `v2`, `hybrid` or empty.
     pub cgroup_parent: String,
-    /// How it is.
     pub status: NodeStatus,
-    /// Why it is that way.
     pub status_description: String,
     /// Time of the last change of status, seconds since 1970.
     pub status_updated_at: i64,
-    /// Whether it takes new work.
     pub eligibility: Eligibility,
-    /// How it is being drained, while it is.
+    /// Set while the node is draining.
     pub drain: Option<DrainStrategy>,
-    /// Its last drain, over or not.
+    /// The current or most recent drain.
     pub last_drain: Option<LastDrain>,
-    /// Index at which it was last found to be silent.
     pub last_missed_heartbeat_index: u64,
-    /// Index of the last report of its allocations.
     pub last_alloc_update_index: u64,
-    /// The last things that happened to it.
     pub events: Vec<NodeEvent>,
     /// See [`class::computed_class`].
     pub computed_class: String,
-    /// Index of its registration.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
 }
 
@@ -151,17 +123,17 @@ impl Node {
         self.status == NodeStatus::Ready && self.eligibility == Eligibility::Eligible && self.drain.is_none()
     }
 
-    /// True when nothing runs on it as far as the cluster knows.
+    /// True if the node is down.
     pub fn gone(&self) -> bool {
         self.status == NodeStatus::Down
     }
 
-    /// True when nothing has been heard of it for too long: it is down, or its allocations wait for it.
+    /// True if the node is down or disconnected.
     pub fn silent(&self) -> bool {
         matches!(self.status, NodeStatus::Down | NodeStatus::Disconnected)
     }
 
-    /// True when the driver is there and works.
+    /// True if the driver is detected and healthy.
     pub fn driver_healthy(&self, driver: &str) -> bool {
         self.drivers.get(driver).is_some_and(|info| info.detected && info.healthy)
     }

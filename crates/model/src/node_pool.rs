@@ -1,4 +1,4 @@
-//! A node pool: nodes set apart for some jobs. Mirrors the Node Pools API page.
+//! A node pool: a set of nodes that jobs can target.
 
 use std::collections::BTreeMap;
 
@@ -9,36 +9,27 @@ use crate::operator::SchedulerAlgorithm;
 
 /// The pool that every node is in.
 pub const ALL: &str = "all";
-/// The pool of nodes and jobs that name none.
+/// The pool of nodes and jobs that specify none.
 pub const DEFAULT: &str = "default";
-/// How long the identity of a node lasts unless its pool says otherwise, ns.
+/// The default lifetime of a node identity.
 pub const IDENTITY_TTL_NS: i64 = 86_400_000_000_000;
 
-/// A node pool.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct NodePool {
-    /// Its name.
     pub name: String,
-    /// What it is for.
     pub description: String,
-    /// Free metadata.
     pub meta: BTreeMap<String, String>,
-    /// How long the identity of its nodes lasts, ns.
     pub node_identity_ttl_ns: i64,
-    /// How jobs are placed in it; `None` as in the rest of the cluster.
     pub scheduler: Option<PoolScheduler>,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
 }
 
-/// How jobs are placed in a pool; what is `None` is as the cluster has it.
+/// A pool's overrides of the scheduler configuration. `None` inherits the cluster's setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct PoolScheduler {
-    /// How nodes are chosen.
     pub algorithm: Option<SchedulerAlgorithm>,
     /// Tasks may use more memory than they reserve.
     pub memory_oversubscription: Option<bool>,
@@ -54,7 +45,7 @@ impl NodePool {
         [pool(ALL, "Node pool with all nodes in the cluster."), pool(DEFAULT, "Default node pool.")]
     }
 
-    /// The pool that comes to be when its first node does.
+    /// A pool that is created implicitly when its first node registers.
     pub fn of_nodes(name: &str) -> Self {
         NodePool { name: name.to_owned(), node_identity_ttl_ns: IDENTITY_TTL_NS, ..NodePool::default() }
     }
@@ -64,7 +55,7 @@ impl NodePool {
         name == ALL || name == DEFAULT
     }
 
-    /// Everything that is wrong with it by itself.
+    /// The pool's validation errors.
     pub fn faults(&self) -> Vec<String> {
         let mut faults = Vec::new();
         if check_name(&self.name, true).is_err() {

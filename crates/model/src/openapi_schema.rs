@@ -1,4 +1,5 @@
-//! Schemas of what is sent and answered, in the form of OpenAPI 3.1, made from the same lines that name the fields.
+//! OpenAPI 3.1 schemas, generated from the same definitions as the types. The server also derives the types that
+//! filters see from them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,13 +8,12 @@ use serde_json::{Map, Value, json};
 
 use crate::wire::{self, Blob, Free, List, Ns};
 
-/// Schemas by name, as one document holds them.
+/// The named schemas of one document.
 ///
-/// What is answered has every field that the encoder does not leave out; what is sent may leave out what it likes. So
-/// a type that is used both ways is entered twice.
+/// A response has every field that the encoder does not omit, while a request may omit any. A type used in both
+/// therefore gets two schemas.
 #[derive(Debug, Default)]
 pub struct Book {
-    /// Every object that was entered.
     pub schemas: BTreeMap<String, Value>,
     /// True while bodies of requests are described.
     pub requests: bool,
@@ -28,7 +28,7 @@ pub struct Fields {
 }
 
 impl Fields {
-    /// Enters a field, which answers hold `always` or only while it says something.
+    /// Adds a field. `always` is false if responses omit it when empty.
     pub fn add(&mut self, name: &'static str, schema: Value, always: bool) {
         // In a request `null` stands for "left out".
         let schema = if self.requests && !takes_null(&schema) { or_null(&schema) } else { schema };
@@ -40,12 +40,12 @@ impl Fields {
 }
 
 impl Book {
-    /// Enters an object under the path of its type, once, and answers the reference to it.
+    /// Registers an object under its type's path, once, and returns a reference to it.
     pub fn object(&mut self, path: &str, describe: impl FnOnce(&mut Self, &mut Fields)) -> Value {
         let name = path.replace("::", ".");
         let name = if self.requests { format!("request.{name}") } else { name };
         if !self.schemas.contains_key(&name) {
-            // Entered first, because an object may hold itself.
+            // Insert a placeholder first, because the type may be recursive.
             self.schemas.insert(name.clone(), Value::Null);
             let mut fields = Fields { requests: self.requests, ..Fields::default() };
             describe(self, &mut fields);
@@ -59,9 +59,9 @@ impl Book {
     }
 }
 
-/// What JSON of a type looks like.
+/// A type with a JSON schema.
 pub trait Described {
-    /// The schema, or a reference to where the book has it.
+    /// The schema itself, or a reference to its entry in `book`.
     fn schema(book: &mut Book) -> Value;
 }
 

@@ -1,4 +1,4 @@
-//! What operators set for the whole cluster: the scheduler's configuration and the autopilot's.
+//! Cluster-wide settings: the scheduler and autopilot configurations.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,13 +15,10 @@ named!(
     }
 );
 
-/// How jobs are scheduled in the whole cluster: `SchedulerConfiguration` of the API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct SchedulerConfiguration {
-    /// How nodes are chosen.
     pub algorithm: SchedulerAlgorithm,
-    /// Which kinds of jobs may displace others.
     pub preemption: PreemptionConfig,
     /// Tasks may use more memory than they reserve.
     pub memory_oversubscription: bool,
@@ -29,66 +26,57 @@ pub struct SchedulerConfiguration {
     pub reject_job_registration: bool,
     /// No evaluation is processed.
     pub pause_eval_broker: bool,
-    /// Nodes that are looked at for one placement; 0 for as many as the scheduler thinks right.
+    /// Nodes considered per placement; 0 lets the scheduler choose.
     pub node_limit_for_feasibility_checks: u64,
-    /// `job_tracked_versions` of the leader's configuration, which all servers have to apply alike; 0 for the default.
+    /// The leader's `job_tracked_versions`, replicated so that all servers apply the same value; 0 for the default.
     pub tracked_versions: u32,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
 }
 
-/// Which kinds of jobs may displace others.
+/// The job types that may preempt others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct PreemptionConfig {
-    /// System jobs.
     pub system: bool,
-    /// System batch jobs.
     pub sysbatch: bool,
-    /// Batch jobs.
     pub batch: bool,
-    /// Services.
     pub service: bool,
 }
 
 impl SchedulerConfiguration {
-    /// What a cluster begins with.
+    /// The configuration of a new cluster.
     pub fn initial() -> Self {
         let preemption = PreemptionConfig { system: true, ..PreemptionConfig::default() };
         SchedulerConfiguration { preemption, ..SchedulerConfiguration::default() }
     }
 }
 
-/// How servers look after each other: `OperatorAutopilotConfiguration` of the API.
+/// Thresholds for server health and dead server cleanup.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AutopilotConfiguration {
-    /// Remove servers that are gone for good.
     pub cleanup_dead_servers: bool,
-    /// Silence of a leader's voter that still counts as health, ns.
+    /// Maximum time since a healthy server's last contact with the leader.
     pub last_contact_threshold_ns: i64,
     /// Entries that a healthy voter may lag behind.
     pub max_trailing_logs: u64,
-    /// Servers that are never removed below.
+    /// Cleanup never reduces the cluster below this many servers.
     pub min_quorum: u64,
     /// How long a new server has to be healthy before it votes, ns.
     pub server_stabilization_time_ns: i64,
-    /// Set by clients of another edition; kept and shown.
+    /// A Nomad Enterprise setting: stored, but without effect.
     pub enable_redundancy_zones: bool,
-    /// Set by clients of another edition; kept and shown.
+    /// A Nomad Enterprise setting: stored, but without effect.
     pub disable_upgrade_migration: bool,
-    /// Set by clients of another edition; kept and shown.
+    /// A Nomad Enterprise setting: stored, but without effect.
     pub enable_custom_upgrades: bool,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
 }
 
 impl AutopilotConfiguration {
-    /// What a cluster begins with.
+    /// The configuration of a new cluster.
     pub fn initial() -> Self {
         AutopilotConfiguration {
             cleanup_dead_servers: true,

@@ -1,4 +1,4 @@
-//! What an allocation takes of a node, and whether it fits.
+//! The resources assigned to allocations, and whether they fit a node.
 
 pub mod cores;
 pub mod devices;
@@ -12,47 +12,41 @@ use serde::{Deserialize, Serialize};
 
 use crate::job::{Task, TaskGroup};
 
-/// What an allocation was given.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AllocatedResources {
-    /// By task.
     pub tasks: BTreeMap<String, TaskResources>,
     /// Disk that the tasks share, MiB.
     pub disk_mb: i64,
-    /// Ports.
     pub ports: Vec<AllocatedPort>,
 }
 
-/// What one task was given.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct TaskResources {
-    /// CPU, MHz; with reserved cores, what those come to.
+    /// CPU, MHz. With reserved cores, their total speed.
     pub cpu_shares: i64,
     /// Memory, MiB.
     pub memory_mb: i64,
-    /// Memory it may use while there is some, MiB.
+    /// The limit with memory oversubscription, MiB.
     pub memory_max_mb: i64,
-    /// Cores that it has to itself.
+    /// Ids of the reserved cores.
     pub cores: Vec<u16>,
-    /// Devices that it has to itself.
     pub devices: Vec<AllocatedDevice>,
-    /// When it needs its CPU and memory.
     pub span: Span,
 }
 
-/// The part of an allocation's life in which a task needs CPU and memory. Tasks that never run at one time do not add up.
+/// The phase in which a task needs CPU and memory. Tasks that never run together are not summed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
 pub enum Span {
     /// While the main tasks run.
     #[default]
     Main,
-    /// Before they start.
+    /// Before the main tasks start.
     Before,
-    /// Before, and while they run.
+    /// Before and alongside the main tasks.
     BeforeAndMain,
-    /// After their end.
+    /// After the main tasks end.
     After,
 }
 
@@ -68,19 +62,18 @@ impl Span {
     }
 }
 
-/// What the scheduler chose for an allocation, beyond what its group says for all of them.
+/// The scheduler's assignments for one allocation, beyond what its group specifies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Given {
-    /// Ports.
     pub ports: Vec<AllocatedPort>,
     /// Reserved cores by task.
     pub cores: BTreeMap<String, Vec<u16>>,
     /// Devices by task.
     pub devices: BTreeMap<String, Vec<AllocatedDevice>>,
-    /// What one core of the chosen node comes to, MHz; 0 where no core is reserved.
+    /// Speed of one core of the chosen node; 0 if no core is reserved.
     pub core_mhz: i64,
-    /// Tasks may use more memory than they reserve: the cluster, or the pool, allowed it when this was placed.
+    /// Memory oversubscription was enabled in the cluster or pool at placement time.
     pub oversubscribed: bool,
 }
 
@@ -88,13 +81,11 @@ pub struct Given {
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AllocatedDevice {
-    /// Who made it.
     pub vendor: String,
-    /// What it is, for example `gpu`.
+    /// The device type, for example `gpu`.
     pub kind: String,
-    /// Its model.
+    /// The model name.
     pub name: String,
-    /// The instances.
     pub device_ids: Vec<String>,
 }
 
@@ -108,14 +99,13 @@ pub struct AllocatedPort {
     pub value: u16,
     /// Number inside the task's network; 0 for the same.
     pub to: i64,
-    /// Address of the node that it is on.
     pub host_ip: String,
-    /// Somebody else may hold the same one.
+    /// Other allocations may hold the same port.
     pub shared: bool,
 }
 
 impl AllocatedResources {
-    /// What a group asks for, with what was chosen for it.
+    /// Combines a group's requests with the scheduler's assignments.
     pub fn of_group(group: &TaskGroup, given: &Given) -> Self {
         let tasks = group.tasks.iter().map(|task| {
             let resources = &task.resources;

@@ -1,18 +1,18 @@
-//! A root key as the cluster knows it: the public half, as `/.well-known/jwks.json` publishes it.
+//! The public part of a root key, as published at `/.well-known/jwks.json`.
 
 use serde::{Deserialize, Serialize};
 
-/// A root key that the cluster knows. What is secret of it is in no command, row or snapshot: servers keep it in
-/// files and hand it to each other.
+/// The replicated part of a root key. Its secrets are in no command or row: servers keep them in files and exchange
+/// them directly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct RootKey {
     /// Key id (`kid`).
     pub id: String,
-    /// Ed25519 public key of clusters that are older than RSA keys; nothing is signed with it any more.
+    /// A legacy Ed25519 public key, no longer used for signing.
     #[serde(with = "serde_bytes")]
     pub public: Vec<u8>,
-    /// Modulus of the RSA public key, big-endian; what signatures are looked at with.
+    /// Modulus of the RSA public key, big-endian.
     #[serde(with = "serde_bytes")]
     pub modulus: Vec<u8>,
     /// Exponent of the RSA public key, big-endian.
@@ -20,10 +20,7 @@ pub struct RootKey {
     pub exponent: Vec<u8>,
     /// The key that new signatures and variables use.
     pub active: bool,
-    /// Time of its creation, ns since 1970.
     pub create_time_ns: i64,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Index of its last change.
     pub modify_index: u64,
 }

@@ -1,85 +1,72 @@
-//! A variable: a small set of secrets under a path. Mirrors the Variables API page.
+//! A variable: a small set of secrets under a path.
 //!
-//! The servers replicate only ciphertext; what a variable holds is known where it is written and read.
+//! Only ciphertext is replicated. The server that handles a request encrypts or decrypts the items.
 
 use serde::{Deserialize, Serialize};
 
 use crate::eval::named;
 use crate::id::LockId;
 
-/// Largest sum of keys and values, bytes.
+/// Maximum total size of keys and values, in bytes.
 pub const VARIABLE_MAX: usize = 64 << 10;
 /// Longest path, bytes.
 pub const PATH_MAX: usize = 128;
-/// Shortest time after which a lock that nobody renews ends, ns.
 pub const LOCK_TTL_MIN_NS: i64 = 10_000_000_000;
-/// Longest time after which a lock that nobody renews ends, ns.
 pub const LOCK_TTL_MAX_NS: i64 = 86_400_000_000_000;
-/// What both times of a lock are unless given, ns.
+/// The default for both a lock's TTL and its delay.
 pub const LOCK_DEFAULT_NS: i64 = 15_000_000_000;
 
 /// A variable as it is replicated.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Variable {
-    /// Its namespace.
     pub namespace: String,
-    /// Its path within the namespace.
     pub path: String,
     /// Id of the root key that it is encrypted with.
     pub key_id: String,
     /// Nonce and ciphertext of its items; empty for a variable that is only a lock.
     #[serde(with = "serde_bytes")]
     pub data: Vec<u8>,
-    /// Who holds it.
     pub lock: Option<Lock>,
-    /// Nobody gets its lock before this time, because the last one ended by itself, ns since 1970.
+    /// After a lock expires, it cannot be acquired before this time, ns since 1970.
     pub locked_until_ns: i64,
-    /// Index of its creation.
     pub create_index: u64,
-    /// Time of its creation, ns since 1970.
     pub create_time_ns: i64,
-    /// Index of its last change.
     pub modify_index: u64,
     /// Time of the last change of its items, ns since 1970.
     pub modify_time_ns: i64,
 }
 
-/// A hold of a variable.
+/// A held lock on a variable.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Lock {
-    /// Whoever knows it may write.
+    /// A write to a locked variable must present this id.
     pub id: LockId,
-    /// How long it lasts without being renewed, ns.
+    /// How long the lock lasts without renewal.
     pub ttl_ns: i64,
-    /// How long nobody gets it after it has ended by itself, ns.
+    /// How long the lock stays unavailable after it expires.
     pub delay_ns: i64,
 }
 
 named!(
-    /// What is done with the lock of a variable.
     LockOperation {
-        /// Take it.
         #[default]
         Acquire = "lock-acquire",
-        /// Keep it for another while.
         Renew = "lock-renew",
-        /// Give it back.
         Release = "lock-release",
     }
 );
 
-/// Why a path is refused. The texts are part of the contract.
+/// Why a path is invalid. The messages are Nomad's.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidPath {
-    /// Nothing was given.
     #[error("missing path")]
     Missing,
-    /// It has characters that paths may not have, or is too long.
+    /// The path has invalid characters or is too long.
     #[error("invalid path \"{0}\"")]
     Characters(String),
-    /// The top-level directory `nomad` is the servers' own.
+    /// The top-level directory `nomad` is reserved.
     #[error(
         "only paths at \"nomad/jobs\" or \"nomad/job-templates\" and below are valid paths under the top-level \
          \"nomad\" directory"
@@ -87,7 +74,7 @@ pub enum InvalidPath {
     Reserved,
 }
 
-/// Looks at a path.
+/// Validates a variable's path.
 ///
 /// # Errors
 /// [`InvalidPath`].
@@ -107,10 +94,10 @@ pub fn check_path(path: &str) -> Result<(), InvalidPath> {
     }
 }
 
-/// What a lock is asked to last.
+/// Validates a lock's TTL and delay.
 ///
 /// # Errors
-/// Every fault, in the words of the original.
+/// Every validation error, with Nomad's messages.
 pub fn check_lock(lock: &Lock) -> Result<(), Vec<String>> {
     let mut faults = Vec::new();
     if lock.delay_ns < 0 || lock.ttl_ns < 0 {

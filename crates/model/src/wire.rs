@@ -1,9 +1,9 @@
-//! Blocks of a job that servers store, compare and hand on without computing with them have one definition, here
-//! in the model, with the documented names as their tags (`docs/adr/0008`): the JSON layer uses them as they are.
+//! Support for job blocks that servers only store, compare and pass on. Each is defined once in the model, with its API
+//! field names, and the `api` crate uses it directly.
 //!
-//! The types below carry what JSON clients expect and the codec does not have: `null` for an empty list or map,
-//! durations as texts, bytes in base64. Where a client can tell "left out" from "empty", the field is an `Option`,
-//! which canonicalization fills.
+//! The types below add what JSON clients expect but the codec lacks: `null` for an empty list or map, durations as
+//! strings, and bytes in base64. Where "omitted" differs from "empty", the field is an `Option` that canonicalization
+//! fills.
 
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
@@ -14,7 +14,7 @@ use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-/// Defines structs whose tags are the documented names; every field is written once, beside its name.
+/// Defines a struct, its serialized field names and its schema from one list of fields.
 macro_rules! wire {
     ($($(#[$doc:meta])* $name:ident { $($wire:literal $field:ident: $ty:ty),* $(,)? })+) => {
         $(
@@ -48,18 +48,15 @@ pub struct List<T>(pub Vec<T>);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Map<T>(pub BTreeMap<String, T>);
 
-/// A map of texts.
 pub type Dict = Map<String>;
 
-/// Whatever JSON object a user writes. It rides in the codec as a text, because the codec tells integers apart
-/// differently from JSON.
+/// A free-form JSON object. The codec stores it as a JSON string, because the two formats treat integers differently.
 ///
-/// Whole numbers are held as such, whichever way they were written, for whoever computes with them. JSON shows every
-/// number with a fraction, because the original knows no others here.
+/// Whole numbers are held as integers, however they were written. The API shows every number as a float, as Nomad does.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Free(pub BTreeMap<String, Value>);
 
-/// A duration: integer nanoseconds on the way out, those or a Go text such as `"30s"` on the way in.
+/// A duration encoded as nanoseconds, and decoded from those or from a Go string such as `"30s"`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Ns(pub i64);
 
@@ -124,7 +121,8 @@ impl<'a, T> IntoIterator for &'a mut List<T> {
     }
 }
 
-/// JSON has `null` for nothing; the codec leaves the field out, or keeps an empty collection within another.
+/// Writes `null` for an empty collection in JSON. The codec omits the field instead, or keeps a nested empty
+/// collection.
 fn null_when<S: Serializer, T: Serialize>(empty: bool, value: &T, serializer: S) -> Result<S::Ok, S::Error> {
     match empty && serializer.is_human_readable() {
         true => serializer.serialize_none(),
@@ -177,10 +175,10 @@ impl Serialize for Free {
     }
 }
 
-/// Whole numbers up to this are told apart by floating point numbers too.
+/// An `f64` represents every integer up to this exactly.
 const EXACT: f64 = 9_007_199_254_740_992.0;
 
-/// Numbers that are written with a fraction of nothing become whole ones.
+/// Converts floats without a fractional part to integers, recursively.
 fn whole(value: &mut Value) {
     match value {
         Value::Number(number) => {
@@ -196,7 +194,7 @@ fn whole(value: &mut Value) {
     }
 }
 
-/// Values whose numbers are all shown with a fraction.
+/// Serializes all numbers in a value as floats.
 struct Fractions<'a, T>(&'a T);
 
 impl Serialize for Fractions<'_, BTreeMap<String, Value>> {
@@ -255,7 +253,7 @@ impl<'de> Deserialize<'de> for Blob {
     }
 }
 
-/// The fault in Go's words, which count bytes.
+/// Go's error message for invalid base64.
 fn illegal(error: &base64::DecodeError) -> String {
     let at = match error {
         base64::DecodeError::InvalidByte(at, _) | base64::DecodeError::InvalidLastSymbol(at, _) => *at,

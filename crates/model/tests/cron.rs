@@ -1,4 +1,4 @@
-//! Every recorded answer of the original's cron library.
+//! Replays results recorded from hashicorp/cronexpr.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use model::cron::{Cron, Zone};
@@ -11,7 +11,7 @@ fn at(text: &Value) -> i64 {
     text.as_str().unwrap().parse::<jiff::Timestamp>().unwrap().as_second() * SECOND_NS
 }
 
-/// What we answer to a case, in the words of the case.
+/// Describes how the result differs from the recorded one, if it does.
 fn differs(case: &Value) -> Option<String> {
     let cron = match case["spec"].as_str().unwrap().parse::<Cron>() {
         Err(error) if case["error"] == true && case["text"] == error.to_string() => return None,
@@ -32,14 +32,14 @@ fn differs(case: &Value) -> Option<String> {
 }
 
 #[test]
-fn every_recorded_answer_is_given() {
+fn results_match_cronexpr() {
     let cases: Vec<Value> = serde_json::from_str(CASES).unwrap();
     let bad: Vec<_> =
         cases.iter().filter_map(|case| differs(case).map(|answer| format!("{case}\n   {answer}"))).collect();
     assert!(bad.is_empty(), "{} of {} differ:\n{}", bad.len(), cases.len(), bad.join("\n"));
 }
 
-/// The days on which a text strikes in the first week of 2023, which began on a Sunday.
+/// The days on which an expression fires in the first week of 2023, which began on a Sunday.
 fn days(weekdays: &str) -> Vec<i64> {
     const SUNDAY: i64 = 19_358;
     let cron: Cron = format!("0 0 * * {weekdays}").parse().unwrap();
@@ -71,7 +71,7 @@ fn a_week_begins_or_ends_on_sunday() {
 }
 
 #[test]
-fn mistakes_are_found_in_the_originals_order() {
+fn errors_are_found_in_cronexprs_order() {
     for (text, mistake) in [
         (", * * * *", "minute field: missing directive"),
         ("* * * foo,1/15 *", "invalid interval 1/15"),
@@ -83,12 +83,12 @@ fn mistakes_are_found_in_the_originals_order() {
     ] {
         assert_eq!(text.parse::<Cron>().unwrap_err().to_string(), mistake, "{text}");
     }
-    // What follows an open entry is not looked at, except in fields of days.
+    // Entries after a wildcard are ignored, except in day fields.
     assert_eq!("* * * *,13 *".parse::<Cron>(), "* * * * *".parse());
 }
 
 #[test]
-fn an_hour_without_its_beginning_is_reached_from_the_hour_before() {
+fn an_hour_with_a_skipped_start_is_reached_from_the_hour_before() {
     let zone = Zone::named("Pacific/Chatham").unwrap();
     // Clocks went from 02:45 to 03:45.
     for (text, after, expected) in [

@@ -1,8 +1,7 @@
-//! Applies one command to the state and gathers what changed.
+//! Applies one command to the state and collects the changes.
 //!
-//! [`State::apply`] steps the clients' index by one for every command, refused ones too (decision 4).
-//! The helpers here are the only way to write a table: they keep indexes, tallies, summaries, dirty rows
-//! and events together.
+//! [`State::apply`] increments the index for every command, even a refused one. Tables are written through the methods
+//! of `Tx`, which keep indexes, tallies, summaries, dirty rows and events consistent.
 
 mod alloc;
 mod children;
@@ -33,18 +32,17 @@ use crate::row::RowKey;
 use crate::state::State;
 use crate::table::Table;
 
-/// What a command did.
+/// The effects of one command.
 #[derive(Debug, Clone)]
 pub struct Applied {
-    /// The clients' index of the command.
+    /// The state index of the command, as clients see it.
     pub index: u64,
-    /// What its proposer is told.
+    /// The result for the proposer.
     pub outcome: Outcome,
-    /// What changed, in order.
     pub events: Vec<Event>,
-    /// Rows whose newest value differs from before, in order.
+    /// Keys of the rows that changed, sorted.
     pub dirty: Vec<RowKey>,
-    /// A snapshot was restored: every row may differ, and no event tells how.
+    /// A snapshot was restored: any row may have changed, without an event.
     pub replaced: bool,
 }
 
@@ -57,8 +55,8 @@ impl State {
         tx.finish(outcome)
     }
 
-    /// Writes a registration into a copy of the state that nobody else sees, for the plan of a job: also one that would
-    /// be refused because a job cannot be changed like that. A job of no namespace is refused all the same.
+    /// Registers a job on a private copy of the state, for `job plan`. Unlike a real registration, it allows forbidden
+    /// changes such as a new type. An unknown namespace is still refused.
     pub fn imagine_job(&mut self, job: &Job, eval: &Evaluation, now_ns: i64) -> Result<(), Refusal> {
         if !self.has_namespace(&job.namespace) {
             return Err(Refusal::NoSuchNamespace { job: job.id.clone(), namespace: job.namespace.clone() });
@@ -70,23 +68,23 @@ impl State {
         Ok(())
     }
 
-    /// Steps the index for a command whose [`State::apply`] panicked on a copy of this state (decision 8).
+    /// Advances the index past a command whose [`State::apply`] panicked on a copy of this state.
     pub fn apply_poisoned(&mut self, now_ns: i64) -> Applied {
         Tx::begin(self, now_ns, "").finish(Outcome::Internal)
     }
 }
 
-/// One command under way.
+/// The transaction of the command being applied.
 struct Tx<'a> {
     state: &'a mut State,
     /// Index of this command.
     index: u64,
     now_ns: i64,
     trace: &'a str,
-    /// Some of them several times.
+    /// May contain duplicates.
     dirty: Vec<RowKey>,
     events: Vec<Event>,
-    /// Jobs whose status has to be looked at again before the command ends, some of them several times.
+    /// Jobs whose status must be recomputed at the end of the command. May contain duplicates.
     touched: Vec<JobKey>,
     replaced: bool,
 }
@@ -152,7 +150,7 @@ impl<'a> Tx<'a> {
         Applied { index, outcome, events, dirty, replaced }
     }
 
-    /// Refuses commands of a leader that leads no more.
+    /// Refuses a command from any tenure but the current one.
     fn holds_tenure(&self, tenure: u64) -> Result<(), Outcome> {
         if tenure == self.state.tenure || injected_faults::is_active(Bug::OldTenureAccepted) {
             Ok(())
@@ -167,7 +165,7 @@ impl<'a> Tx<'a> {
 
     // ----- writing rows -----
 
-    /// Writes the current version of a job, and the same as its version row.
+    /// Writes a job as the current version and to its version row.
     fn put_job(&mut self, job: Job) {
         let key = job.key();
         let job = Arc::new(job);
@@ -195,7 +193,7 @@ impl<'a> Tx<'a> {
         self.touch_table(Table::JobSummaries);
     }
 
-    /// Answers it as it lies in the table now.
+    /// Writes an evaluation and returns the stored value.
     fn put_eval(&mut self, mut eval: Evaluation) -> Arc<Evaluation> {
         if eval.create_index == 0 {
             eval.create_index = self.index;
@@ -225,7 +223,7 @@ impl<'a> Tx<'a> {
         self.touch_table(Table::Evals);
     }
 
-    /// Writes an allocation; `desired_changed` says that its node has to hear of it.
+    /// Writes an allocation. `desired_changed` means that its node must be notified.
     fn put_alloc(&mut self, mut alloc: Allocation, desired_changed: bool) {
         let new = alloc.create_index == 0;
         if new {
@@ -295,9 +293,9 @@ impl<'a> Tx<'a> {
         self.events.push(Event::Node(node));
     }
 
-    // ----- what follows from rows -----
+    // ----- derived state -----
 
-    /// Sets the status that a job's allocations, deployments and evaluations come to.
+    /// Recomputes a job's status from its allocations, deployments and evaluations.
     fn settle_job_status(&mut self, key: &JobKey) {
         let Some(job) = self.state.job(key) else { return };
         let tally = self.state.jobs.tally(key);

@@ -1,4 +1,4 @@
-//! What must hold of every state, whatever commands led to it. Tests call it after each command.
+//! Invariants of the state. Tests check them after every command.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,7 +14,7 @@ use crate::table::capacity::Capacity;
 use crate::table::jobs::Tally;
 
 impl State {
-    /// Looks at everything; the error says what is broken.
+    /// Checks all invariants. The error describes the violation.
     pub fn check(&self) -> Result<(), String> {
         self.check_rows()?;
         self.check_capacity()?;
@@ -23,15 +23,15 @@ impl State {
         self.check_tallies()
     }
 
-    /// Looks at what rows that were read back may still break. The rest holds by the way in which a state is built from
-    /// them: tallies are counted, and a row that refers to none is refused.
+    /// Checks the invariants that loaded rows can violate. Loading ensures the rest: it recomputes tallies and rejects
+    /// dangling references.
     pub fn check_rows(&self) -> Result<(), String> {
         self.check_room()?;
         self.check_services()
     }
 
-    /// P3: what is wanted on a node fits it. What is told to stop takes up room until its agent says that it has
-    /// ended; what replaces it was placed knowing that.
+    /// Checks that no node is overcommitted by the allocations that should run on it. A stopping allocation holds its
+    /// resources until its agent reports the end, and may overlap with its replacement.
     fn check_room(&self) -> Result<(), String> {
         for node in self.nodes() {
             let wanted = self.allocs_of_node(node.id).filter(|alloc| !alloc.terminal());
@@ -41,7 +41,7 @@ impl State {
         Ok(())
     }
 
-    /// What is kept of the room on nodes is what a count comes to.
+    /// Checks the incremental capacity index against a recount.
     fn check_capacity(&self) -> Result<(), String> {
         let nodes = self.nodes().map(|node| &**node);
         let counted = Capacity::of(nodes, self.allocs().map(|alloc| &**alloc));
@@ -83,8 +83,7 @@ impl State {
         Ok(())
     }
 
-    /// A record names the evaluations and deployments of its job, all of them, and there are as many current jobs as are
-    /// counted.
+    /// Checks that each job record lists exactly its evaluations and deployments, and that the job count is right.
     fn check_records(&self) -> Result<(), String> {
         let records = &self.jobs.records;
         let evals = records.iter().map(|(key, record)| (key, &record.evals));
@@ -127,7 +126,7 @@ impl State {
     }
 }
 
-/// Whether records name the rows of a table, each that of its own job, and none is left out.
+/// Checks that every row of a table is listed in its own job's record and in no other.
 fn check_names<'a, T: Created<Id: fmt::Display>>(
     what: &str,
     table: &ByCreation<T>,

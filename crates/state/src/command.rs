@@ -1,7 +1,13 @@
-//! Every intent that is replicated. Ids and times are minted before a command is proposed.
+//! The commands that raft replicates. A new command goes into one of three enums:
 //!
-//! Variants and fields are frozen once shipped: see [`model::codec`]. Commands of a leader's own making carry
-//! its tenure, and apply refuses those of any other (decision 7).
+//! - [`JobOperation`] if it changes one existing job, as tagging and scaling do.
+//! - [`operation::Operation`] if it changes anything else. This is the usual place.
+//! - [`Command`] itself only if it is a step of the scheduling loop (job and node registration, evaluations, plans,
+//!   allocation status) or acts on the state as a whole (tenure, garbage collection, restore).
+//!
+//! Variants and fields are frozen once released (see [`model::codec`]), so existing ones cannot move, even where they
+//! do not follow this rule. Ids and times are generated before a command is proposed. A command from the leader's
+//! controllers carries its tenure, and `apply` refuses it in any other tenure.
 
 pub mod job_operation;
 pub mod operation;
@@ -20,21 +26,19 @@ use job_operation::JobOperation;
 pub use model::id::Seed;
 use restore::RestoreStep;
 
-/// A command on its way through the log.
+/// A command with its metadata, as stored in the log.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Envelope {
     /// W3C traceparent of the request behind it; empty when nothing is traced.
     #[serde(default)]
     pub trace: String,
-    /// When it was proposed, ns since 1970: the time that everything it changes carries.
+    /// Proposal time, ns since 1970. `apply` uses it for every timestamp.
     #[serde(default)]
     pub now_ns: i64,
-    /// What is to be done.
     pub command: Command,
 }
 
 impl Envelope {
-    /// What the log carries.
     pub fn encode(&self) -> Vec<u8> {
         codec::encode(self)
     }
@@ -42,152 +46,99 @@ impl Envelope {
     /// Reads what [`Envelope::encode`] wrote, now or in an older version.
     ///
     /// # Errors
-    /// The bytes are no envelope.
+    /// The bytes are not a valid envelope.
     pub fn decode(bytes: &[u8]) -> Result<Envelope, CodecError> {
         codec::decode(bytes)
     }
 }
 
-/// One intent.
+/// A change to the state. Each `seed` provides the ids of the evaluations that the command creates.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Command {
-    /// A new leader takes over; refused unless its tenure is newer than the last.
+    /// Starts a leader's tenure. Refused unless the number is higher than the last.
     BeginTenure {
-        /// The raft term.
+        /// At least the raft term.
         tenure: u64,
     },
     /// Registers a new job or a new version of one, with the evaluation that places it.
     RegisterJob {
         /// The job, canonical and valid.
         job: Box<Job>,
-        /// Its evaluation.
         eval: Box<Evaluation>,
         /// Check-and-set: the job's `job_modify_index`, 0 for "does not exist yet".
         enforce_index: Option<u64>,
         /// Keep the counts of groups that exist already.
         preserve_counts: bool,
-        /// The text that it was made from.
+        /// The job's source text.
         #[serde(default)]
         submission: Option<Box<JobSubmission>>,
     },
-    /// Changes something of a job.
-    OperateJob {
-        /// What.
-        operation: JobOperation,
-    },
-    /// Stops a job, or removes it altogether.
+    /// Changes one existing job.
+    OperateJob { operation: JobOperation },
+    /// Stops or purges a job.
     DeregisterJob {
-        /// Which.
         job: JobKey,
-        /// Remove it with its versions.
+        /// Remove the job and its versions.
         purge: bool,
         /// The evaluation that stops its allocations.
         eval: Box<Evaluation>,
     },
-    /// Asks for a job to be looked at again.
-    EvaluateJob {
-        /// The evaluation.
-        eval: Box<Evaluation>,
-    },
-    /// Writes down what became of evaluations, and new ones that follow them. Leader only.
-    UpdateEvals {
-        /// The tenure of the leader.
-        tenure: u64,
-        /// Evaluations as they are now.
-        evals: Vec<Evaluation>,
-    },
-    /// Applies a plan as far as it still fits. Leader only.
+    /// Creates an evaluation for a job.
+    EvaluateJob { eval: Box<Evaluation> },
+    /// Updates evaluations and creates follow-ups. Leader only.
+    UpdateEvals { tenure: u64, evals: Vec<Evaluation> },
+    /// Applies the parts of a plan that still fit. Leader only.
     ApplyPlan {
-        /// The tenure of the leader.
         tenure: u64,
-        /// The plan.
         plan: Box<Plan>,
-        /// What becomes of evaluations if all of it fits: one flush instead of two.
+        /// Evaluation updates to apply if the whole plan fits, which saves a second flush.
         evals: Vec<Evaluation>,
     },
-    /// A node registers, or registers again with what it has now.
+    /// Registers a node or updates its registration.
     RegisterNode {
-        /// The node; its status, indexes and events are the servers' affair.
+        /// The servers overwrite its status, indexes and events.
         node: Box<Node>,
-        /// Seed of the ids of evaluations that follow.
         seed: Seed,
     },
-    /// A node fell silent or came back. Leader only.
-    SetNodeStatus {
-        /// The tenure of the leader.
-        tenure: u64,
-        /// Which.
-        node_id: NodeId,
-        /// How it is now.
-        status: NodeStatus,
-        /// What to remember of it.
-        event: NodeEvent,
-        /// Seed of the ids of evaluations that follow.
-        seed: Seed,
-    },
-    /// An operator takes a node out of, or back into, service.
-    SetNodeEligibility {
-        /// Which.
-        node_id: NodeId,
-        /// Whether it takes new work.
-        eligibility: Eligibility,
-        /// Seed of the ids of evaluations that follow.
-        seed: Seed,
-    },
-    /// A client agent reports on its allocations.
+    /// Records that a node missed its heartbeat or came back. Leader only.
+    SetNodeStatus { tenure: u64, node_id: NodeId, status: NodeStatus, event: NodeEvent, seed: Seed },
+    /// Sets whether a node accepts new allocations.
+    SetNodeEligibility { node_id: NodeId, eligibility: Eligibility, seed: Seed },
+    /// Applies a client agent's status reports.
     UpdateAllocs {
-        /// The node that reports; allocations of another are passed over.
+        /// Updates for allocations on other nodes are ignored.
         node_id: NodeId,
-        /// What it says.
         updates: Vec<AllocUpdate>,
-        /// Seed of the ids of evaluations that follow.
         seed: Seed,
     },
-    /// Asks allocations to be moved, or to be stopped in another way than usual, with the evaluations that see to it.
+    /// Sets desired transitions, and creates the evaluations that act on them.
     TransitionAllocs {
-        /// What is asked of each; ids that nobody knows are passed over.
+        /// Unknown ids are ignored.
         transitions: Vec<(AllocId, DesiredTransition)>,
-        /// The evaluations.
         evals: Vec<Evaluation>,
     },
-    /// A deployment ends. Leader only.
+    /// Ends a deployment. Leader only.
     UpdateDeployment {
-        /// The tenure of the leader.
         tenure: u64,
-        /// What becomes of it.
         update: DeploymentStatusUpdate,
-        /// Mark the version stable.
+        /// Mark the job version stable.
         stable: bool,
     },
-    /// Removes what nobody needs any more. Leader only; apply looks at each again.
-    Collect {
-        /// The tenure of the leader.
-        tenure: u64,
-        /// What.
-        what: Collect,
-    },
-    /// Publishes a signing key and makes it the active one.
-    PutRootKey {
-        /// The public half.
-        key: RootKey,
-    },
-    /// Operators and other clients change something beside jobs.
-    Operate {
-        /// What.
-        operation: operation::Operation,
-    },
-    /// One step on the way of a saved snapshot back.
-    Restore {
-        /// Which.
-        step: RestoreStep,
-    },
-    /// Changes nothing but the counter; used to measure and to probe.
+    /// Garbage-collects terminal objects, each of which `apply` checks again. Leader only.
+    Collect { tenure: u64, what: Collect },
+    /// Publishes a root key's public part and makes it the active key.
+    PutRootKey { key: RootKey },
+    /// Changes something other than a job.
+    Operate { operation: operation::Operation },
+    /// One step of a snapshot restore.
+    Restore { step: RestoreStep },
+    /// Only advances the index. Used for measurements and probes.
     Noop,
 }
 
 impl Command {
-    /// True for the leader's own follow-up work: nobody waits for its answer, so it may share the log entry of the
-    /// next command that somebody does wait for.
+    /// True for the leader's background work. No client waits for it, so it may be delayed to share a log entry with
+    /// the next urgent command.
     pub fn patient(&self) -> bool {
         match self {
             Command::UpdateEvals { .. }
@@ -229,12 +180,10 @@ pub struct Collect {
 }
 
 impl Collect {
-    /// How many candidates there are.
     pub fn len(&self) -> usize {
         self.jobs.len() + self.evals.len() + self.allocs.len() + self.deployments.len() + self.nodes.len()
     }
 
-    /// True without candidates.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }

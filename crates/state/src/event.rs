@@ -1,55 +1,43 @@
-//! What apply tells the leader's controllers and the agents' sessions.
+//! The events that `apply` emits for controllers, agent sessions and the event stream.
 
 use std::sync::Arc;
 
 use model::id::{JobKey, NodeId};
 use model::{Allocation, Deployment, Evaluation, Job, Node, NodePool, ServiceRegistration};
 
-/// Something that changed. Events carry the object as it is now, so that a reader needs no second look-up.
+/// A change. Events carry the new object, so readers need no lookup.
 #[derive(Debug, Clone)]
 pub enum Event {
     /// A leader took over.
     Tenure(u64),
     /// A job was registered, stopped or purged.
     Job {
-        /// Its name.
         key: JobKey,
-        /// As it is now; `None` when it is gone.
+        /// `None` if the job was purged.
         job: Option<Arc<Job>>,
     },
-    /// The clock of a periodic job has moved on.
+    /// A periodic job's last launch time changed.
     Launched(JobKey),
-    /// An evaluation was made or changed.
+    /// An evaluation was created or changed.
     Eval(Arc<Evaluation>),
     /// A node was registered or changed.
     Node(Arc<Node>),
-    /// A node was removed; carries it as it was.
+    /// A node was removed. Holds its last value.
     NodeRemoved(Arc<Node>),
-    /// A node pool was made, changed or removed.
-    NodePool {
-        /// As it is now, or was.
-        pool: Arc<NodePool>,
-        /// It is gone.
-        deleted: bool,
-    },
-    /// An allocation was made or changed, by servers or client agent.
+    /// A node pool was created, changed or removed.
+    NodePool { pool: Arc<NodePool>, deleted: bool },
+    /// An allocation was created or changed.
     Alloc {
-        /// As it is now.
         alloc: Arc<Allocation>,
-        /// The servers changed it: the node's desired set differs.
+        /// The servers made the change, so the node's desired set differs.
         desired_changed: bool,
-        /// It has just stopped taking up room.
+        /// The allocation has just released its resources.
         freed: bool,
     },
     /// An allocation was removed; its node's desired set differs.
     AllocRemoved(NodeId),
-    /// A deployment was made or changed.
+    /// A deployment was created or changed.
     Deployment(Arc<Deployment>),
     /// A service was registered, changed or deregistered.
-    Service {
-        /// As it is now, or was.
-        registration: Arc<ServiceRegistration>,
-        /// It is gone.
-        deleted: bool,
-    },
+    Service { registration: Arc<ServiceRegistration>, deleted: bool },
 }

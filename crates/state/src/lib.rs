@@ -1,8 +1,8 @@
-//! The replicated state machine as a pure function: commands in; rows, events and outcomes out.
+//! The replicated state machine as a pure function from commands to rows, events and outcomes.
 //!
-//! [`State`] is made of persistent maps, so a clone is O(1) and readers hold an immutable snapshot for as long
-//! as they like. Nothing below here reads a clock, draws a number, logs or waits; apply cannot fail halfway,
-//! because a command changes nothing before everything that could refuse it has been looked at.
+//! [`State`] uses persistent maps, so a clone is O(1) and readers can keep an immutable snapshot. This crate never
+//! reads a clock, draws random numbers, logs or waits. `apply` cannot fail halfway, because a command runs all its
+//! checks before its first write.
 
 pub mod apply;
 pub mod check;

@@ -1,8 +1,8 @@
-//! Rows: how the state looks on disk and in snapshots. Tags and key layouts are frozen once shipped.
+//! Rows: the form of the state on disk and in snapshots. Tags and key layouts are frozen once released.
 //!
 //! | tag | table | key after the tag |
 //! |---|---|---|
-//! | 0 | counter, tenure, table indexes, room freed by class | nothing |
+//! | 0 | index, tenure, table indexes, capacity freed by class | none |
 //! | 1 | job versions | namespace NUL id NUL incarnation version (both u64, big-endian) |
 //! | 2 | jobs (the current version) | namespace NUL id |
 //! | 3 | summaries | namespace NUL id |
@@ -10,19 +10,19 @@
 //! | 5 | deployments | create index, id |
 //! | 6 | nodes | id |
 //! | 7 | allocations | create index, id |
-//! | 8 | signing keys | id (text) |
+//! | 8 | root keys | id (text) |
 //! | 32 | namespaces | name |
 //! | 33 | node pools | name |
-//! | 34 | configurations of the whole cluster | `scheduler` or `autopilot` |
+//! | 34 | cluster-wide configurations | `scheduler` or `autopilot` |
 //! | 35 | variables | namespace NUL path |
-//! | 36 | registrations of services | namespace NUL name NUL id |
-//! | 64 | texts that jobs were made from | as tag 1 |
+//! | 36 | service registrations | namespace NUL name NUL id |
+//! | 64 | job sources | as tag 1 |
 //! | 65 | scaling events | namespace NUL id |
 //! | 66 | last launches of periodic jobs | namespace NUL id |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
-//! Versions come before what refers to them, so that loading in key order finds every reference. Ids are random; the
-//! create index before them keeps rows that are made together in one leaf of the tree, which is written as a whole.
+//! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
+//! created together then share a leaf of the tree, which is written as a whole.
 
 mod cluster;
 pub mod load;
@@ -51,38 +51,33 @@ const NODE: u8 = 6;
 const ALLOC: u8 = 7;
 const ROOT_KEY: u8 = 8;
 
-/// How many indexes a company spans, as bits of the index that do not matter.
+/// A pack group spans 2^this indexes.
 const NEAR_BITS: u32 = 4;
 
-/// Name of a row: the table's tag and the key within it.
+/// A table's tag followed by the key within that table.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RowKey {
-    /// As long as those of jobs with usual names, which are the longest.
+    /// Inline capacity for a typical job key, the longest kind.
     bytes: SmallVec<[u8; 48]>,
-    /// Create index of the job, for rows of a job's name, whose bytes do not tell it; else 0.
+    /// The job's create index for job and summary rows, whose bytes do not contain it; otherwise 0.
     incarnation: u64,
 }
 
-/// Rows that do not make up a state.
+/// Why rows could not be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum RowError {
-    /// A tag or key that no table has.
+    /// An unknown tag or a malformed key.
     #[error("row {0:?} has no table or a malformed key")]
     UnknownKey(RowKey),
-    /// A value that cannot be read.
+    /// A value that cannot be decoded.
     #[error("row {key:?}: {source}")]
-    Value {
-        /// Which row.
-        key: RowKey,
-        /// What is wrong with it.
-        source: Box<CodecError>,
-    },
+    Value { key: RowKey, source: Box<CodecError> },
     /// A row refers to one that is not there.
     #[error("row {0:?} refers to a job version that is missing")]
     Dangling(RowKey),
 }
 
-/// What tag 0 holds.
+/// The value of tag 0.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Meta {
@@ -95,7 +90,7 @@ struct Meta {
     former_clusters: Vec<String>,
 }
 
-/// What tag 2 holds: the job itself is the version row.
+/// The value of tag 2: a reference to the job's current version row.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 struct CurrentJob {
@@ -104,12 +99,13 @@ struct CurrentJob {
 }
 
 impl RowKey {
-    /// The bytes as they stand on disk.
+    /// The key as stored on disk.
     pub fn as_bytes(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// A key read from disk; it is only looked at when it is used. It keeps no company.
+    /// Wraps a key read from disk without validating it. It has no incarnation, so a job or summary key has no pack
+    /// group.
     pub fn from_bytes(bytes: &[u8]) -> Self {
         RowKey::new(&[bytes])
     }
@@ -125,7 +121,7 @@ impl RowKey {
         self.bytes.first().copied().unwrap_or(u8::MAX)
     }
 
-    /// What the table's rows are, for people; `None` for a table that this version does not know.
+    /// The table's display name; `None` for a tag that this version does not know.
     pub fn table(&self) -> Option<&'static str> {
         Some(match self.tag() {
             META => "Counters",
@@ -150,8 +146,8 @@ impl RowKey {
         })
     }
 
-    /// Rows with the same answer were made, and mostly change, at about the same index. `None` for rows that keep no
-    /// company.
+    /// Pack group: rows created within the same 16 indexes share it, and mostly change together. `None` if the row is
+    /// stored alone.
     pub fn pack_group(&self) -> Option<u64> {
         let made = match self.tag() {
             JOB | SUMMARY => Some(self.incarnation).filter(|&made| made > 0),
@@ -225,7 +221,7 @@ impl RowKey {
         self.number_at(1)
     }
 
-    /// The number whose eight bytes begin there.
+    /// The big-endian `u64` at this offset.
     fn number_at(&self, at: usize) -> Option<u64> {
         Some(u64::from_be_bytes(self.bytes.get(at..at + 8)?.try_into().ok()?))
     }
@@ -247,7 +243,7 @@ fn parse_job_key(name: &[u8]) -> Option<JobKey> {
 }
 
 impl State {
-    /// The newest value of a row; `None` when there is none (any more).
+    /// The encoded value of a row; `None` if it does not exist.
     pub fn row(&self, key: &RowKey) -> Option<Vec<u8>> {
         match key.tag() {
             META => Some(encode(&self.meta())),
@@ -274,7 +270,7 @@ impl State {
         }
     }
 
-    /// The job that a row of its name is of: not another one that took the name after it.
+    /// The job that a row belongs to, excluding a later job with the same id.
     fn row_entry(&self, key: &RowKey) -> Option<&JobEntry> {
         let entry = self.jobs.current(&key.job_key()?)?;
         (key.incarnation == 0 || key.incarnation == entry.job.create_index).then_some(entry)
@@ -288,7 +284,7 @@ impl State {
         })
     }
 
-    /// The names of all rows, in the order of tags.
+    /// The keys of all rows, in the order of tags.
     pub fn row_keys(&self) -> impl Iterator<Item = RowKey> + '_ {
         std::iter::once(RowKey::meta())
             .chain(
@@ -308,7 +304,7 @@ impl State {
             .chain(self.keys_of_restore())
     }
 
-    /// Loads a row of a table that is never large.
+    /// Loads a row of one of the small tables.
     fn load_other(&mut self, key: RowKey, value: &[u8]) -> Result<(), RowError> {
         match key.tag() {
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.load_row_of_job(key, value),

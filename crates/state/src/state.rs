@@ -1,4 +1,4 @@
-//! The state itself, and everything that can be asked of it.
+//! The [`State`] type and its queries.
 
 mod capacity;
 mod cluster;
@@ -25,7 +25,7 @@ use crate::table::root_keys::RootKeys;
 use crate::table::services::Services;
 use crate::table::variables::Variables;
 
-/// All that is replicated, at one index. A clone is O(1) and is what readers keep.
+/// All replicated data at one index. A clone is O(1) and serves as a reader's snapshot.
 #[derive(Debug, Clone, Default)]
 pub struct State {
     pub(crate) index: u64,
@@ -41,16 +41,16 @@ pub struct State {
     pub(crate) cluster: Cluster,
     pub(crate) variables: Variables,
     pub(crate) services: Services,
-    /// Index at which nodes of a class last got room. Replicated, so that a new leader knows which blocked evaluations
-    /// have missed something, and need not wake them all.
+    /// The index at which each node class last gained capacity. It is replicated so that a new leader unblocks only the
+    /// evaluations that missed it.
     pub(crate) room_freed: OrdMap<String, u64>,
     /// Index of the last restore of a snapshot; 0 without one.
     pub(crate) restored_index: u64,
     /// Id of that restore.
     pub(crate) epoch: Option<Seed>,
-    /// Ids of the clusters that this state was saved by before it was restored.
+    /// Ids of the clusters whose backups this state descends from.
     pub(crate) former_clusters: Arc<BTreeSet<String>>,
-    /// Parts of a snapshot that is being restored, by number. Nothing but the restore looks at them.
+    /// Parts of a restore in progress, by number. Only the restore reads them.
     pub(crate) restore: OrdMap<u64, Arc<RestorePart>>,
 }
 
@@ -60,7 +60,7 @@ impl State {
         State::default()
     }
 
-    /// The clients' index: how many commands have been applied.
+    /// The index that clients see. Every command increments it.
     pub fn index(&self) -> u64 {
         self.index
     }
@@ -70,25 +70,24 @@ impl State {
         self.tenure
     }
 
-    /// Index at which a snapshot was restored last; 0 when none was. Everything that is read since then is as new as
-    /// that, whatever index it carries.
+    /// Index of the last snapshot restore, or 0. Reads treat every object as at least this new.
     pub fn restored_index(&self) -> u64 {
         self.restored_index
     }
 
-    /// The cluster's epoch: the id of the last restore. What was learned in another epoch may have been undone.
+    /// The id of the last restore. Data read in another epoch may have been rolled back.
     pub fn epoch(&self) -> Option<Seed> {
         self.epoch
     }
 
-    /// This state as a backup holds it: with the id of the cluster that saves it.
+    /// A copy for a backup, which records the id of the saving cluster.
     pub fn saved_by(&self, cluster: Option<String>) -> State {
         let mut saved = self.clone();
         Arc::make_mut(&mut saved.former_clusters).extend(cluster);
         saved
     }
 
-    /// True when a backup of that cluster was restored here: its client agents are this cluster's.
+    /// True if a backup of `cluster` was restored here, so that its client agents are accepted.
     pub fn descends_from(&self, cluster: &str) -> bool {
         self.former_clusters.contains(cluster)
     }
@@ -103,7 +102,7 @@ impl State {
         tables.iter().map(|&table| self.table_index(table)).max().unwrap_or(0)
     }
 
-    /// Classes of nodes, each with the index at which one of them last got room.
+    /// Each node class with the index at which it last gained capacity.
     pub fn room_freed(&self) -> impl Iterator<Item = (&str, u64)> {
         self.room_freed.iter().map(|(class, &index)| (class.as_str(), index))
     }
@@ -115,7 +114,6 @@ impl State {
         self.jobs.current(key).map(|entry| &entry.job)
     }
 
-    /// A job's summary.
     pub fn job_summary(&self, key: &JobKey) -> Option<&Arc<JobSummary>> {
         self.jobs.current(key).map(|entry| &entry.summary)
     }
@@ -138,7 +136,6 @@ impl State {
         entries.map(|JobEntry { job, summary }| (job, summary))
     }
 
-    /// How many jobs there are.
     pub fn job_count(&self) -> usize {
         self.jobs.count
     }
@@ -166,7 +163,7 @@ impl State {
         if set == 0 { TRACKED_VERSIONS } else { set as usize }
     }
 
-    /// The version of its job that a placement is of.
+    /// The job version that a placement uses.
     pub fn job_of_placement(&self, plan: &Plan, placement: &Placement) -> Option<&Arc<Job>> {
         let version = placement.older_version.unwrap_or(plan.job_version);
         self.job_version(&plan.job, plan.job_create_index, version)
@@ -177,25 +174,24 @@ impl State {
         self.jobs.version(key, incarnation, version)
     }
 
-    /// The text that a version of the current incarnation was made from.
+    /// The source text of a version of the current incarnation.
     pub fn job_submission(&self, key: &JobKey, version: u64) -> Option<&Arc<JobSubmission>> {
         let incarnation = self.job(key)?.create_index;
         self.jobs.submissions.get(&(key.clone(), incarnation, version))
     }
 
-    /// What was done to the counts of a job's groups.
     pub fn scaling_events(&self, key: &JobKey) -> Option<&Arc<ScalingEvents>> {
         self.jobs.scaling_events.get(key)
     }
 
-    /// When the clock of a periodic job last launched, or was set, ns since 1970; `None` while it does not run.
+    /// A periodic job's last launch, or the start of its schedule, in ns since 1970. `None` if the schedule is
+    /// inactive.
     pub fn periodic_launch(&self, key: &JobKey) -> Option<i64> {
         self.jobs.launches.get(key).map(|launch| launch.launch_ns)
     }
 
     // ----- evaluations -----
 
-    /// An evaluation.
     pub fn eval(&self, id: EvalId) -> Option<&Arc<Evaluation>> {
         self.evals.get(id)
     }
@@ -212,7 +208,6 @@ impl State {
 
     // ----- allocations -----
 
-    /// An allocation.
     pub fn alloc(&self, id: AllocId) -> Option<&Arc<Allocation>> {
         self.allocs.by_id.get(&id)
     }
@@ -232,7 +227,7 @@ impl State {
         self.allocs.of_node(node)
     }
 
-    /// What the drain of a node still waits for: allocations on it that have not ended.
+    /// The allocations that a node's drain is still waiting for.
     pub fn left_on<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = &'a Allocation> {
         let ignored = |alloc: &Allocation| node.drain.as_ref().is_some_and(|drain| drain.ignores(&alloc.job));
         let allocs = self.allocs.of_node(node.id).map(|alloc| &**alloc);
@@ -244,7 +239,7 @@ impl State {
         self.allocs.of_eval(eval)
     }
 
-    /// Registrations of services that an allocation stands for, by name.
+    /// An allocation's service registrations, by name.
     pub fn services_of_alloc(&self, alloc: AllocId) -> impl Iterator<Item = &Arc<ServiceRegistration>> {
         self.services.of_alloc(alloc)
     }
@@ -265,7 +260,6 @@ impl State {
 
     // ----- deployments -----
 
-    /// A deployment.
     pub fn deployment(&self, id: DeploymentId) -> Option<&Arc<Deployment>> {
         self.deployments.get(id)
     }
@@ -290,7 +284,6 @@ impl State {
 
     // ----- nodes and keys -----
 
-    /// A node.
     pub fn node(&self, id: NodeId) -> Option<&Arc<Node>> {
         self.nodes.by_id.get(&id)
     }

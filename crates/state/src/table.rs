@@ -1,4 +1,4 @@
-//! The tables: rows with their secondary indexes. `put_*` is the only way in, so that no index is forgotten.
+//! The tables and their secondary indexes. All writes go through `put` methods, which update every index.
 
 pub mod allocs;
 pub(crate) mod by_creation;
@@ -11,33 +11,23 @@ pub mod root_keys;
 pub(crate) mod services;
 pub(crate) mod variables;
 
-/// Tables whose last change clients can wait for.
+/// The tables that a blocking query can wait on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(usize)]
 pub enum Table {
     /// Jobs and their versions.
     Jobs,
-    /// Summaries of jobs.
     JobSummaries,
-    /// Evaluations.
     Evals,
-    /// Allocations.
     Allocs,
-    /// Deployments.
     Deployments,
-    /// Nodes.
     Nodes,
-    /// Signing keys.
     RootKeys,
-    /// Namespaces.
     Namespaces,
-    /// Node pools.
     NodePools,
     /// The configurations of the whole cluster.
     Configurations,
-    /// Variables.
     Variables,
-    /// Registrations of services.
     Services,
 }
 
@@ -58,7 +48,7 @@ impl Table {
         Table::Services,
     ];
 
-    /// Position in arrays that hold something for each table.
+    /// The table's position in per-table arrays.
     pub fn number(self) -> usize {
         self as usize
     }

@@ -1,4 +1,4 @@
-//! The state machine through its only door: commands in, state out. Every test checks the invariants after each one.
+//! Tests of the state machine through commands. The invariants are checked after each one.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use model::id::{JobKey, NodeId};
@@ -149,7 +149,7 @@ fn an_unchanged_job_makes_no_new_version() {
 }
 
 #[test]
-fn old_versions_are_forgotten_unless_they_run() {
+fn old_versions_are_removed_unless_they_have_allocations() {
     let mut cluster = Cluster::new();
     let node = cluster.node();
     cluster.register(job("a"), None);
@@ -169,7 +169,7 @@ fn a_plan_is_trimmed_node_by_node() {
     let mut cluster = Cluster::new();
     let (full, free) = (cluster.node(), cluster.node());
     cluster.register(job("a"), None);
-    // Three of 400 MHz on a node of 1000: the node as a whole is left out, the other is not.
+    // Three placements of 400 MHz exceed a 1000 MHz node, so all of them are dropped. The other node is kept.
     let Outcome::Plan(result) = cluster.place(&key("a"), &[full, full, full, free]) else {
         panic!("no plan")
     };
@@ -209,7 +209,7 @@ fn status_and_summary_follow_the_allocations() {
 }
 
 #[test]
-fn services_stand_as_long_as_their_allocation() {
+fn services_are_removed_when_their_allocation_ends() {
     let mut cluster = Cluster::new();
     let node = cluster.node();
     cluster.register(job("a"), None);
@@ -223,7 +223,7 @@ fn services_stand_as_long_as_their_allocation() {
         let service = |id: &&str| model::ServiceRegistration {
             id: (*id).to_owned(),
             service_name: "web".into(),
-            // What an agent says of others is not believed.
+            // The namespace that the agent reports is ignored.
             namespace: "other".into(),
             ..model::ServiceRegistration::default()
         };
@@ -246,7 +246,7 @@ fn services_stand_as_long_as_their_allocation() {
 }
 
 #[test]
-fn a_state_comes_back_from_its_rows() {
+fn a_state_is_rebuilt_from_its_rows() {
     let mut cluster = Cluster::new();
     let node = cluster.node();
     for id in ["a", "b/with/slashes", "字"] {
@@ -263,7 +263,7 @@ fn a_state_comes_back_from_its_rows() {
 }
 
 #[test]
-fn what_comes_back_is_the_same_down_to_every_index_in_whatever_order() {
+fn rows_in_any_order_rebuild_identical_indexes() {
     let mut cluster = Cluster::new();
     let nodes = [cluster.node(), cluster.node()];
     for number in 0..40 {
@@ -275,12 +275,12 @@ fn what_comes_back_is_the_same_down_to_every_index_in_whatever_order() {
             cluster.register(Job { priority: 70, ..job(&id) }, None);
         }
         if number % 5 == 0 {
-            // Evaluations and allocations of a job that is gone.
+            // Leave evaluations and allocations of a purged job.
             let eval = Box::new(cluster.eval(&id));
             cluster.apply(Command::DeregisterJob { job: key(&id), purge: true, eval });
         }
     }
-    // Everything but the allocations themselves: theirs is the job as it was when they were placed, until a restart.
+    // Exclude the allocations themselves: until a restart, they hold the job as it was at placement.
     let indexes = |state: &State| {
         let all = format!("{state:?}");
         let (before, rest) = all.split_once("allocs: Allocs { by_id: ").unwrap();
@@ -297,7 +297,7 @@ fn what_comes_back_is_the_same_down_to_every_index_in_whatever_order() {
 }
 
 #[test]
-fn a_row_that_refers_to_nothing_is_refused() {
+fn a_dangling_row_is_refused() {
     let mut cluster = Cluster::new();
     let node = cluster.node();
     cluster.register(job("a"), None);
@@ -335,7 +335,7 @@ fn dirty_rows_are_all_that_changed() {
 }
 
 #[test]
-fn a_foreign_secret_registers_nothing() {
+fn a_wrong_node_secret_is_refused() {
     let mut cluster = Cluster::new();
     let id = cluster.node();
     let node = Node { id, secret_hash: "another".into(), ..Node::default() };

@@ -1,4 +1,4 @@
-//! What operators change beside jobs, through the state machine's only door.
+//! Tests of `Operation` commands.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use model::id::{LockId, NodeId};
@@ -29,7 +29,7 @@ impl Cluster {
         let envelope = Envelope { trace: String::new(), now_ns: self.now_ns, command };
         let outcome = self.state.apply(envelope).outcome;
         self.state.check().unwrap();
-        // What is written has to be read again as it was.
+        // The state must survive a round trip through its rows.
         let again = State::from_rows(self.state.rows()).unwrap();
         assert_eq!(again.rows().collect::<Vec<_>>(), self.state.rows().collect::<Vec<_>>());
         outcome
@@ -83,7 +83,7 @@ fn lock(number: u64) -> Option<Lock> {
 }
 
 #[test]
-fn every_cluster_begins_with_the_same() {
+fn a_new_cluster_has_the_built_in_objects() {
     let cluster = Cluster::new();
     let names = |prefix| cluster.state.namespaces(prefix).map(|one| one.name.clone()).collect::<Vec<_>>();
     assert_eq!(names(""), ["default"]);
@@ -93,7 +93,7 @@ fn every_cluster_begins_with_the_same() {
 }
 
 #[test]
-fn namespaces_and_pools_go_only_when_nothing_is_in_them() {
+fn only_empty_namespaces_and_pools_can_be_deleted() {
     let mut cluster = Cluster::new();
     assert!(matches!(
         cluster.register("web", "team", "default"),
@@ -125,7 +125,7 @@ fn namespaces_and_pools_go_only_when_nothing_is_in_them() {
 }
 
 #[test]
-fn a_check_and_set_changes_nothing_that_has_changed() {
+fn a_stale_check_and_set_changes_nothing() {
     let mut cluster = Cluster::new();
     let index = cluster.state.scheduler_configuration().modify_index;
     let config = Box::new(SchedulerConfiguration { pause_eval_broker: true, ..Default::default() });
@@ -138,7 +138,7 @@ fn a_check_and_set_changes_nothing_that_has_changed() {
 }
 
 #[test]
-fn a_drained_node_takes_nothing_until_its_drain_is_over() {
+fn a_draining_node_stays_ineligible_until_its_drain_ends() {
     let mut cluster = Cluster::new();
     let node_id = NodeId(Uuid::from_u64_pair(1, 1));
     let seed = Seed(Uuid::from_u64_pair(2, 2));
@@ -169,7 +169,7 @@ fn a_drained_node_takes_nothing_until_its_drain_is_over() {
 }
 
 #[test]
-fn variables_are_written_only_at_their_index() {
+fn variable_writes_honour_check_and_set() {
     let mut cluster = Cluster::new();
     assert!(matches!(cluster.put(variable(b"1"), Some(7), false), Answer::Conflict(_)));
     let Answer::Variable(first) = cluster.put(variable(b"1"), Some(0), false) else { panic!("not written") };
@@ -186,7 +186,7 @@ fn variables_are_written_only_at_their_index() {
 }
 
 #[test]
-fn only_the_holder_of_a_lock_writes_and_one_that_ended_by_itself_is_free_later() {
+fn only_the_lock_holder_writes_and_an_expired_lock_is_free_after_its_delay() {
     let mut cluster = Cluster::new();
     cluster.put(Variable { lock: lock(1), ..variable(b"1") }, None, true);
     assert_eq!(cluster.state.locked_variables().count(), 1);
@@ -216,7 +216,7 @@ fn only_the_holder_of_a_lock_writes_and_one_that_ended_by_itself_is_free_later()
 }
 
 #[test]
-fn evaluations_are_removed_only_while_none_is_processed() {
+fn evaluations_are_deleted_only_while_the_broker_is_paused() {
     let mut cluster = Cluster::new();
     cluster.register("web", "default", "default");
     let ids: Vec<EvalId> = cluster.state.evals().map(|eval| eval.id).collect();

@@ -1,4 +1,4 @@
-//! A saved state takes the place of another: everything comes back, no index does, and nothing happens by halves.
+//! Tests of snapshot restores: all data returns, no index is reused, and a restore is atomic.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use model::{Namespace, RootKey, Variable};
@@ -65,13 +65,13 @@ fn send(state: &mut State, parts: &[Vec<RestoredRow>]) -> RestoreStep {
     RestoreStep::Commit { id: ID, parts: parts.len() as u64, digest }
 }
 
-/// Rows but for the counters and the root keys, which a restore does not take over as they are.
+/// All rows except the counters and root keys, which a restore modifies.
 fn content(state: &State) -> Vec<(RowKey, Vec<u8>)> {
     state.rows().filter(|(key, _)| !["Counters", "Root Keys"].contains(&key.table().unwrap())).collect()
 }
 
 #[test]
-fn everything_comes_back_and_no_index_does() {
+fn a_restore_returns_all_data_and_reuses_no_index() {
     let saved = cluster("old", "old-key");
     let mut state = cluster("new", "new-key");
     let commit = send(&mut state, &parts(&saved));
@@ -94,7 +94,7 @@ fn everything_comes_back_and_no_index_does() {
 }
 
 #[test]
-fn the_keys_that_the_servers_hold_stay() {
+fn a_restore_keeps_existing_root_keys() {
     let saved = cluster("old", "old-key");
     let mut state = cluster("new", "new-key");
     let commit = send(&mut state, &parts(&saved));
@@ -109,7 +109,7 @@ fn the_keys_that_the_servers_hold_stay() {
 }
 
 #[test]
-fn what_is_not_whole_changes_nothing() {
+fn an_incomplete_restore_changes_nothing() {
     let saved = cluster("old", "old-key");
     let whole = parts(&saved);
     let mut state = cluster("new", "new-key");
@@ -123,7 +123,7 @@ fn what_is_not_whole_changes_nothing() {
     let commit = RestoreStep::Commit { id: ID, parts: whole.len() as u64, digest };
     assert!(matches!(outcome(step(&mut state, commit)), Refusal::RestoreRefused { .. }));
     assert_eq!(content(&state), before);
-    // They are in another order.
+    // The parts are out of order.
     let commit = send(&mut state, &whole);
     let mut turned = whole.clone();
     turned.swap(0, 1);
@@ -136,7 +136,7 @@ fn what_is_not_whole_changes_nothing() {
     send(&mut state, &whole);
     apply(&mut state, Command::BeginTenure { tenure: 9 });
     assert_eq!(outcome(step(&mut state, commit)), Refusal::RestoreInterrupted);
-    // Rows that make no state.
+    // The rows do not form a valid state.
     let value = saved.rows().next().unwrap().1;
     let wrong = vec![vec![RestoredRow::new(&RowKey::from_bytes(&[200]), value)]];
     let commit = send(&mut state, &wrong);

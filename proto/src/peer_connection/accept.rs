@@ -1,4 +1,4 @@
-//! One port for gRPC and for conversations: the first byte of a connection tells which it is.
+//! Shares one port between gRPC and peer connections. The first byte identifies the protocol.
 
 use std::io;
 use std::sync::Arc;
@@ -14,22 +14,22 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use super::Topic;
 use super::wire::{FIRST, greet};
 
-/// How long a new connection may say nothing.
+/// How long a new connection may take to identify its protocol.
 const FIRST_WORD: Duration = Duration::from_secs(5);
-/// Connections that have said nothing yet; the next one is accepted later.
+/// Maximum number of connections that have not yet identified their protocol. Further accepts wait.
 const SILENT: usize = 1_024;
-/// After the system refused a connection, as it does when files run out.
+/// Delay after a failed accept, for example when file descriptors run out.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long a silent connection is kept before it is asked whether it is there.
+/// Idle time before TCP keepalive probes start.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
-/// Takes a conversation, until it ends.
+/// Serves one peer connection until it closes.
 pub type Acceptor = Arc<dyn Fn(Topic, TcpStream) -> BoxFuture<'static, ()> + Send + Sync>;
 
-/// The connections of a listener that are gRPC's, for a tonic server; `door` takes the others.
+/// Yields a listener's gRPC connections for a tonic server and passes peer connections to `acceptor`.
 pub fn incoming(listener: TcpListener, door: Acceptor) -> BoxStream<'static, io::Result<TcpStream>> {
     let (grpc, mut accepted) = mpsc::channel(1);
-    // Part of the stream, not a task: once the stream is dropped, the port is free.
+    // The accept loop is part of the stream, not a task, so dropping the stream frees the port.
     let accepting = accept(listener, door, grpc).into_stream().filter_map(|()| ready(None));
     stream::select(accepting, stream::poll_fn(move |context| accepted.poll_recv(context))).boxed()
 }
@@ -49,7 +49,7 @@ async fn accept(listener: TcpListener, door: Acceptor, grpc: mpsc::Sender<io::Re
     }
 }
 
-/// Waits for the first byte, and gives the connection to whom it belongs.
+/// Waits for the first byte, then passes the connection to gRPC or to `acceptor`.
 async fn sort(
     mut stream: TcpStream,
     door: Acceptor,
@@ -57,7 +57,7 @@ async fn sort(
     place: OwnedSemaphorePermit,
 ) {
     let word = async {
-        // A hello waits for the other end's delayed acknowledgement otherwise, 40 ms.
+        // Without this, a hello waits 40 ms for the other end's delayed ACK.
         stream.set_nodelay(true)?;
         SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE))?;
         let mut first = [0];
@@ -75,7 +75,7 @@ async fn sort(
     drop(place);
     match topic {
         Some(topic) => door(topic, stream).await,
-        // The server may have ended.
+        // The gRPC server may have stopped.
         None => drop(grpc.send(Ok(stream)).await),
     }
 }

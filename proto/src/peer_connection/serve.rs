@@ -1,4 +1,4 @@
-//! The answering side of a connection.
+//! The server side of a peer connection.
 
 use std::io;
 
@@ -11,13 +11,13 @@ use tonic::Status;
 use super::wire::Lines;
 use crate::v1::{Question, Reply};
 
-/// Questions of one connection that are being answered; the next one waits.
+/// Maximum number of requests of one connection that are handled concurrently.
 const ANSWERING: usize = 1_024;
 
-/// Has every question of a connection answered until it ends or this is dropped.
+/// Answers the requests of a connection until it closes or the future is dropped.
 ///
-/// All in the caller's task: handing a question over to another costs more than most answers. Whoever works long for one
-/// does it in a task of its own.
+/// Handlers run in the caller's task, because a hand-off to another task costs more than most requests. A slow handler
+/// must spawn its own task.
 pub async fn serve<F>(stream: TcpStream, answer: impl Fn(Question) -> F)
 where
     F: Future<Output = Result<Bytes, Status>> + Send + 'static,
@@ -43,7 +43,7 @@ where
             }
             Some(reply) = answers.next() => {
                 output.feed(reply).await?;
-                // What is ready by now goes out with it.
+                // Send all other ready replies with the same flush.
                 while let Some(Some(reply)) = answers.next().now_or_never() {
                     output.feed(reply).await?;
                 }

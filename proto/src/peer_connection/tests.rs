@@ -1,4 +1,4 @@
-//! Connections that break, and what is said of the questions on them; peers of other versions.
+//! Tests of peer connections: matching replies, broken connections and gRPC-only peers.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -8,14 +8,14 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::*;
 
-/// A listener, and where it is.
+/// Returns a listener and its address.
 async fn listener() -> (TcpListener, String) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     (listener, address)
 }
 
-/// A server that has `answer` take conversations and knows no gRPC service.
+/// Starts a server without gRPC services that passes peer connections to `answer`.
 async fn server(
     answer: impl Fn(TcpStream) -> futures::future::BoxFuture<'static, ()> + Send + Sync + 'static,
 ) -> String {
@@ -33,7 +33,7 @@ async fn ask(talk: &PeerConnection, text: &'static str) -> Answer {
 }
 
 #[tokio::test]
-async fn answers_find_their_questions_whatever_their_order_and_size() {
+async fn replies_match_requests_in_any_order_and_size() {
     let address = server(|stream| {
         serve(stream, |question| async move {
             match question.body.len() {
@@ -57,7 +57,7 @@ async fn answers_find_their_questions_whatever_their_order_and_size() {
 }
 
 #[tokio::test]
-async fn a_broken_connection_says_which_questions_nobody_has_seen() {
+async fn a_broken_connection_reports_whether_a_request_was_sent() {
     let (listener, address) = listener().await;
     let talk = PeerConnection::open(address, Topic::Relay);
     let broken = async {
@@ -73,7 +73,7 @@ async fn a_broken_connection_says_which_questions_nobody_has_seen() {
 }
 
 #[tokio::test]
-async fn a_question_whose_asker_gave_up_is_not_sent() {
+async fn an_abandoned_request_is_not_sent() {
     let (listener, address) = listener().await;
     let talk = PeerConnection::open(address, Topic::Raft);
     let mut stream = listener.accept().await.unwrap().0;
@@ -88,7 +88,7 @@ async fn a_question_whose_asker_gave_up_is_not_sent() {
 }
 
 #[tokio::test]
-async fn a_peer_that_knows_only_calls_has_seen_nothing_and_is_tried_again_when_it_was_gone() {
+async fn a_grpc_only_peer_receives_nothing_and_is_retried_after_a_restart() {
     let (listener, address) = listener().await;
     let accepted = tokio_stream_of(listener);
     let earlier = tonic::transport::Server::builder()
@@ -109,7 +109,7 @@ async fn a_peer_that_knows_only_calls_has_seen_nothing_and_is_tried_again_when_i
     );
 }
 
-/// What an earlier version accepts: everything, for gRPC.
+/// Passes every connection to gRPC, like a server without peer connections.
 fn tokio_stream_of(listener: TcpListener) -> impl Stream<Item = io::Result<TcpStream>> {
     futures::stream::unfold(listener, |listener| async move {
         let accepted = listener.accept().await.map(|(stream, _)| stream);
@@ -118,7 +118,7 @@ fn tokio_stream_of(listener: TcpListener) -> impl Stream<Item = io::Result<TcpSt
 }
 
 #[tokio::test]
-async fn the_port_is_free_once_nobody_takes_its_connections() {
+async fn dropping_the_incoming_stream_frees_the_port() {
     let (listener, address) = listener().await;
     let opened = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&opened);

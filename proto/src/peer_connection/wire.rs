@@ -1,4 +1,4 @@
-//! What a connection carries: eight bytes that say what it is, then messages behind their length.
+//! The wire format of a peer connection: an eight-byte greeting, then length-prefixed messages.
 
 use std::io;
 use std::marker::PhantomData;
@@ -15,23 +15,23 @@ use tokio_util::codec::{Decoder, Encoder, FramedRead, FramedWrite};
 use super::Topic;
 use crate::MESSAGE_MAX;
 
-/// How long connecting may take, and hearing that the peer knows what this is.
+/// Timeout for connecting and exchanging greetings.
 const GREETING_LIMIT: Duration = Duration::from_secs(1);
-/// How long a peer may be silent, or leave unacknowledged what was sent. Beyond it the connection ends: after a cut that
-/// lasted longer, TCP itself would wait for seconds more before it tried again.
+/// How long a peer may be unresponsive or leave data unacknowledged before the connection is closed. After a longer
+/// partition, TCP's retransmission backoff would delay recovery by several seconds.
 const SILENCE: Duration = Duration::from_secs(4);
-/// Bytes that gather while a message is being sent.
+/// Bytes buffered for writing before backpressure applies.
 const GATHERED: usize = 64 << 10;
-/// Bytes of a length.
+/// Size of the length prefix in bytes.
 const PREFIX: usize = size_of::<u32>();
 
-/// What a conversation begins with. No HTTP/2 connection begins with its first byte.
+/// The first byte of the greeting. No HTTP/2 connection starts with it.
 pub(super) const FIRST: u8 = b'd';
 const GREETING: [u8; 7] = [FIRST, b'r', b'o', b'v', b'e', b'r', 1];
-/// That and the topic.
+/// [`GREETING`] followed by the topic byte.
 type Greeting = [u8; GREETING.len() + 1];
 
-/// Both directions of a connection: `I` comes, `O` goes.
+/// Both directions of a connection: receives `I` and sends `O`.
 pub(super) struct Lines<I, O> {
     pub(super) input: FramedRead<OwnedReadHalf, Messages<I>>,
     pub(super) output: FramedWrite<OwnedWriteHalf, Messages<O>>,
@@ -46,10 +46,10 @@ impl<I: Message + Default, O: Message> Lines<I, O> {
     }
 }
 
-/// Why there is no conversation.
+/// Why connecting failed.
 #[derive(Debug)]
 pub(super) enum Failure {
-    /// The peer answers, but not to this.
+    /// The peer responded, but does not speak this protocol.
     Unknown,
     Io(io::Error),
 }
@@ -60,7 +60,7 @@ impl From<io::Error> for Failure {
     }
 }
 
-/// Opens a conversation with the server at `address`.
+/// Connects to the server at `address` and exchanges greetings.
 pub(super) async fn connect<I, O>(address: &str, topic: Topic) -> Result<Lines<I, O>, Failure>
 where
     I: Message + Default,
@@ -72,7 +72,7 @@ where
         let greeting = greeting(topic);
         stream.write_all(&greeting).await?;
         let mut answer = Greeting::default();
-        // An earlier version answers with HTTP/2's settings, which are longer.
+        // A gRPC-only peer replies with an HTTP/2 settings frame, which is longer than a greeting.
         stream.read_exact(&mut answer).await?;
         if answer != greeting {
             return Err(Failure::Unknown);
@@ -83,7 +83,7 @@ where
     tokio::time::timeout(GREETING_LIMIT, greeted).await.map_err(late)?
 }
 
-/// Greets whoever opened a conversation, and says what it is about.
+/// Reads and echoes the client's greeting. Returns its topic.
 pub(super) async fn greet(stream: &mut TcpStream) -> io::Result<Topic> {
     let mut greeted = Greeting::default();
     stream.read_exact(&mut greeted).await?;
@@ -104,16 +104,16 @@ fn greeting(topic: Topic) -> Greeting {
     greeting
 }
 
-/// Has a connection send at once, and notice a peer that has gone without a word.
+/// Configures a socket to send immediately and to detect a dead peer.
 fn tune(stream: &TcpStream) -> io::Result<()> {
-    // An answer waits for the other end's delayed acknowledgement otherwise, 40 ms.
+    // Without this, a reply waits 40 ms for the other end's delayed ACK.
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
     socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE / 2).with_interval(SILENCE / 4))?;
     socket.set_tcp_user_timeout(Some(SILENCE))
 }
 
-/// Messages of one kind, each behind its length.
+/// A codec for length-prefixed messages of one type.
 pub(super) struct Messages<M>(PhantomData<M>);
 
 impl<M: Message> Encoder<M> for Messages<M> {

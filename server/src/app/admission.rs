@@ -63,7 +63,7 @@ impl App {
         Ok(job)
     }
 
-    /// What is wrong with a job, and what its author should know beside that.
+    /// Returns a job's validation errors and warnings without registering it.
     pub(crate) fn validate_job(
         &self,
         job: Option<api::job::Job>,
@@ -135,12 +135,12 @@ impl App {
         lines
     }
 
-    /// Tasks may use more memory than they reserve: warnings say so where they may not.
+    /// True if memory oversubscription is enabled, which affects a job's warnings.
     pub(crate) fn oversubscribes(&self) -> bool {
         self.state().scheduler_configuration().memory_oversubscription
     }
 
-    /// What is wrong with where a job is to live.
+    /// Checks the job against its namespace and node pool.
     fn place_faults(&self, job: &Job) -> Vec<String> {
         let state = self.state();
         let mut faults = Vec::new();
@@ -171,7 +171,7 @@ pub(crate) fn check_eval_priority(priority: i64) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// The text that a job was made from, unless it is too long to be kept: then a warning says so.
+/// Returns the job's source, or a warning instead if it exceeds `size_max` bytes.
 fn limit_submission(
     submission: Option<JobSubmission>,
     size_max: usize,

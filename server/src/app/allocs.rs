@@ -1,4 +1,4 @@
-//! What client agents report, on its way to the leader.
+//! Allocation writes: status updates from client agents, and stops.
 
 use model::alloc::DesiredTransition;
 use model::id::{AllocId, EvalId, JobKey, NodeId};
@@ -10,11 +10,9 @@ use super::nodes::settled;
 use super::{App, CommandError};
 use crate::error::ApiError;
 
-/// What came of stopping an allocation.
 pub(crate) struct AllocStopped {
-    /// Index of the command.
     pub(crate) index: u64,
-    /// The evaluation that stops it and places another.
+    /// The evaluation that stops and replaces the allocation.
     pub(crate) eval_id: EvalId,
 }
 
@@ -24,7 +22,7 @@ fn delays_shutdown(group: &TaskGroup) -> bool {
 }
 
 impl App {
-    /// Writes an agent's report through the leader. Repeats are harmless: apply passes over what it knows.
+    /// Writes an agent's updates through the leader. Retries are safe, because `apply` skips known updates.
     pub(crate) async fn update_allocs(
         &self,
         node_id: NodeId,
@@ -48,7 +46,7 @@ impl App {
         }
     }
 
-    /// Stops an allocation and has another placed in its stead.
+    /// Stops an allocation so that the scheduler replaces it.
     pub(crate) async fn stop_alloc(
         &self,
         id: AllocId,
@@ -85,7 +83,7 @@ impl App {
         }
     }
 
-    /// Has the allocations of a job stop without their `shutdown_delay`, once they are stopped.
+    /// Marks a job's allocations to skip their `shutdown_delay` when they are stopped.
     pub(crate) async fn skip_shutdown_delays(&self, job: &JobKey) -> Result<(), ApiError> {
         let state = self.state();
         let skip = DesiredTransition { no_shutdown_delay: Some(true), ..DesiredTransition::default() };
@@ -100,7 +98,7 @@ impl App {
         Ok(())
     }
 
-    /// Writes an agent's report on this server, which leads.
+    /// Writes an agent's updates on this server, which must be the leader.
     pub(crate) async fn update_allocs_here(
         &self,
         node_id: NodeId,

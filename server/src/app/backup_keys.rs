@@ -1,4 +1,4 @@
-//! Root keys on their way into a backup and out of it.
+//! Seals root keys into a backup and recovers them from one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -18,8 +18,8 @@ impl App {
         sealed.ok_or_else(|| io::Error::other("a root key could not be sealed"))
     }
 
-    /// Gives a majority of servers the root keys of a backup. Answers how many of its variables stay unreadable; that is an
-    /// error when the operator's key is the wrong one.
+    /// Distributes a backup's root keys to a majority of servers. Returns the number of variables that remain
+    /// unreadable, or an error if there are any and the operator's key is wrong.
     pub(super) async fn take_root_keys(
         &self,
         saved: State,

@@ -1,4 +1,4 @@
-//! Children: jobs that a dispatch or a clock launches from another one.
+//! Launches child jobs of parameterized and periodic jobs.
 
 use api::job_actions::DispatchRequest;
 use model::id::{EvalId, JobKey};
@@ -10,18 +10,15 @@ use crate::error::ApiError;
 
 /// Largest payload of a dispatch, bytes.
 const PAYLOAD_MAX: usize = 16 * 1024;
-/// Longest text that goes into a child's id, characters.
+/// Maximum length of a child's id prefix, in characters.
 const PREFIX_MAX: usize = 128;
 
 /// A child that was launched, or one that an earlier dispatch with the same token launched.
 pub(crate) struct Launched {
-    /// Its id.
     pub(crate) id: String,
-    /// Index of the command.
     pub(crate) index: u64,
-    /// Index of the child's creation.
     pub(crate) create_index: u64,
-    /// Its evaluation; nil for an earlier child, and for one that a clock launches in turn.
+    /// Nil if the child already existed or is itself periodic.
     pub(crate) eval_id: EvalId,
 }
 
@@ -66,7 +63,7 @@ impl App {
         self.launch(child).await
     }
 
-    /// Launches a child of a periodic job now, whatever its clock says.
+    /// Launches a child of a periodic job now, regardless of its schedule.
     pub(crate) async fn force_periodic(&self, key: &JobKey) -> Result<Launched, ApiError> {
         let refuse = |text: &str| Err(ApiError::Server(text.to_owned()));
         let state = self.state();

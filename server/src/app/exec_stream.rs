@@ -1,4 +1,4 @@
-//! Conversations with the agent of a node: over its session here, or through the server that holds it.
+//! Exec streams to a node's agent, over a local session or through the server that holds the session.
 
 use std::sync::Arc;
 
@@ -17,20 +17,21 @@ use crate::error::ApiError;
 use crate::message::Request;
 use crate::sessions::Question;
 
-/// Messages that wait in either direction.
+/// Messages buffered in each direction.
 const MESSAGES_MAX: usize = 16;
 
-/// A conversation that has begun, or was refused.
+/// A two-way message stream to a command in a task, or the agent's refusal to start one.
 pub(crate) struct ExecStream {
-    /// HTTP status; other than 200 the first message is the reason and the last.
+    /// HTTP status. If it is not 200, the only message is the reason.
     pub(crate) status: u16,
-    /// Takes what is said; dropping it ends the conversation.
+    /// Messages to the agent. Dropping the sender closes the stream.
     pub(crate) input: mpsc::Sender<Bytes>,
-    /// What is answered.
+    /// Messages from the agent.
     pub(crate) output: mpsc::Receiver<Bytes>,
 }
 
-/// Where a request for a node's agent goes next: the leader, who knows which server holds its session, or that one.
+/// The next server on the way to a node's agent. A follower forwards to the leader, and the leader to the server that
+/// holds the session.
 pub(crate) fn next_hop(app: &App, node: NodeId, hops: u32) -> Option<Member> {
     let to = match app.leads() {
         _ if hops >= HOPS_MAX => None,
@@ -47,7 +48,6 @@ pub(crate) fn no_path(node: NodeId) -> ApiError {
 }
 
 impl App {
-    /// Begins a conversation with a node's agent.
     pub(crate) async fn open_exec_stream(
         self: &Arc<Self>,
         request: &Request,
@@ -91,7 +91,7 @@ async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<E
                 }
             }
         };
-        // Either side may end it; dropping the answer tells the agent.
+        // Either side may close the stream. Dropping `answer` notifies the agent.
         tokio::select! {
             () = speaking => {}
             () = hearing => {}
@@ -101,7 +101,7 @@ async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<E
     Ok(ExecStream { status: head.await.map_err(gone)?, input, output })
 }
 
-/// Begins a conversation through the server at `address`; `hops` servers have passed it on, this one included.
+/// Opens an exec stream through the server at `address`. `hops` counts the forwarding servers, including this one.
 pub(crate) async fn open_via_server(
     peers: &Peers,
     address: &str,

@@ -1,7 +1,7 @@
-//! Carries a request to the server that can answer it.
+//! Forwards a request to the server that can answer it.
 //!
-//! The request travels, never a half-made command: method, target, headers and body go as they came, and the
-//! receiver's router decides anew. A write is tried again only while nothing can have happened (decision 6).
+//! The HTTP request is forwarded, never a partly built command, and the receiver routes it again. A write is retried
+//! only when it certainly had no effect.
 
 use std::time::Duration;
 
@@ -19,36 +19,37 @@ use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 use crate::upload::Upload;
 
-/// Servers that may pass a request on.
+/// Maximum number of times that a request is forwarded.
 pub(crate) const HOPS_MAX: u32 = 3;
-/// How long a leader that was replaced may still take to answer what it was asked before.
+/// How long to keep waiting for a response from a leader that has been replaced.
 const LAST_WORDS: Duration = Duration::from_millis(200);
-/// Longer bodies go as calls of their own, so that nobody waits behind them.
+/// Larger bodies use their own gRPC call, so that they do not block the shared connection.
 const SHORT: usize = 64 << 10;
-/// Headers that mean something to the receiver.
+/// The headers that are forwarded.
 const CARRIED: [&str; 5] =
     [api::snapshot::KEY_HEADER, "x-nomad-token", "authorization", "content-type", "accept-encoding"];
 
-/// What became of an attempt to pass a request on.
+/// The result of forwarding a request.
 pub(crate) enum Passed {
     /// The other server answered.
     Answer(Response),
-    /// It was never reached, or does not lead: nothing happened.
+    /// The server was unreachable or is not the leader, so the request had no effect.
     Nothing,
 }
 
 impl App {
-    /// Has the leader answer a request. [`ApiError::NotLeader`] when none is known or it never saw the request.
+    /// Forwards a request to the leader. Returns [`ApiError::NotLeader`] if none is known or the request never reached
+    /// it.
     pub(crate) async fn ask_leader(&self, request: &Request) -> Result<Response, ApiError> {
         let leader = self.leadership.borrow().leader.clone();
         let Some(leader) = leader.filter(|leader| leader.id != self.raft.server_id()) else {
             return Err(ApiError::NotLeader);
         };
-        // The machine of a dead leader sends no reset: without this the request would hang until the keepalive ends.
+        // A dead host sends no TCP reset, so without this the request would hang until the keepalive expires.
         let mut leadership = self.leadership.clone();
         let replaced = async {
             let other = |now: &Leadership| now.leader.as_ref().is_some_and(|now| now.id != leader.id);
-            // The channel closes with raft itself; then there is nothing to wait for either.
+            // The channel closes when raft stops, which also ends the wait.
             let _ = leadership.wait_for(other).await;
             tokio::time::sleep(LAST_WORDS).await;
         };
@@ -64,14 +65,13 @@ impl App {
         }
     }
 
-    /// Passes a request on to one server.
     pub(crate) async fn pass_on(&self, to: &Member, request: &Request) -> Result<Passed, ApiError> {
         let span = tracing::info_span!("http.forward", to = %to.name);
         pass_to(&self.peers, &to.rpc_addr, request, request.hops + 1).instrument(span).await
     }
 }
 
-/// Passes a request on to the server at `address`; `hops` servers have passed it on, this one included.
+/// Forwards a request to the server at `address`. `hops` counts the forwarding servers, including this one.
 pub(crate) async fn pass_to(
     peers: &Peers,
     address: &str,
@@ -106,13 +106,13 @@ pub(crate) async fn pass_to(
     }
 }
 
-/// Writes that come and are answered in one piece. What reads may answer in parts, for as long as it likes.
+/// True for writes whose request and response each fit one message. Reads are excluded because they may stream.
 fn is_short(request: &Request) -> bool {
     let writes = matches!(request.method, Method::PUT | Method::POST | Method::DELETE);
     writes && request.upload.is_none() && request.body.len() <= SHORT
 }
 
-/// The request, and its body in parts. A file that cannot be read ends it early, which the other side notices.
+/// Streams the request head, then the body. A read error ends the stream early, which the receiver detects by the size.
 fn parts_of(head: HttpRequest, upload: &Upload) -> impl Stream<Item = UploadInput> + Send + 'static {
     let size = upload.size();
     let first = UploadInput { request: Some(head), size, ..UploadInput::default() };
@@ -126,7 +126,8 @@ fn parts_of(head: HttpRequest, upload: &Upload) -> impl Stream<Item = UploadInpu
     futures::stream::iter([first]).chain(rest.map(|body| UploadInput { body, ..UploadInput::default() }))
 }
 
-/// A peer that does not lead says so with `failed_precondition`; one that could not be connected to has seen nothing.
+/// True if the request certainly had no effect: the peer is not the leader (`failed_precondition`) or the connection
+/// attempt failed.
 fn never_happened(status: &tonic::Status) -> bool {
     use std::error::Error;
     let mut source = status.source();
@@ -159,7 +160,7 @@ pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
     }
 }
 
-/// Status and headers of an answer.
+/// Builds a response from the status and headers of the first chunk.
 fn head_of(first: &HttpChunk) -> Result<Response, ApiError> {
     let status = u16::try_from(first.status).ok().and_then(|code| http::StatusCode::from_u16(code).ok());
     let status =
@@ -175,7 +176,7 @@ fn head_of(first: &HttpChunk) -> Result<Response, ApiError> {
     Ok(response)
 }
 
-/// An answer in one piece.
+/// Decodes a response that arrived as one message.
 fn whole(body: Bytes) -> Result<Passed, ApiError> {
     let chunk = HttpChunk::decode(body)
         .map_err(|error| ApiError::OutcomeUnknown(format!("the leader's answer cannot be read: {error}")))?;
@@ -193,7 +194,7 @@ async fn answered(mut chunks: tonic::Streaming<proto::v1::HttpChunk>) -> Result<
     };
     let mut response = head_of(&first)?;
     if first.whole {
-        // The end of the stream came along, and one that is left unread has to be reset. How it ends changes nothing.
+        // Read the end of the stream, which has already arrived, to avoid a stream reset. Its result does not matter.
         let _ = chunks.message().await;
         response.body = Body::Full(first.body);
         return Ok(Passed::Answer(response));

@@ -1,4 +1,4 @@
-//! How the servers are. Each asks all others every second; raft has its own opinion and does not read this.
+//! Server health: each server probes all others once a second. Raft detects failures separately and does not use this.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,24 +12,23 @@ use tokio_util::sync::CancellationToken;
 
 use super::App;
 
-/// How often the others are asked, and how long they may take.
+/// Interval and timeout of a probe.
 const PROBE: Duration = Duration::from_secs(1);
 
-/// The last round, by server.
+/// The results of the last round of probes, by server id.
 #[derive(Default)]
 pub(crate) struct Health(ArcSwap<BTreeMap<u64, Seen>>);
 
-/// One server in the last round.
 #[derive(Clone, Copy)]
 pub(crate) struct Seen {
-    /// The last that it said; zeros where it never said anything.
+    /// The server's last report; all zero if it has never answered.
     pub(crate) condition: Condition,
     pub(crate) fault: Option<Fault>,
-    /// Since when it has been well, or not, ns since 1970.
+    /// When the server last changed between healthy and unhealthy, ns since 1970.
     pub(crate) since_ns: i64,
 }
 
-/// Asks round by round until this server stops.
+/// Probes all servers until this server stops.
 pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
     let mut before = BTreeMap::new();
     loop {
@@ -42,7 +41,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
             let mut fault = answer.err();
             if let Ok(Some(condition)) = answer {
                 let Condition { applied, last_contact_ms, disk_full, .. } = condition;
-                // Where raft's timings are stretched, heartbeats are further apart than any threshold.
+                // With long raft timeouts, the normal gap between heartbeats would exceed the threshold.
                 let last_contact_ms =
                     if last_contact_ms > app.options.raft.election_max_ms { last_contact_ms } else { 0 };
                 let report = Report { applied, last_contact_ms, disk_full };
@@ -67,7 +66,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
     }
 }
 
-/// A server of the first release answers without a condition.
+/// Probes one server. `None` if it replies without a health report.
 async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
     if server.id == app.raft.server_id() {
         return Ok(Some(app.condition()));
@@ -82,7 +81,7 @@ async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
 }
 
 impl App {
-    /// What this server says of itself.
+    /// This server's own health report.
     pub(crate) fn condition(&self) -> Condition {
         let stats = self.raft.stats();
         Condition {
@@ -98,19 +97,19 @@ impl App {
         u64::try_from(self.raft.last_contact().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// How a server was when it was last asked.
+    /// A server's health at the last probe.
     pub(crate) fn seen(&self, server: u64) -> Seen {
         let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
         let unasked = Seen { condition: Condition::default(), fault, since_ns: self.started_ns };
         self.health.0.load().get(&server).copied().unwrap_or(unasked)
     }
 
-    /// True when a server answered the last time that it was asked.
+    /// True if the server answered the last probe.
     pub(crate) fn reachable(&self, server: u64) -> bool {
         self.seen(server).fault != Some(Fault::Silent)
     }
 
-    /// The leader, if it has a majority. Raft goes on naming one that has lost it.
+    /// The leader, if it has a quorum. Raft keeps reporting a leader that has lost its quorum.
     pub(crate) fn working_leader(&self) -> Option<Member> {
         let raft::Leadership { leader, term, .. } = self.leadership.borrow().clone();
         leader.filter(|leader| {
@@ -122,7 +121,7 @@ impl App {
         })
     }
 
-    /// Whether a leader works and all members are well, and how many more voters may fail.
+    /// Returns whether there is a working leader and all members are healthy, and how many more voters may fail.
     pub(crate) fn cluster_health(&self) -> (bool, usize) {
         if self.working_leader().is_none() {
             return (false, 0);

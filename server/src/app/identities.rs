@@ -1,4 +1,4 @@
-//! Identities of tasks: tokens that say which task of which job carries them, signed with the cluster's active key.
+//! Workload identities: tokens that name a task and its job, signed with the cluster's active root key.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::App;
 
 impl App {
-    /// Signs every identity of a task that runs on that node; otherwise the answer holds the reason.
+    /// Signs every identity of a task on `node`. On failure, the reply carries the error.
     pub(crate) async fn sign_identities(&self, node: NodeId, asked: &Sign) -> Signed {
         let mut signed = Signed { number: asked.number, ..Signed::default() };
         match self.try_sign(node, asked).await {
@@ -21,7 +21,7 @@ impl App {
     }
 
     async fn try_sign(&self, node: NodeId, asked: &Sign) -> Result<Vec<SignedIdentity>, String> {
-        // An allocation may have been sent by another server, which knew more than this one.
+        // The agent may have received the allocation from a server that is ahead of this one.
         self.raft.read_barrier().await.map_err(|error| error.to_string())?;
         let id: AllocId = asked.alloc_id.parse().map_err(|_| "the allocation's id is none".to_owned())?;
         let state = self.state();
@@ -62,7 +62,7 @@ impl App {
         claim("jti", self.mint.id().into());
         claim("sub", subject.join(":").into());
         claim("nomad_namespace", alloc.namespace.clone().into());
-        // What was dispatched carries the name of the job that it was dispatched from.
+        // A child job is identified by its parent's id.
         let named = if job.parent_id.is_empty() { &job.id } else { &job.parent_id };
         claim("nomad_job_id", named.clone().into());
         claim("nomad_allocation_id", alloc.id.to_string().into());

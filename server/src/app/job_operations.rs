@@ -1,4 +1,4 @@
-//! What is done with a job that exists: reverted, tagged, scaled, marked, looked at again.
+//! Operations on an existing job: revert, tag, scale, mark stable and re-evaluate.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::App;
 use super::jobs::{JobWritten, written};
 use crate::error::ApiError;
 
-/// How often a revert is tried again when the job changes under it.
+/// Maximum number of attempts to revert a job that changes concurrently.
 const REVERT_TRIES: u32 = 8;
 
 impl App {
@@ -51,7 +51,7 @@ impl App {
         Err(ApiError::Server(format!("job \"{}\" kept changing while it was reverted", key.id())))
     }
 
-    /// The version and the `job_modify_index` of the one that it is to replace.
+    /// Returns the target version and the current version's `job_modify_index`.
     fn version_to_revert_to(&self, key: &JobKey, request: &RevertRequest) -> Result<(Job, u64), ApiError> {
         let state = self.state();
         let refuse = |text: String| Err(ApiError::Server(text));
@@ -89,7 +89,6 @@ impl App {
         Ok((Job { version_tag: None, ..(**job).clone() }, current.job_modify_index))
     }
 
-    /// Marks a version as good, or not.
     pub(crate) async fn mark_stable(
         &self,
         job: JobKey,
@@ -99,7 +98,7 @@ impl App {
         self.operate_job(JobOperation::SetStability { job, version, stable }).await
     }
 
-    /// Gives a version a name. One left out is the newest, as the documents have it.
+    /// Tags a job version. The default is the latest version, as Nomad documents.
     pub(crate) async fn tag_job(
         &self,
         job: JobKey,
@@ -111,12 +110,11 @@ impl App {
         self.operate_job(JobOperation::Tag { job, name, version, description }).await
     }
 
-    /// Takes a name away.
     pub(crate) async fn untag_job(&self, job: JobKey, name: &str) -> Result<JobWritten, ApiError> {
         self.operate_job(JobOperation::Untag { job, name: name.to_owned() }).await
     }
 
-    /// Has the scheduler look at a job again; `force` has failed allocations placed anew whatever their policy says.
+    /// Creates an evaluation for a job. `force` reschedules failed allocations regardless of their reschedule policy.
     pub(crate) async fn evaluate_job(&self, key: &JobKey, force: bool) -> Result<JobWritten, ApiError> {
         let state = self.state();
         let refuse = |text: &str| ApiError::Server(text.to_owned());
@@ -144,7 +142,7 @@ impl App {
         written(committed.index, committed.outcome, String::new())
     }
 
-    /// Changes a group's count, or notes what somebody has to say of it.
+    /// Changes a group's count, or only records a scaling event if the request has no count.
     pub(crate) async fn scale_job(&self, key: JobKey, request: ScaleRequest) -> Result<JobWritten, ApiError> {
         let state = self.state();
         let group = request.target.get("Group").cloned().unwrap_or_default();
@@ -176,13 +174,13 @@ impl App {
     }
 }
 
-/// As the original says that a version is missing.
+/// Nomad's error message for a missing job version.
 fn unknown_version(key: &JobKey, version: u64) -> String {
     let (job, namespace) = (key.id().to_owned(), key.namespace().to_owned());
     Refusal::UnknownVersion { job, namespace, version }.to_string()
 }
 
-/// What is wrong with a request to scale, whatever the job does at the moment.
+/// Checks the parts of a scaling request that do not depend on the job.
 pub(crate) fn check_scaling_request(request: &ScaleRequest) -> Result<(), String> {
     if request.target.get("Group").is_none_or(String::is_empty) {
         return Err("missing task group name for scaling action".to_owned());

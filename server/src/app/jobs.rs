@@ -10,23 +10,21 @@ use super::App;
 use super::admission::Registration;
 use crate::error::ApiError;
 
-/// How often a registration that preserves resources is tried when the job changes meanwhile.
+/// Maximum number of attempts to register with `preserve_resources` while the job changes concurrently.
 const PRESERVE_TRIES: u32 = 8;
 
-/// What came of a registration or stop.
+/// The result of a write to a job.
 pub(crate) struct JobWritten {
     /// Index of the command.
     pub(crate) index: u64,
-    /// The evaluation that follows; nil without one.
+    /// The evaluation that was created, or nil.
     pub(crate) eval_id: EvalId,
-    /// `job_modify_index` afterwards.
     pub(crate) job_modify_index: u64,
-    /// What the author should know.
     pub(crate) warnings: String,
 }
 
 impl App {
-    /// Admits a job and registers it. `namespace` and `region` are the query's.
+    /// Checks a job (see `admission`) and registers it. `path_id` and `namespace` come from the URL.
     pub(crate) async fn register_job(
         &self,
         request: RegisterRequest,
@@ -53,7 +51,7 @@ impl App {
             let committed = self.propose(command(job, enforce_index)).await?;
             return written(committed.index, committed.outcome, warnings);
         }
-        // The index makes sure that the resources are those of the version that is replaced.
+        // Enforcing the index ensures that the resources come from the version being replaced.
         for _ in 0..PRESERVE_TRIES {
             let current = self.state().job(&job.key()).cloned();
             let index = enforce_index.unwrap_or(current.as_ref().map_or(0, |job| job.job_modify_index));
@@ -69,7 +67,7 @@ impl App {
         Err(ApiError::Server(format!("job \"{}\" kept changing while its resources were preserved", job.id)))
     }
 
-    /// Stops a job, or removes it. One that nobody knows is no error.
+    /// Stops or purges a job. An unknown job is not an error.
     pub(crate) async fn deregister_job(
         &self,
         key: JobKey,
@@ -96,7 +94,7 @@ impl App {
             });
         }
         let written = written(committed.index, committed.outcome, String::new())?;
-        // A job that only launches others has no allocations, so a client has no evaluation to follow.
+        // A periodic or parameterized job has no allocations, so the caller has no evaluation to monitor.
         Ok(JobWritten { eval_id: if launcher { EvalId::NIL } else { written.eval_id }, ..written })
     }
 
@@ -120,7 +118,7 @@ impl App {
     }
 }
 
-/// Gives each task the resources that the task of its name has in the current version.
+/// Copies each task's resources from the task of the same name in the current version.
 fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
     for group in &mut job.task_groups {
         let Some(old) = current.and_then(|current| current.group(&group.name)) else { continue };
@@ -143,7 +141,6 @@ pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<
     }
 }
 
-/// Namespace of a request: the query's, or the default.
 pub(crate) fn namespace_or_default(namespace: Option<&str>) -> &str {
     namespace.filter(|namespace| !namespace.is_empty()).unwrap_or(DEFAULT_NAMESPACE)
 }

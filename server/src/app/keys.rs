@@ -1,4 +1,4 @@
-//! Root keys: made by the leader, held by every server, used once a majority holds them.
+//! Root keys: the leader generates them, every server stores them, and they are used once a majority has them.
 
 use std::io;
 use std::sync::Arc;
@@ -14,15 +14,15 @@ use super::App;
 use crate::error::ApiError;
 use crate::keystore::Secrets;
 
-/// How long another server may take over a key.
+/// Timeout for fetching a key from, or storing it on, another server.
 const PEER_LIMIT: Duration = Duration::from_secs(2);
-/// How often missing keys are asked for.
+/// Interval between attempts to fetch missing keys.
 const REPLICATE_EVERY: Duration = Duration::from_secs(5);
 /// How long a request waits for the first key of a new cluster.
 const FIRST_KEY_LIMIT: Duration = Duration::from_secs(30);
 const POLL: Duration = Duration::from_millis(50);
 
-/// Fetches keys that this server lacks, until it stops.
+/// Fetches missing keys until the server stops.
 pub(crate) async fn replicate(app: Arc<App>, cancel: CancellationToken) {
     loop {
         app.fetch_missing_keys().await;
@@ -36,7 +36,7 @@ pub(crate) async fn replicate(app: Arc<App>, cancel: CancellationToken) {
 }
 
 impl App {
-    /// The key that new things are signed and encrypted with, once there is one.
+    /// The key for new signatures and encryption. Waits for it in a new cluster.
     pub(crate) async fn active_key(&self) -> Result<Arc<Secrets>, ApiError> {
         let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
         loop {
@@ -53,7 +53,7 @@ impl App {
         }
     }
 
-    /// Waits for the first key of a new cluster, for a while.
+    /// Waits up to [`FIRST_KEY_LIMIT`] for the first key of a new cluster.
     pub(crate) async fn await_root_key(&self) {
         let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
         let none = || !self.state().root_keys().any(|key| !key.modulus.is_empty());
@@ -62,7 +62,7 @@ impl App {
         }
     }
 
-    /// A key, from here or from whichever server holds it.
+    /// Returns a key from the local keystore, or fetches it from another server.
     pub(crate) async fn key(&self, id: &str) -> Option<Arc<Secrets>> {
         if let Some(secrets) = self.keystore.get(id) {
             return Some(secrets);
@@ -97,7 +97,7 @@ impl App {
         }
     }
 
-    /// Makes a key, sees to it that a majority of servers holds it, and makes it the active one. Only a leader can.
+    /// Generates a key, stores it on a majority of servers and activates it. Fails on a follower.
     pub(crate) async fn rotate_key(self: &Arc<Self>) -> Result<(u64, String), ApiError> {
         let app = self.clone();
         let made = tokio::task::spawn_blocking(move || app.keystore.make(&app.mint)).await;
@@ -111,7 +111,7 @@ impl App {
         Ok((committed.index, id))
     }
 
-    /// Hands a key that this server holds to the others; an error unless a majority holds it then.
+    /// Sends a key to the other servers. Fails unless a majority then has it.
     pub(super) async fn share_key(&self, secrets: &Secrets) -> Result<(), ApiError> {
         let voters = self.raft.members().iter().filter(|member| member.voter).count();
         let mut holders = 1;

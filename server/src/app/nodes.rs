@@ -1,4 +1,4 @@
-//! Registering nodes, wherever their session is.
+//! Node registration, from whichever server holds the node's session.
 
 use model::Node;
 use proto::v1::{RegisterNodeRequest, WriteReply};
@@ -7,7 +7,7 @@ use state::{Command, Outcome};
 
 use super::{App, CommandError};
 
-/// How often a write for an agent is tried anew while there is no leader.
+/// Maximum number of attempts while there is no leader.
 const ATTEMPTS: usize = 50;
 const RETRY: std::time::Duration = std::time::Duration::from_millis(100);
 
@@ -18,7 +18,7 @@ pub(crate) fn secret_hash(secret: &str) -> String {
 }
 
 impl App {
-    /// Registers a node through the leader. Answers the index, or why it was refused.
+    /// Registers a node through the leader. Returns the index of the write.
     pub(crate) async fn register_node(&self, node: Node) -> Result<u64, CommandError> {
         let message = RegisterNodeRequest { node: model::codec::encode(&node).into() };
         for _ in 0..ATTEMPTS {
@@ -33,7 +33,7 @@ impl App {
                         Err(CommandError::NotLeader) => {}
                         decided => return decided,
                     },
-                    // Registering twice does no harm, so an unknown outcome is simply tried again.
+                    // Registration is idempotent, so an unknown outcome is retried.
                     Err(status) => {
                         tracing::debug!(%status, "the leader could not be asked to register a node")
                     }
@@ -44,7 +44,7 @@ impl App {
         Err(CommandError::Unknown("no cluster leader".to_owned()))
     }
 
-    /// Registers a node on this server, which leads.
+    /// Registers a node on this server, which must be the leader.
     pub(crate) async fn register_node_here(&self, node: Node) -> Result<u64, CommandError> {
         let command = Command::RegisterNode { node: Box::new(node), seed: self.seed() };
         let committed = self.propose(command).await?;
@@ -54,7 +54,7 @@ impl App {
         }
     }
 
-    /// A client of the leader, when one is known that is not this server.
+    /// A gRPC client for the leader. `None` if no leader is known or this server leads.
     pub(crate) fn leader_client(
         &self,
     ) -> Option<proto::v1::server_client::ServerClient<tonic::transport::Channel>> {
@@ -66,7 +66,7 @@ impl App {
     }
 }
 
-/// What a leader's reply to a write says.
+/// Converts the leader's reply to a result.
 pub(crate) fn settled(reply: WriteReply) -> Result<u64, CommandError> {
     match (reply.not_leader, reply.error.is_empty()) {
         (true, _) => Err(CommandError::NotLeader),
@@ -75,7 +75,7 @@ pub(crate) fn settled(reply: WriteReply) -> Result<u64, CommandError> {
     }
 }
 
-/// The reply to a write that another server asked for.
+/// Converts the result of a forwarded write to a reply.
 pub(crate) fn reply(result: Result<u64, CommandError>) -> WriteReply {
     match result {
         Ok(index) => WriteReply { index, ..WriteReply::default() },

@@ -1,27 +1,26 @@
-//! What operators change beside jobs.
+//! Commits a [`state::Operation`].
 
 use state::{Answer, Command, Operation, Outcome};
 
 use super::App;
 use crate::error::ApiError;
 
-/// What came of an operation.
 pub(crate) struct Operated {
     /// Index of the command.
     pub(crate) index: u64,
-    /// What apply has to tell.
+    /// The value that `apply` returned.
     pub(crate) answer: Answer,
 }
 
 impl App {
-    /// Commits an operation; a refusal is an error in the original's words.
+    /// Commits an operation. A refusal becomes an error with Nomad's message.
     pub(crate) async fn operate(&self, operation: Operation) -> Result<Operated, ApiError> {
         let committed = self.propose(Command::Operate { operation }).await?;
         operated(committed.index, committed.outcome)
     }
 }
 
-/// What an outcome tells of an operation.
+/// Converts the outcome of an operation to a result.
 pub(crate) fn operated(index: u64, outcome: Outcome) -> Result<Operated, ApiError> {
     match outcome {
         Outcome::Operated(answer) => Ok(Operated { index, answer }),

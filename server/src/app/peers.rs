@@ -1,4 +1,4 @@
-//! Channels to the other servers, kept open.
+//! Cached connections to the other servers.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -9,15 +9,14 @@ use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
 use proto::v1::server_client::ServerClient;
 use tonic::transport::{Channel, Endpoint};
 
-/// How long connecting may take.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
-/// How long a silent peer keeps its channel.
+/// Interval and timeout of HTTP/2 keepalive pings.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
 /// Channels by address.
 pub(crate) struct Peers {
     channels: Mutex<BTreeMap<String, Channel>>,
-    /// For requests that are short.
+    /// Connections for small forwarded writes.
     talks: PeerConnections,
 }
 
@@ -28,12 +27,12 @@ impl Default for Peers {
 }
 
 impl Peers {
-    /// Forgets what a silent server did not understand: it may come back in another version.
+    /// Forgets that an unreachable server supports only gRPC, because it may restart with another version.
     pub(crate) fn forget_version(&self, address: &str) {
         self.talks.forget_unknown(address);
     }
 
-    /// The way for short requests to the server at `address`; `None` where only calls are understood.
+    /// The connection for small writes to `address`. `None` if that server supports only gRPC.
     pub(crate) fn talk(&self, address: &str) -> Option<Arc<PeerConnection>> {
         self.talks.get(address)
     }

@@ -1,4 +1,4 @@
-//! Plans of jobs: the real scheduler on a copy of the state that nobody else sees.
+//! `job plan`: runs the real scheduler on a private copy of the state.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ use super::App;
 use super::admission::require_job;
 use crate::error::ApiError;
 
-/// Times that a registration would have written down.
+/// Fills in the timestamps that a real registration would have recorded.
 fn stamp(decision: &mut Decision, now_ns: i64, elapsed: Duration) {
     let elapsed_ns = i64::try_from(elapsed.as_nanos()).unwrap_or(i64::MAX);
     let blocked = decision.blocked.iter_mut().flat_map(|blocked| {
@@ -27,20 +27,20 @@ fn stamp(decision: &mut Decision, now_ns: i64, elapsed: Duration) {
     }
 }
 
-/// What would have to make room.
+/// The allocations that the plan would preempt.
 fn preempted<'a>(state: &'a State, decision: &'a Decision) -> impl Iterator<Item = &'a Arc<Allocation>> {
     let ids = decision.plan.placements.iter().flat_map(|placement| &placement.preempted);
     ids.filter_map(|id| state.alloc(*id))
 }
 
-/// When the clock of the job would launch first, in the zone that it names.
+/// The first launch time of a periodic job, in the job's time zone.
 fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
     let schedule = job.periodic.as_ref().filter(|_| job.is_clocked())?.schedule()?;
     schedule.next(now_ns).map(|at_ns| schedule.local_text(at_ns))
 }
 
 impl App {
-    /// What would change if the job were registered now.
+    /// Computes what would change if the job were registered now.
     pub(crate) fn plan_job(
         &self,
         request: PlanRequest,
@@ -56,12 +56,12 @@ impl App {
         let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
         let eval = self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobRegister);
         let now_ns = self.clock.now_ns();
-        // A clone is O(1), and what is written into it reaches neither the log nor the tables.
+        // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
         let mut state = (*snapshot).clone();
         let imagined = state.imagine_job(&job, &eval, now_ns);
         imagined.map_err(|refusal| ApiError::Server(refusal.to_string()))?;
         let began = Instant::now();
-        // A job that is a template of others has no evaluation, but is planned like any other.
+        // A periodic or parameterized job stores no evaluation, but is planned like any other.
         let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
         let mut decision = process(&state, &eval, &Context { now_ns, seed: self.seed() });
         stamp(&mut decision, now_ns, began.elapsed());

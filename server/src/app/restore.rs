@@ -1,5 +1,5 @@
-//! Gives the servers a saved snapshot back. Its rows go through the log like every other change, so that all servers
-//! agree on what was restored and when; only the last command changes anything.
+//! Restores a saved snapshot. Its rows go through the raft log like any other write, so all servers agree on what was
+//! restored and when. Only the final command changes the visible state.
 
 use std::fs::File;
 use std::sync::Arc;
@@ -15,18 +15,18 @@ use super::{App, CommandError};
 use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 
-/// Rows of one command, bytes; a larger row travels alone.
+/// Maximum bytes of rows per command. A larger row is sent alone.
 const PART_BYTES: usize = 512 << 10;
-/// Parts that wait while one is being committed.
+/// Parts read ahead while one is being committed.
 const PARTS_AHEAD: usize = 2;
 /// How long to wait before a full queue is tried again.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How often a restore is begun at most.
+/// Maximum number of attempts at one restore.
 const TRIES: usize = 5;
 
-/// Why a restore did not come to its end.
+/// Why a restore attempt failed.
 enum Stopped {
-    /// This leader began another tenure, as after every restore, and with it the servers forgot the parts.
+    /// This leader began a new tenure, as it does after every restore, which discarded the uploaded parts.
     Forgotten,
     For(ApiError),
 }
@@ -38,8 +38,8 @@ impl<E: Into<ApiError>> From<E> for Stopped {
 }
 
 impl App {
-    /// Restores the snapshot in a file; answers the clients' index after it, and how many variables cannot be read. Goes on
-    /// to its end even when the asker does not wait for it. Only a leader can.
+    /// Restores the snapshot in a file. Returns the resulting state index and the number of unreadable variables. Runs
+    /// to completion even if the caller disconnects. Fails on a follower.
     pub(crate) async fn restore(
         self: &Arc<Self>,
         file: Arc<File>,
@@ -75,14 +75,14 @@ impl App {
         match &restored {
             Ok(index) => {
                 tracing::warn!(restore = %id.0, index, "a snapshot was restored");
-                // The log before it is worth nothing any more, and a server that starts need not go through it again.
+                // The log before the restore is obsolete. A raft snapshot saves replaying it on startup.
                 if let Err(error) = self.raft.take_snapshot().await {
                     tracing::warn!(%error, "no snapshot of the restored state yet");
                 }
             }
             Err(error) => {
                 tracing::warn!(restore = %id.0, ?error, "a snapshot was not restored");
-                // Whoever leads next forgets the parts too, and so does the next restore.
+                // A failure is harmless: the next leader or the next restore also discards the parts.
                 let _ = self.step(RestoreStep::Abandon { id }).await;
             }
         }
@@ -115,7 +115,7 @@ impl App {
         self.step(RestoreStep::Commit { id, parts: number, digest }).await
     }
 
-    /// Commits one step. While too much is waiting, nothing has happened and it can be tried again.
+    /// Commits one step, retrying while the proposal queue is full.
     async fn step(&self, step: RestoreStep) -> Result<u64, Stopped> {
         loop {
             let committed = match self.propose(Command::Restore { step: step.clone() }).await {
@@ -123,7 +123,7 @@ impl App {
                     tokio::time::sleep(PAUSE).await;
                     continue;
                 }
-                // Asked again, another leader would know nothing of what was done so far.
+                // Do not let the router retry: a new leader has discarded the parts sent so far.
                 Err(CommandError::NotLeader) if !matches!(step, RestoreStep::Begin { .. }) => {
                     return Err(Stopped::For(interrupted()));
                 }
@@ -142,7 +142,7 @@ fn interrupted() -> ApiError {
     ApiError::Server(Refusal::RestoreInterrupted.to_string())
 }
 
-/// Gathers rows into parts until somebody has no more use for them. Blocks.
+/// Batches rows into parts until the archive ends or the receiver is dropped. Blocks.
 fn read_parts(archive: &SnapshotArchive, to: &mpsc::Sender<Vec<RestoredRow>>) -> Result<(), SnapshotError> {
     let mut rows = archive.rows()?;
     let (mut part, mut bytes) = (Vec::new(), 0);
@@ -157,7 +157,7 @@ fn read_parts(archive: &SnapshotArchive, to: &mpsc::Sender<Vec<RestoredRow>>) ->
         bytes += row.size();
         part.push(row);
     }
-    // The other side may have given up.
+    // The receiver may have been dropped.
     let _ = to.blocking_send(part);
     Ok(())
 }

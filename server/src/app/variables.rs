@@ -1,4 +1,4 @@
-//! Writing and reading variables. What they hold leaves a server only encrypted.
+//! Encrypts and decrypts variables. Their items are replicated and stored only in encrypted form.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::error::ApiError;
 pub(crate) type Items = BTreeMap<String, String>;
 
 impl App {
-    /// Encrypts items for a variable. No items need no key.
+    /// Encrypts a variable's items. A variable without items needs no key.
     pub(crate) async fn seal(&self, variable: &mut Variable, items: &Items) -> Result<(), ApiError> {
         if items.is_empty() {
             return Ok(());
@@ -26,8 +26,8 @@ impl App {
         Ok(())
     }
 
-    /// Encrypts every variable anew that another key was used for, until none is left or this server leads no more.
-    /// A variable that is written meanwhile has the new key already.
+    /// Re-encrypts every variable that uses another key, until none is left or this server loses leadership. Variables
+    /// written in the meantime already use the new key.
     pub(crate) async fn encrypt_anew(self: Arc<Self>, key_id: String) {
         self.fetch_missing_keys().await;
         let state = self.state();
@@ -51,12 +51,12 @@ impl App {
         let mut fresh = variable.clone();
         self.seal(&mut fresh, &items).await?;
         let cas = Some(variable.modify_index);
-        // A conflict means that somebody has just written it, with the new key.
+        // A conflict means that the variable was just rewritten with the new key.
         let variable = Box::new(fresh);
         self.operate(Operation::PutVariable { variable, cas, acquire: false }).await.map(drop)
     }
 
-    /// What a variable holds. The key has to be here: see [`App::fetch_missing_keys`].
+    /// Decrypts a variable's items. The key must be in the local keystore: see [`App::fetch_missing_keys`].
     pub(crate) fn open(&self, variable: &Variable) -> Result<Items, ApiError> {
         if variable.data.is_empty() {
             return Ok(Items::new());
@@ -70,7 +70,7 @@ impl App {
     }
 }
 
-/// Ciphertext means something only where it was written.
+/// Associated data that binds the ciphertext to its namespace and path.
 fn context(variable: &Variable) -> Vec<u8> {
     format!("{}\0{}", variable.namespace, variable.path).into_bytes()
 }

@@ -1,4 +1,4 @@
-//! What if: commands on a copy of the state that nobody else sees, and the real scheduler until nothing is left to do.
+//! What-if simulation: applies commands to a private copy of the state and runs the real scheduler until it settles.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,12 +14,12 @@ use state::{Command, Envelope, Operation, Outcome, State};
 use super::App;
 use crate::error::ApiError;
 
-/// Evaluations that one answer may take: it comes from a server that has other work.
+/// Maximum number of evaluations per request, which bounds the load on the server.
 const EVALS_MAX: u64 = 10_000;
-/// Nodes that may be imagined at once.
+/// Maximum number of simulated new nodes.
 const NODES_MAX: u32 = 1_000;
 
-/// A cluster that is only thought of.
+/// A copy of the cluster state, and what the scheduler has done to it so far.
 struct Imagined<'a> {
     app: &'a App,
     state: State,
@@ -31,7 +31,7 @@ struct Imagined<'a> {
 }
 
 impl App {
-    /// What would become of the cluster. Changes nothing.
+    /// Simulates the requested changes without affecting the cluster.
     pub(crate) fn what_if(&self, request: WhatIfRequest) -> Result<WhatIf, ApiError> {
         let snapshot = self.state();
         let mut imagined = Imagined {
@@ -147,7 +147,7 @@ impl Imagined<'_> {
         .map(drop)
     }
 
-    /// Processes evaluations until none is due; those that wait for room get one try first.
+    /// Processes evaluations until none is due. Blocked evaluations are retried once first.
     fn settle(&mut self) -> Result<(), ApiError> {
         let tenure = self.state.tenure();
         let blocked: Vec<Evaluation> = self
@@ -221,7 +221,7 @@ impl Imagined<'_> {
                 namespace: eval.namespace.clone(),
             })
         });
-        // Ids say nothing to whoever reads them: what is of one job stands together.
+        // Group the moves by job, since id order means nothing to a reader.
         let mut moves: Vec<Move> = moves.into_values().collect();
         let place = |one: &Move| (one.namespace.clone(), one.job_id.clone(), one.name.clone());
         moves.sort_by_cached_key(place);

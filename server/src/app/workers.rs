@@ -1,4 +1,4 @@
-//! How many evaluations a server processes at a time while it leads, and of which kinds.
+//! Scheduler worker settings: how many evaluations a leader processes concurrently, and of which types.
 
 /// Every kind of evaluation.
 pub(crate) const KINDS: [&str; 5] = ["_core", "batch", "service", "sysbatch", "system"];
@@ -11,12 +11,12 @@ pub(crate) struct Workers {
 }
 
 impl Workers {
-    /// So many workers, at least one, for every kind.
+    /// `count` workers, at least one, with all evaluation types enabled.
     pub(super) fn new(count: usize) -> Self {
         Workers { count: count.max(1), kinds: KINDS.map(str::to_owned).into() }
     }
 
-    /// True when they process evaluations of this kind.
+    /// True if the workers process evaluations of this type.
     pub(crate) fn take(&self, kind: &str) -> bool {
         self.kinds.iter().any(|enabled| enabled == kind) || !KINDS.contains(&kind)
     }

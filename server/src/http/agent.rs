@@ -1,4 +1,4 @@
-//! The Agent page.
+//! Handlers for `/v1/agent/self`, `/v1/agent/health` and `/v1/agent/members`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ pub(super) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, A
     Ok(Response::json(&answer, request.params.pretty()))
 }
 
-/// What raft says of itself, as texts.
+/// Raft's statistics as strings.
 pub(super) fn raft_figures(app: &App) -> Vec<(String, String)> {
     let stats = app.raft.stats();
     let position = |index: Option<u64>| index.unwrap_or(0);
@@ -77,14 +77,14 @@ pub(super) fn raft_figures(app: &App) -> Vec<(String, String)> {
     texts
 }
 
-/// Health of the halves that are asked for; 500 when one of them is not well.
+/// Reports the health of the server, the client or both. Answers 500 if one is unhealthy.
 pub(super) async fn health(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let asked = request.params.get("type").unwrap_or_default();
     let mut answer: BTreeMap<&str, HealthOf> = BTreeMap::new();
     let well =
         |ok: bool, fault: &str| HealthOf { ok, message: if ok { "ok".into() } else { fault.to_owned() } };
     if asked.is_empty() || asked == "server" {
-        // Contact is judged as it is now, the rest as it was in the last round.
+        // Leader contact is checked now; everything else comes from the last probe.
         let fault = app.seen(app.raft.server_id()).fault.filter(|fault| *fault != Fault::CutOff);
         let health = match fault {
             Some(fault) => well(false, &fault.to_string()),

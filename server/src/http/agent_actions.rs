@@ -1,4 +1,4 @@
-//! What the Agent page offers beside facts about the agent.
+//! Handlers for `/v1/agent/servers`, `/v1/agent/join` and `/v1/agent/force-leave`.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-/// Servers that the client of this agent knows. An agent without one has nothing to say.
+/// Lists the servers known to this agent's client. Fails if the agent runs no client.
 pub(super) async fn servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     if app.options.local_agent.is_none() {
         return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
@@ -20,7 +20,7 @@ pub(super) async fn servers(app: &Arc<App>, request: &Request) -> Result<Respons
     Ok(Response::json(&addresses, request.params.pretty()))
 }
 
-/// A client learns of servers from its servers; there is nothing to set.
+/// The list cannot be set, because a client learns it from the servers.
 pub(super) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     if app.options.local_agent.is_none() {
         return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
@@ -31,7 +31,7 @@ pub(super) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Res
     Err(ApiError::NotBuilt("setting the servers of a running client".to_owned()))
 }
 
-/// Introduces this server to others. The answer is 200 either way.
+/// Joins this server to others. The status is 200 even if joining fails.
 pub(super) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let addresses: Vec<String> = values(request, "address");
     if addresses.is_empty() {
@@ -50,7 +50,7 @@ pub(super) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, 
     Ok(Response::json(&answer, request.params.pretty()))
 }
 
-/// Takes a server that is gone for good out of the cluster. A name that nobody has is no fault.
+/// Removes a permanently failed server from the cluster. An unknown name is not an error.
 pub(super) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let name = request.params.get("node").unwrap_or_default();
     if name.is_empty() {
@@ -62,7 +62,7 @@ pub(super) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Res
     let Some(member) = members.iter().find(named) else {
         return Ok(Response::empty(StatusCode::OK));
     };
-    // One that answers would only come back.
+    // A reachable server would just rejoin.
     if !app.reachable(member.id) {
         system::remove(app, member.id).await?;
     }

@@ -1,4 +1,4 @@
-//! The Allocations page, and the lists of allocations on other pages.
+//! Handlers for allocations, including the lists under jobs, nodes, evaluations and deployments.
 
 use std::sync::Arc;
 
@@ -44,7 +44,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
     .await
 }
 
-/// An allocation with what other rows know of it: what the scheduler saw, and the key that signs its identities.
+/// An allocation with data from other tables: its placement metrics and the key that signs its identities.
 fn whole(state: &State, alloc: &model::Allocation) -> Allocation {
     let eval = state.eval(alloc.eval_id);
     let metric = eval.and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
@@ -69,7 +69,7 @@ pub(super) async fn stop(app: &Arc<App>, request: &Request, id: &str) -> Result<
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", stopped.index))
 }
 
-/// The statuses of an allocation's checks: its agent has them.
+/// Fetches the statuses of an allocation's checks from its agent.
 pub(super) async fn checks(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let path = format!("/v1/client/allocation/{id}/checks");
     client::of_alloc(app, &Request { path, ..request.clone() }, id).await
@@ -79,7 +79,7 @@ pub(super) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
     if id.is_empty() {
         return Err(ApiError::Server("missing job ID".into()));
     }
-    // A value that is no switch counts as off here, as it does in the original.
+    // As in Nomad, an invalid boolean counts as false here.
     let all = request.params.flag("all").unwrap_or(false);
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, incarnation) = key_of(state, options, id);
@@ -126,16 +126,15 @@ pub(super) async fn of_node(app: &Arc<App>, request: &Request, id: &str) -> Resu
     .await
 }
 
-/// Whether a list shows what its allocations were given, and the states of their tasks.
+/// Whether a list includes allocated resources, and whether it includes task states.
 fn shown(request: &Request) -> Result<(bool, bool), ApiError> {
     let states = request.params.flag("task_states")?;
     let unsaid = request.params.get("task_states").unwrap_or_default().is_empty();
     Ok((request.params.flag("resources")?, states || unsaid))
 }
 
-/// Allocations as filters see them.
 fn stored(filter: &str) -> FilterView<Arc<model::Allocation>> {
-    // The job is most of it, and few ask about that.
+    // The job is most of an allocation's JSON, so it is encoded only if the filter may select it.
     if filter.matches("Job").count() > filter.matches("JobID").count() {
         return FilterView::new("*Allocation", |alloc| filter_types::json(Allocation::from(&**alloc)));
     }

@@ -1,4 +1,4 @@
-//! Reads: linearizable unless `stale`, and held until the data is newer than `index` where that is asked for.
+//! Blocking queries. A read is linearizable unless `stale` is set, and waits for data newer than `index` if given.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,11 +16,10 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-/// What a read found.
+/// The result of a read.
 pub(super) struct Found<T> {
-    /// The answer, or why there is none.
     pub(super) value: Result<T, ApiError>,
-    /// Index of what was looked at.
+    /// Index of the data that was read.
     pub(super) index: u64,
     /// Where the next page begins.
     pub(super) next_token: Option<String>,
@@ -36,7 +35,8 @@ impl<T> Found<T> {
     }
 }
 
-/// Reads with `look` on the newest snapshot, as often as it takes, and answers as JSON with the index headers.
+/// Runs `query` on the newest state until its result is new enough or the wait ends. Responds with JSON and the index
+/// headers.
 pub(super) async fn read<T: Serialize>(
     app: &Arc<App>,
     request: &Request,
@@ -47,7 +47,7 @@ pub(super) async fn read<T: Serialize>(
     read_as(app, request, tables, look, |value| Response::json(&value, pretty)).await
 }
 
-/// The same, for what `look` has encoded already.
+/// Like [`read`], for a `query` that returns compact JSON.
 pub(super) async fn read_encoded(
     app: &Arc<App>,
     request: &Request,
@@ -77,25 +77,25 @@ async fn read_as<T>(
     let wait = Duration::from_nanos(options.wait_ns.unsigned_abs() + jitter_ns);
     let deadline = Instant::now() + wait;
     loop {
-        // Whoever waits keeps neither the state nor what was found in it: there may be thousands, for minutes.
+        // Drop the state and the result before waiting: thousands of queries may wait for minutes.
         let seen = {
             let state = app.state();
             let mut found = look(&state, &options);
-            // What a restore brought back keeps its index, but has changed for those who saw what was there before.
+            // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
             found.index = found.index.max(state.restored_index());
-            // What is not there may come; a request that makes no sense never will.
+            // A missing object may still appear, but an invalid request stays invalid.
             let refused = !matches!(found.value, Ok(_) | Err(ApiError::NotFound(_)));
             if refused || options.index == 0 || found.index > options.index || Instant::now() >= deadline {
                 return Ok(answer(app, found, options.stale, show));
             }
-            // A single object may be older than its tables: wait for these to go beyond what was looked at.
+            // An object may be older than its tables, so wait for the tables to advance past this state.
             state.last_index(tables).max(options.index.min(state.index()))
         };
         app.tables.changed(tables, seen, deadline).await;
     }
 }
 
-/// Waits until this server has seen all that was acknowledged before; held for a while when nobody leads.
+/// Waits until this server has applied every acknowledged write. Retries for a while if there is no leader.
 pub(super) async fn barrier(app: &App) -> Result<(), ApiError> {
     let deadline = Instant::now() + NO_LEADER_LIMIT;
     loop {
@@ -123,8 +123,8 @@ fn answer<T>(app: &App, found: Found<T>, stale: bool, show: impl Fn(T) -> Respon
     indexed(app, response, found.index, stale)
 }
 
-/// An answer with the headers of a read: its index, whether a leader is known, and how long ago it was heard of by
-/// the state that was read, milliseconds. What was read behind a barrier is as new as the leader's own.
+/// Adds the headers of a read: the index, whether a leader is known, and the milliseconds since the last leader
+/// contact. That time is 0 after a read barrier.
 pub(super) fn indexed(app: &App, response: Response, index: u64, stale: bool) -> Response {
     let known_leader = app.leadership.borrow().leader.is_some();
     let last_contact = if stale { app.raft.last_contact().as_millis() } else { 0 };
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
     use crate::options::Options;
 
-    /// A server that leads itself and listens nowhere.
+    /// A single-server cluster without listeners.
     async fn leader(dir: &Path) -> Arc<App> {
         let raft = raft::Options {
             data_dir: dir.to_path_buf(),
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn whoever_waits_keeps_no_state() {
+    async fn a_waiting_query_holds_no_state() {
         let dir = tempfile::tempdir().unwrap();
         let app = leader(dir.path()).await;
         let before = Arc::downgrade(&app.state());

@@ -1,6 +1,6 @@
-//! The Client page: what a client agent answers, carried to it over its session, wherever that is held.
+//! Handlers for `/v1/client`, which are routed to a client agent over its session.
 //!
-//! A request that makes no sense is refused here, before its allocation or node is looked for.
+//! An invalid request is rejected here, before its allocation or node is looked up.
 
 mod route_to_agent;
 
@@ -43,13 +43,13 @@ fn with_status_of(what: &str, answered: Response) -> Response {
     Response { status: status.unwrap_or(answered.status), ..answered }
 }
 
-/// An agent's own answer as clients know it: the file of `cat` and `readat` has begun before anything goes wrong.
+/// Gives a local agent's response the status that Nomad sends: errors of `cat` and `readat` have status 200.
 pub(super) fn as_streamed(path: &str, answered: Response) -> Response {
     let what = path.strip_prefix("/v1/client/fs/").and_then(|rest| rest.split('/').next());
     with_status_of(what.unwrap_or_default(), answered)
 }
 
-/// `/v1/client/fs/logs/:alloc`, which another right opens.
+/// `/v1/client/fs/logs/:alloc`, a separate route because it requires a different capability.
 pub(super) async fn logs(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     fs(app, request, "logs", id).await
 }
@@ -69,13 +69,13 @@ async fn node_of(app: &Arc<App>, id: &str) -> Result<NodeId, ApiError> {
     if let Some(alloc) = app.state().alloc(alloc) {
         return Ok(alloc.node_id);
     }
-    // This server may lag behind the one that told of it.
+    // This server may lag behind the one that gave the caller the id.
     blocking::barrier(app).await?;
     let unknown = || ApiError::NotFound(format!("Unknown allocation {id:?}"));
     Ok(app.state().alloc(alloc).ok_or_else(unknown)?.node_id)
 }
 
-/// Anything that the agent of an allocation's node answers.
+/// Routes a request to the agent of an allocation's node.
 pub(super) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node = node_of(app, id).await?;
     ask_agent(app, request, node).await
@@ -85,7 +85,7 @@ fn decoded<T>(body: Result<T, JsonError>) -> Result<T, ApiError> {
     body.map_err(|error| ApiError::BadRequest(format!("Failed to decode body: {error}")))
 }
 
-/// The request with its body as the agent reads it: spelled as documented.
+/// Re-encodes the body with the documented field names, which the agent expects.
 fn respelled<T: Serialize>(request: &Request, body: &T) -> Result<Request, ApiError> {
     let body = serde_json::to_vec(body).map_err(|error| ApiError::Internal(error.to_string()))?;
     Ok(Request { body: body.into(), ..request.clone() })
@@ -106,12 +106,12 @@ pub(super) async fn restart(app: &Arc<App>, request: &Request, id: &str) -> Resu
     of_alloc(app, &respelled(request, &body)?, id).await
 }
 
-/// Paths below an allocation that mean something, but not here yet.
+/// Documented allocation paths that are not implemented yet.
 pub(super) async fn not_built(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotBuilt(request.path.clone()))
 }
 
-/// Paths below an allocation that mean nothing.
+/// Unknown paths under an allocation.
 pub(super) async fn no_resource(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotFound("resource not found".into()))
 }
@@ -130,7 +130,7 @@ fn node_asked(app: &App, named: &str, unknown: fn(String) -> ApiError) -> Result
     }
 }
 
-/// Asks a node's agent, and names the node: another server that passes this on has another node of its own.
+/// Routes a request to a node's agent. Adds `node_id`, because a forwarding server would default to its own node.
 async fn ask_node(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     if request.param("node_id") == node.text() {
         return ask_agent(app, request, node).await;
@@ -161,17 +161,17 @@ pub(super) async fn apply_metadata(app: &Arc<App>, request: &Request) -> Result<
     ask_node(app, &respelled(request, &body)?, node).await
 }
 
-/// The allocation of a path that asks for a command beside a task.
+/// The allocation id in an exec path.
 fn exec_alloc(path: &str) -> Option<&str> {
     path.strip_prefix("/v1/client/allocation/")?.strip_suffix("/exec").filter(|id| !id.contains('/'))
 }
 
-/// The job of a path that asks for one of its actions.
+/// The job id in an action path.
 fn action_job(path: &str) -> Option<&str> {
     path.strip_prefix("/v1/job/")?.strip_suffix("/action").filter(|id| !id.is_empty())
 }
 
-/// True for a path that asks for a conversation with a task.
+/// True for exec and action paths.
 pub(super) fn is_exec_path(path: &str) -> bool {
     let path = api::query::percent_decode(path, false);
     exec_alloc(&path).is_some() || action_job(&path).is_some()
@@ -190,8 +190,7 @@ fn invalid_bool(text: &str) -> String {
     format!("strconv.ParseBool: parsing {text:?}: invalid syntax")
 }
 
-/// Looks at the parameters of such a request, and says it as agents read it: an action is a command that the task's
-/// job names.
+/// Validates an exec or action request, and rewrites an action as the exec request that agents understand.
 pub(super) fn parse_exec_request(request: &Request) -> Result<Request, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     if request.params.flag("tty").is_err() {
@@ -211,7 +210,7 @@ pub(super) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
             }
         };
     };
-    // Documents say `alloc_id`, the original reads `allocID`.
+    // Nomad documents `alloc_id` but reads `allocID`.
     let alloc = [request.param("alloc_id"), request.param("allocID")].into_iter().find(|id| !id.is_empty());
     let missing = |what: &str| ApiError::BadRequest(format!("must provide {what}"));
     let alloc = alloc.ok_or_else(|| missing("a valid alloc id"))?;
@@ -228,7 +227,7 @@ pub(super) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
     Ok(Request::new(request.method.clone(), &target, headers, body, request.hops))
 }
 
-/// A conversation that a client asks for in plain HTTP.
+/// Rejects an exec or action request that is not a WebSocket upgrade.
 pub(super) async fn without_socket(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     parse_exec_request(request)?;
     let why =
@@ -237,7 +236,7 @@ pub(super) async fn without_socket(_: &Arc<App>, request: &Request) -> Result<Re
     Ok(Response::text(StatusCode::BAD_REQUEST, text))
 }
 
-/// Begins a conversation with a command beside a task.
+/// Opens an exec stream to the allocation in the path.
 pub(super) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;

@@ -1,5 +1,5 @@
-//! Pages of other origins may read the figures of client agents: a web interface on another address asks for those
-//! straight from where they are. Variables, logs and files are not for them as long as there is no access control.
+//! CORS. Pages of other origins may read client agents' statistics, because a web UI on another address fetches them
+//! directly. Variables, logs and files stay closed while there is no access control.
 
 use http::header::{ORIGIN, VARY};
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
@@ -10,18 +10,17 @@ use crate::message::Response;
 const OPEN: [&str; 4] =
     ["/v1/client/stats", "/v1/client/allocation/", "/v1/client/metadata", "/v1/client/identity"];
 
-/// What a request has to do with other origins.
+/// How CORS applies to a request.
 pub(super) enum Cors {
-    /// Nothing.
+    /// The request gets no CORS headers.
     None,
-    /// It comes from another origin, and may.
+    /// An allowed cross-origin request.
     Open,
-    /// It asks whether a request may come.
+    /// A preflight request, with its response.
     Preflight(Response),
 }
 
 impl Cors {
-    /// Looks at the method, path and headers of a request.
     pub(super) fn of(method: &Method, path: &str, headers: &HeaderMap) -> Cors {
         if !OPEN.iter().any(|open| path.starts_with(open)) || !headers.contains_key(ORIGIN) {
             return Cors::None;
@@ -32,7 +31,7 @@ impl Cors {
         };
         let mut answer = Response::empty(StatusCode::NO_CONTENT);
         answer.headers.append(VARY, HeaderValue::from_static("Origin"));
-        // Changes are refused to them, see `foreign.rs`.
+        // Cross-origin writes are rejected: see `cross_site.rs`.
         let allowed = [Method::HEAD, Method::GET];
         if allowed.iter().any(|method| method.as_str().as_bytes() == asked.as_bytes()) {
             set(&mut answer.headers, "access-control-allow-origin", HeaderValue::from_static("*"));
@@ -62,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_some_paths_are_open() {
+    fn only_listed_paths_allow_other_origins() {
         let headers = HeaderMap::from_iter([
             (ORIGIN, HeaderValue::from_static("http://ui")),
             (HeaderName::from_static("access-control-request-method"), HeaderValue::from_static("GET")),

@@ -1,4 +1,4 @@
-//! What operators do with deployments.
+//! Handlers that fail, pause, promote and unblock deployments, and set allocation health.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ pub(super) async fn promote(app: &Arc<App>, request: &Request, id: &str) -> Resu
     change(app, request, known(app, id)?, action).await
 }
 
-/// Deployments that wait for another region are none of this edition; a live one is answered with zeros.
+/// Multi-region deployments are not supported, so an active deployment gets a response of zero values.
 pub(super) async fn unblock(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentUnblockRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
@@ -65,7 +65,7 @@ pub(super) async fn health(app: &Arc<App>, request: &Request, id: &str) -> Resul
     change(app, request, id, action).await
 }
 
-/// The deployment that a body names is that of the path.
+/// Checks that the body and the path name the same deployment.
 fn same(named: &str, id: &str) -> Result<(), ApiError> {
     match named {
         "" => Err(ApiError::BadRequest("DeploymentID must be specified".into())),

@@ -1,4 +1,4 @@
-//! The Deployments page.
+//! Handlers that read deployments.
 
 use std::sync::Arc;
 
@@ -70,7 +70,6 @@ pub(super) async fn latest_of_job(app: &Arc<App>, request: &Request, id: &str) -
     .await
 }
 
-/// Deployments as filters see them.
 fn stored() -> FilterView<Arc<model::Deployment>> {
     FilterView::new("*Deployment", |deployment| filter_types::json(Deployment::from(&**deployment)))
 }

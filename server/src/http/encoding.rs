@@ -1,4 +1,4 @@
-//! Compressed answers, for clients that ask for them. Streams stay as they are: their readers wait for each part.
+//! Gzip compression of responses. Streams are not compressed, because their readers need each part at once.
 
 use std::io::Write;
 
@@ -10,7 +10,7 @@ use http::{HeaderMap, HeaderValue};
 
 use crate::message::{Body, Response};
 
-/// True when a request takes a compressed answer.
+/// True if the request accepts gzip.
 pub(super) fn wanted(headers: &HeaderMap) -> bool {
     let accepted = headers.get_all(ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
     accepted.flat_map(|value| value.split(',')).any(|coding| {
@@ -21,7 +21,7 @@ pub(super) fn wanted(headers: &HeaderMap) -> bool {
     })
 }
 
-/// The answer, compressed where that was asked for and it has a body.
+/// Compresses a response that has a body, if `gzip` is set.
 pub(super) fn compressed(mut answer: Response, gzip: bool) -> Response {
     answer.headers.append(VARY, HeaderValue::from_static("Accept-Encoding"));
     if !gzip || answer.headers.contains_key(CONTENT_ENCODING) {
@@ -31,7 +31,7 @@ pub(super) fn compressed(mut answer: Response, gzip: bool) -> Response {
     if body.is_empty() {
         return answer;
     }
-    // Fast rather than small: most answers are read on the same network.
+    // Prefer speed to size: most clients are on the same network.
     let mut encoder = GzEncoder::new(Vec::with_capacity(body.len() / 4 + 64), Compression::fast());
     let Ok(bytes) = encoder.write_all(body).and_then(|()| encoder.finish()) else { return answer };
     answer.body = Body::Full(Bytes::from(bytes));
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_choose() {
+    fn accept_encoding_selects_compression() {
         let headers =
             |value: &'static str| HeaderMap::from_iter([(ACCEPT_ENCODING, HeaderValue::from_static(value))]);
         assert!(wanted(&headers("gzip")) && wanted(&headers("deflate, GZIP;q=0.5")) && wanted(&headers("*")));

@@ -81,7 +81,7 @@ fn by_name(state: &State, named: &[String]) -> Result<Vec<EvalId>, ApiError> {
     Ok(ids)
 }
 
-/// What an evaluation placed may still need it: to tell what runs, or how often it was tried.
+/// True if the evaluation can be deleted. Its allocations may still need it while they run or can be rescheduled.
 fn forgettable(state: &State, eval: &Evaluation) -> bool {
     let job = state.job(&eval.job_key());
     if job.is_none_or(|job| job.stop || job.status == JobStatus::Dead) {
@@ -93,7 +93,7 @@ fn forgettable(state: &State, eval: &Evaluation) -> bool {
     !state.allocs_of_eval(eval.id).any(|alloc| live(alloc.client_status))
 }
 
-/// Evaluations of a namespace that a filter lets pass; here a broken one is 500, as in the original.
+/// The evaluations of a namespace that match a filter. As in Nomad, an invalid filter is a 500 here.
 fn matching(
     state: &State,
     namespace: &str,

@@ -1,4 +1,4 @@
-//! The Evaluations page.
+//! Handlers that read evaluations.
 
 use std::sync::Arc;
 
@@ -58,7 +58,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
     .await
 }
 
-/// Evaluations that this one follows, left behind, or was followed by.
+/// The evaluations linked to this one as previous, next or blocked.
 fn related_to(state: &State, eval: &model::Evaluation) -> Vec<serde_json::Value> {
     let near = [eval.previous_eval, eval.next_eval, eval.blocked_eval];
     let linked = |other: &&Arc<model::Evaluation>| {
@@ -98,7 +98,6 @@ pub(super) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
     .await
 }
 
-/// Evaluations as filters see them.
 pub(super) fn stored() -> FilterView<Arc<model::Evaluation>> {
     FilterView::new("*Evaluation", |eval| filter_types::json(Evaluation::from(&**eval)))
 }

@@ -1,4 +1,4 @@
-//! The Events page: what happens in the cluster, as a stream of JSON lines.
+//! The handler for `/v1/event/stream`: cluster events as JSON lines.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,12 +20,12 @@ use crate::error::ApiError;
 use crate::events::Happened;
 use crate::message::{Body, Request, Response};
 
-/// How often a stream says that it is still there.
+/// Interval between heartbeat lines.
 const HEARTBEAT: Duration = Duration::from_secs(30);
-/// Topics that one stream may ask for.
+/// Maximum number of topics per stream.
 const TOPICS_MAX: usize = 256;
 
-/// What somebody wants to hear of.
+/// The events that a subscriber asked for.
 struct Wanted {
     /// Keys by topic; `*` stands for any of either.
     topics: BTreeMap<String, Vec<String>>,
@@ -41,18 +41,18 @@ struct Line {
     payload: Value,
 }
 
-/// Where a stream stands.
+/// A subscriber and its position in the stream.
 struct Listener {
     app: Arc<App>,
     wanted: Wanted,
-    /// Of what it hears next.
+    /// Sequence number of the next command to send.
     number: u64,
-    /// When it is told next that the stream is still there.
+    /// When the next heartbeat is due.
     beat: Instant,
 }
 
 impl Listener {
-    /// The next line. Signs of life come at their time, whatever happens meanwhile that this listener did not ask for.
+    /// Returns the next line. Heartbeats stay on schedule even while other events are being filtered out.
     async fn next(&mut self) -> Option<Bytes> {
         loop {
             let next = match Instant::now() < self.beat {
@@ -98,7 +98,7 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
     Ok(response)
 }
 
-/// `topic=Job:web`, as often as one likes; without any, everything.
+/// Parses repeated `topic=Job:web` parameters. Without any, all topics match.
 fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
     let mut topics: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for pair in request.query.split('&') {
@@ -120,14 +120,14 @@ fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
     Ok(topics)
 }
 
-/// What somebody hears of a command, if anything.
+/// Encodes the events of a command that match the subscription, if any.
 fn told(happened: &Happened, wanted: &Wanted) -> Option<Bytes> {
     let kind = kind(happened);
     let lines = happened.events.iter().filter_map(|event| Some((event, line(event, happened)?)));
     let events: Vec<api::events::Event> = lines
         .filter(|(_, line)| wanted.hears(line))
         .map(|(event, line)| {
-            // Registrations come with the status of their allocation here, and by themselves in the original.
+            // Drover writes service registrations with the allocation status; Nomad uses a command of their own.
             let kind = if matches!(event, Event::Service { .. }) { kind_of(event) } else { kind };
             api::events::Event {
                 filter_keys: line.filter_keys,
@@ -157,7 +157,7 @@ impl Wanted {
     }
 }
 
-/// The type of a command's events, told from what it changed: the original gives all of them one type.
+/// Infers the event type from what a command changed. Nomad gives all events of one command the same type.
 fn kind(happened: &Happened) -> &'static str {
     let mut jobs = happened.events.iter().filter_map(|event| match event {
         Event::Job { key, .. } => Some(happened.job(key)),
@@ -184,7 +184,7 @@ fn kind(happened: &Happened) -> &'static str {
 const REGISTERED: &str = "ServiceRegistration";
 const DEREGISTERED: &str = "ServiceDeregistration";
 
-/// Types in the order in which they decide about a command.
+/// Event types by precedence, for a command that changed several things.
 const ORDER: [&str; 9] = [
     "NodeRegistration",
     "NodeDeregistration",
@@ -216,7 +216,7 @@ fn kind_of(event: &Event) -> &'static str {
     }
 }
 
-/// An event as listeners see it; some are only for the servers themselves.
+/// Converts an event for subscribers. `None` for internal events.
 fn line(event: &Event, happened: &Happened) -> Option<Line> {
     let line = |topic, key: String, namespace: &str, filter_keys: Vec<String>, payload| {
         let filter_keys = filter_keys.into_iter().filter(|key| !key.is_empty()).collect();

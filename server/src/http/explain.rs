@@ -1,4 +1,4 @@
-//! Why: explanations of jobs and evaluations, asked of the newest snapshot of whichever server is asked.
+//! Handlers for `explain` and `whatif`. Any server answers them from its newest state.
 
 use std::sync::Arc;
 
@@ -42,11 +42,11 @@ pub(super) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> R
     .await
 }
 
-/// What would move and what would not fit, if things were other than they are.
+/// Reports what would move and what would not fit after a hypothetical change.
 pub(super) async fn what_if(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: WhatIfRequest = api::json::from_slice(&request.body)?;
     let imagining = app.clone();
-    // It may take thousands of evaluations: not on a thread that answers requests.
+    // A simulation may run thousands of evaluations, so keep it off the request threads.
     let imagined = tokio::task::spawn_blocking(move || imagining.what_if(body)).await;
     let answered = imagined.map_err(|error| ApiError::Server(error.to_string()))??;
     Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))
@@ -94,7 +94,7 @@ fn score(score: &NodeScore) -> Score {
     Score { node_id: score.node_id.clone(), norm_score: score.norm_score, scores: score.scores.clone() }
 }
 
-/// Why an allocation is where it is, as far as its evaluation is still remembered.
+/// Explains an allocation's placement. Details need its evaluation, which may have been collected.
 fn placement(state: &State, alloc: &Allocation) -> Placement {
     let eval = state.eval(alloc.eval_id);
     let seen = eval.and_then(|eval| eval.placed_metrics.get(&alloc.task_group));

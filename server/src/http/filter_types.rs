@@ -1,7 +1,8 @@
-//! What filters see: the original's stored objects, field by field, whatever a list shows of them.
+//! The types that filters see: Nomad's stored objects, regardless of which fields a list returns.
 //!
-//! A selector is looked up in the declared type, so that one which the stored object does not have is refused even
-//! where a list shows a field of that name (`JobSummary` of jobs, `Drain` of nodes, `JobVersion` of allocations).
+//! A selector that the stored object lacks is rejected even if the list shows a field of that name (`JobSummary` of
+//! jobs, `Drain` of nodes, `JobVersion` of allocations). The types are derived from the API types, so a new field needs
+//! no entry here.
 
 mod derive;
 mod differences;
@@ -14,27 +15,27 @@ use serde_json::Value;
 
 static SHAPES: LazyLock<Shapes> = LazyLock::new(derive::shapes);
 
-/// How items of a list look to a filter.
+/// Presents the items of a list to a filter.
 pub(super) struct FilterView<T> {
     shape: Shape,
     json: fn(&T) -> Value,
-    /// Single fields that are cheap to make.
+    /// Encodes a single field, where that is cheap.
     field: fn(&T, &str) -> Option<Value>,
 }
 
 impl<T> FilterView<T> {
-    /// Items of the declared type `name`, whose JSON `json` makes.
+    /// `name` is the items' Go type, and `json` encodes one item.
     pub(super) fn new(name: &str, json: fn(&T) -> Value) -> Self {
-        // A name that is no type would be a struct without fields: every selector is refused.
+        // An unknown name acts as a struct without fields, so every selector is rejected.
         FilterView { shape: Shape::parse(name).unwrap_or(Shape::Any), json, field: |_, _| None }
     }
 
-    /// Spares the whole JSON of each item for filters that ask only for fields that `field` knows.
+    /// Avoids encoding the whole item when a filter selects only fields that `field` provides.
     pub(super) fn with_fields(self, field: fn(&T, &str) -> Option<Value>) -> Self {
         FilterView { field, ..self }
     }
 
-    /// True when the filter lets an item pass.
+    /// True if the item matches the filter.
     pub(super) fn passes(&self, filter: &Filter, item: &T) -> Result<bool, EvalError> {
         let fields = filter.fields().iter().map(|name| Some((name.clone(), (self.field)(item, name)?)));
         let datum = fields.collect::<Option<_>>().map_or_else(|| (self.json)(item), Value::Object);
@@ -42,7 +43,7 @@ impl<T> FilterView<T> {
     }
 }
 
-/// The fields of a job that most filters ask for.
+/// Encodes one of the job fields that filters select most often.
 pub(super) fn job_field(job: &model::Job, name: &str) -> Option<Value> {
     Some(match name {
         "ID" => json(&job.id),
@@ -61,7 +62,6 @@ pub(super) fn job_field(job: &model::Job, name: &str) -> Option<Value> {
     })
 }
 
-/// A documented object as JSON.
 pub(super) fn json<S: Serialize>(object: S) -> Value {
     serde_json::to_value(object).unwrap_or_default()
 }

@@ -1,8 +1,8 @@
-//! Web pages of other sites. An operator's browser sends their requests too, and without access control those could do
-//! whatever the operator can. So a request that changes something, and a conversation, is refused when it comes from a
-//! page of another site. Programs send none of the headers that are looked at here.
+//! Protection against cross-site requests. Without access control, any page in an operator's browser could act as the
+//! operator, so writes and exec streams from other sites are rejected. Clients other than browsers send none of the
+//! headers that mark such a request.
 //!
-//! Requests are looked at where they enter the cluster, not where one server passes them on to another.
+//! The check runs where a request enters the cluster, not after forwarding.
 
 use http::header::{CONTENT_SECURITY_POLICY, HOST, ORIGIN, X_CONTENT_TYPE_OPTIONS};
 use http::{HeaderMap, HeaderName, HeaderValue, Method};
@@ -10,18 +10,18 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method};
 use super::routes::Route;
 use crate::error::ApiError;
 
-/// How browsers say where a request comes from. Only trustworthy addresses, loopback among them, are told.
+/// The header in which browsers state a request's origin. They send it only to trustworthy addresses, such as loopback.
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
-/// Paths of what tasks have written.
+/// The path prefix for files written by tasks.
 const FILES: &str = "/v1/client/fs/";
 
-/// Refuses a request that changes something and comes from a page of another site.
+/// Rejects a cross-site request that may change state.
 pub(super) fn admit(method: &Method, path: &str, headers: &HeaderMap) -> Result<(), ApiError> {
-    // Only the few requests of foreign pages need a look at their route.
+    // Look up the route only for cross-site requests, which are rare.
     admit_page(headers).or_else(|refusal| if changes(method, path) { Err(refusal) } else { Ok(()) })
 }
 
-/// Refuses whatever comes from a page of another site.
+/// Rejects any cross-site request.
 pub(super) fn admit_page(headers: &HeaderMap) -> Result<(), ApiError> {
     let text = |name: &HeaderName| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
     let (site, origin) = (text(&SEC_FETCH_SITE), text(&ORIGIN));
@@ -37,7 +37,7 @@ pub(super) fn admit_page(headers: &HeaderMap) -> Result<(), ApiError> {
     Err(ApiError::Forbidden(format!("Permission denied: this request comes from a web page of {page}")))
 }
 
-/// True when a request may change something. Some do that with GET.
+/// True if a request may change state, as some GET routes do.
 fn changes(method: &Method, path: &str) -> bool {
     let reads = matches!(*method, Method::GET | Method::HEAD | Method::OPTIONS);
     !reads || Route::find(method, path).is_ok_and(|route| route.row.changes())
@@ -51,16 +51,16 @@ fn is_at(origin: &str, host: &str) -> bool {
     bare(authority) == bare(host)
 }
 
-/// True for a path whose answer is what a task has written.
+/// True if the path returns content written by a task.
 pub(super) fn is_tasks_file(path: &str) -> bool {
     path.starts_with(FILES)
         || (path.contains('%') && api::query::percent_decode(path, false).starts_with(FILES))
 }
 
-/// Keeps a browser from running what a task has written as if it were a page of ours.
+/// Stops a browser from running task output as a page of this origin.
 pub(super) fn confine(headers: &mut HeaderMap) {
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    // Beside a policy that is configured for all answers: both hold.
+    // Append, so that a policy configured for all responses also applies.
     headers.append(CONTENT_SECURITY_POLICY, HeaderValue::from_static("default-src 'none'; sandbox"));
 }
 
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_of_foreign_pages_are_refused() {
+    fn cross_site_writes_are_rejected() {
         let foreign = [("sec-fetch-site", "cross-site"), ("origin", "http://evil.example")];
         for (method, path) in [
             ("POST", "/v1/jobs"),
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn own_pages_are_known_by_site_or_else_by_host() {
+    fn same_origin_is_decided_by_sec_fetch_site_then_by_host() {
         let cases: [(&[(&str, &str)], bool); 10] = [
             (&[("sec-fetch-site", "same-origin"), ("origin", "http://a"), ("host", "b")], true),
             (&[("sec-fetch-site", "none")], true),
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_tasks_wrote_is_confined() {
+    fn task_files_are_sandboxed() {
         assert!(!is_tasks_file("/v1/jobs"));
         assert!(is_tasks_file("/v1/client/fs/cat/8f2c"));
         assert!(is_tasks_file("/v1/client/%66s/cat/8f2c"));

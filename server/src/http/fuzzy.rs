@@ -1,4 +1,4 @@
-//! Search for a text anywhere in names, and in what jobs are made of.
+//! Fuzzy search: finds a substring in names, including those of the parts of jobs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::limits::SearchLimits;
 use crate::message::{Request, Response};
 
-/// Things that only have an id are searched by its prefix.
+/// Contexts whose objects have only an id, and are searched by id prefix.
 const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy", "host_volumes"];
 
 pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
@@ -66,15 +66,15 @@ pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Respon
     .await
 }
 
-/// A match as it is ranked: early ones first, then short ones.
+/// A match in rank order: earlier position first, then shorter name.
 type Ranked = (usize, usize, String, Option<Vec<String>>);
 
 struct Finder<'a> {
-    /// In lower case.
+    /// The search text, in lower case.
     text: &'a str,
     objects_max: usize,
     matches_max: usize,
-    /// The best of each kind in their order; one more than is shown.
+    /// The best matches of each kind, ranked. One extra match shows that the list is truncated.
     found: BTreeMap<&'static str, Vec<Ranked>>,
 }
 
@@ -91,7 +91,7 @@ impl Finder<'_> {
     fn offer(&mut self, kind: &'static str, name: &str, scope: &[&str]) {
         let Some(at) = self.position(name) else { return };
         let best = self.found.entry(kind).or_default();
-        // Of equal ones the first stays: tables are read in the order of their scopes.
+        // Ties keep their order, because tables are read in scope order.
         let place =
             best.partition_point(|other| (other.0, other.1, other.2.as_str()) <= (at, name.len(), name));
         if place <= self.matches_max {
@@ -101,13 +101,13 @@ impl Finder<'_> {
         }
     }
 
-    /// Looks at as many objects as it may; true when there are more.
+    /// Visits up to `objects_max` objects. Returns true if more remain.
     fn each<T>(&mut self, mut objects: impl Iterator<Item = T>, look: impl Fn(&mut Self, T)) -> bool {
         objects.by_ref().take(self.objects_max).for_each(|object| look(self, object));
         objects.next().is_some()
     }
 
-    /// True when not all of the context was looked at.
+    /// Searches one context. Returns true if the search was truncated.
     fn look(&mut self, state: &State, context: &str, namespace: &str) -> bool {
         let mine = |other: &str| namespace == "*" || other == namespace;
         match context {

@@ -1,4 +1,4 @@
-//! A panic in a handler is our fault, and not the end of the server: it is counted, logged and answered.
+//! Catches panics in handlers. A panic is counted, logged and answered with a 500, and the server keeps running.
 
 use std::any::Any;
 use std::panic::AssertUnwindSafe;
@@ -8,16 +8,15 @@ use runtime::metrics::Metrics;
 
 use crate::error::ApiError;
 
-/// What is counted of panics.
 const COUNTER: &str = "nomad.http.panic";
 
-/// Runs a handler for `target`; a panic becomes an error of ours.
+/// Runs a handler for `target`, turning a panic into an internal error.
 pub(super) async fn caught<T>(
     metrics: &Metrics,
     target: &str,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    // What a handler shares with others is behind locks that say when they were left in a panic.
+    // Shared state is behind locks, which record a panic by poisoning.
     match AssertUnwindSafe(work).catch_unwind().await {
         Ok(answered) => answered,
         Err(panic) => {
@@ -100,7 +99,7 @@ mod tests {
             cancel.cancel();
         };
         let serving = accept(router, listener, 0, cancel.clone());
-        // Everything runs on the thread of the test, whose log is its own.
+        // Everything runs on the test's thread, so a thread-local subscriber captures the log.
         let _logging = tracing::subscriber::set_default(subscriber);
         tokio::join!(serving, asking);
         assert_eq!(metrics.counter(COUNTER, &[]).total(), 2);

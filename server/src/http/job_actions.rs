@@ -1,4 +1,4 @@
-//! The Jobs page: what is done with a job that exists.
+//! Handlers for operations on an existing job, such as plan, dispatch, revert, scale and tag.
 
 use std::sync::Arc;
 
@@ -33,14 +33,14 @@ fn bad(text: &str) -> ApiError {
     ApiError::BadRequest(text.to_owned())
 }
 
-/// The text that a version was made from.
+/// Returns the source of a job version.
 pub(super) async fn submission(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let version = request.param("version").parse::<u64>();
     let version = version.map_err(|_| bad("Unable to parse job submission version parameter"))?;
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         match state.job_submission(&key(options, id), version) {
             Some(submission) => Found::new(submission.clone(), submission.job_modify_index),
-            // The original answers this one with the index 0.
+            // Nomad reports index 0 here.
             None => Found::missing("job source not found", 0),
         }
     })
@@ -55,7 +55,7 @@ pub(super) async fn revert(app: &App, request: &Request, id: &str) -> Result<Res
     Ok(answer.with_header("x-nomad-knownleader", false))
 }
 
-/// The body names the job too, and has to name the same.
+/// Checks that the body and the path name the same job.
 fn same_job(named: &str, id: &str) -> Result<(), ApiError> {
     match named {
         "" => Err(bad("JobID must be specified")),
@@ -72,7 +72,7 @@ pub(super) async fn stable(app: &App, request: &Request, id: &str) -> Result<Res
     Ok(answer(request, &body, written.index))
 }
 
-/// What would change: nothing does.
+/// Runs a registration as a dry run.
 pub(super) async fn plan(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: PlanRequest = api::json::from_slice(&request.body)?;
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
@@ -168,7 +168,7 @@ pub(super) async fn untag(app: &App, request: &Request, id: &str, name: &str) ->
     Ok(answer(request, &TagResponse { index: written.index, ..TagResponse::default() }, written.index))
 }
 
-/// Commands that people may run in the job's tasks.
+/// Lists the actions defined in the job's tasks.
 pub(super) async fn actions(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let Some(job) = state.job(&key(options, id)) else {
@@ -187,7 +187,7 @@ pub(super) async fn actions(app: &Arc<App>, request: &Request, id: &str) -> Resu
                 }));
             }
         }
-        // The original gives this list no index.
+        // Nomad reports no index for this list.
         Found::new(found, 0)
     })
     .await

@@ -1,4 +1,4 @@
-//! The Jobs page.
+//! Handlers that list, read, register and deregister jobs.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-/// The page of jobs that was asked for.
+/// The requested page of jobs.
 fn listed<'a>(state: &'a State, options: &'a ReadOptions) -> Result<Page<Listed<'a>>, ApiError> {
     let namespace = namespace_or_default(options.namespace.as_deref());
     let jobs = seek::directed(state.seek_jobs(seek::jobs(namespace, options)), options);
@@ -44,12 +44,11 @@ fn listed<'a>(state: &'a State, options: &'a ReadOptions) -> Result<Page<Listed<
 /// A job in a list, with its summary.
 pub(super) type Listed<'a> = (&'a Arc<model::Job>, &'a Arc<state::JobSummary>);
 
-/// Where a job stands in lists.
+/// A job's pagination token.
 pub(super) fn token((job, _): &Listed<'_>) -> Token {
     Token::Named(job.namespace.clone(), job.id.clone())
 }
 
-/// Jobs as filters see them.
 pub(super) fn stored<'a>() -> FilterView<Listed<'a>> {
     FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::from(&***job)))
         .with_fields(|(job, _), name| filter_types::job_field(job, name))
@@ -60,7 +59,7 @@ pub(super) async fn register(app: &App, request: &Request) -> Result<Response, A
     update(app, request, "").await
 }
 
-/// Registers the job in the body under the id in the path, which the body's has to equal.
+/// Registers the job in the body. Its id must equal `path_id`, unless that is empty.
 pub(super) async fn update(app: &App, request: &Request, path_id: &str) -> Result<Response, ApiError> {
     let body: RegisterRequest = api::json::from_slice(&request.body)?;
     let written = app.register_job(body, path_id, request.namespace()).await?;
@@ -68,7 +67,7 @@ pub(super) async fn update(app: &App, request: &Request, path_id: &str) -> Resul
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
 
-/// What a registration and its like are answered.
+/// The response to a registration, also used by revert, evaluate and scale.
 pub(super) fn register_response(written: &JobWritten) -> RegisterResponse {
     RegisterResponse {
         eval_id: written.eval_id.text(),
@@ -85,7 +84,7 @@ pub(super) async fn deregister(app: &App, request: &Request, id: &str) -> Result
         return Err(ApiError::Server("missing job ID for deregistering".into()));
     }
     let purge = request.params.flag("purge")? || request.params.flag("Purge")?;
-    // One region, so `global` stops the same jobs with or without it.
+    // There is only one region, so `global` is validated but has no effect.
     request.params.flag("global")?;
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let eval_priority = match request.params.get("eval_priority") {
@@ -156,7 +155,7 @@ pub(super) async fn versions(app: &Arc<App>, request: &Request, id: &str) -> Res
     .await
 }
 
-/// Each version against the one before it, or all of them against one.
+/// Diffs each version against its predecessor, or against the version selected by `tag` or `base`.
 fn differences(
     found: &[Arc<model::Job>],
     versions: &[Job],
@@ -183,7 +182,7 @@ pub(super) fn key(options: &api::query::ReadOptions, id: &str) -> JobKey {
     JobKey::new(namespace_or_default(options.namespace.as_deref()), id)
 }
 
-/// Key of the job in a path, for pages of other nouns.
+/// The key of the job in a path, and its create index if the job exists.
 pub(super) fn key_of(state: &State, options: &api::query::ReadOptions, id: &str) -> (JobKey, Option<u64>) {
     let key = key(options, id);
     let incarnation = state.job(&key).map(|job| job.create_index);

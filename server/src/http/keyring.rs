@@ -1,4 +1,4 @@
-//! Root keys: the keyring of the Operator page, and the public halves for whoever checks signatures.
+//! Handlers for root keys: the operator's keyring, and the public keys for verifying signatures.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::RootKeys];
 
-/// Keys of servers that are older than RSA keys are not shown: nothing uses them.
+/// Keys without an RSA part are never used, so they are not listed.
 fn usable(key: &&Arc<model::RootKey>) -> bool {
     !key.modulus.is_empty()
 }
@@ -30,7 +30,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-/// Makes a new active key; with `full`, everything is encrypted anew with it, behind the answer.
+/// Creates a new active key. With `full`, all variables are re-encrypted in the background.
 pub(super) async fn rotate(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let full = request.params.flag("full")?;
     for parameter in ["prepublish", "publish_time"] {
@@ -70,8 +70,7 @@ fn shown(key: &model::RootKey) -> RootKey {
     }
 }
 
-/// The public halves. It answers only once a leader has made a key, which also tells clients that the servers are
-/// ready to work.
+/// Returns the public keys. Waits until a leader has created one, so clients also use this as a readiness check.
 pub(super) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     app.await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
@@ -94,7 +93,7 @@ pub(super) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-/// How long a token that introduces a new client lasts unless its asker says otherwise, and at most, ns.
+/// Default and maximum lifetime of a client introduction token, ns.
 const INTRODUCTION_NS: i64 = 300_000_000_000;
 const INTRODUCTION_MAX_NS: i64 = 1_800_000_000_000;
 
@@ -118,7 +117,7 @@ pub(super) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Re
     Ok(Response::json(&Introduction { jwt }, request.params.pretty()))
 }
 
-/// Discovery needs an issuer, which no configuration names.
+/// OIDC discovery needs an issuer, which cannot be configured.
 pub(super) async fn discovery(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotFound("OIDC Discovery endpoint disabled".into()))
 }

@@ -1,11 +1,11 @@
-//! Ids and prefixes of ids in requests, refused in the words of the original's index.
+//! Parses ids and id prefixes in requests, with Nomad's error messages.
 
 use uuid::Uuid;
 
 use crate::error::ApiError;
 
-/// Reads an id. `noun` is the table as errors name it: `alloc lookup failed: index error: …`. What has the length of
-/// an id and hexadecimal digits, but is none, names nothing: the nil id.
+/// Parses an id. `noun` names the table in errors: `alloc lookup failed: index error: …`. A hexadecimal string of the
+/// right length that is not a UUID yields the nil id, which matches nothing.
 pub(super) fn id(text: &str, noun: &str) -> Result<Uuid, ApiError> {
     if text.len() != 36 {
         return Err(failed(noun, "UUID must be 36 characters"));
@@ -15,12 +15,12 @@ pub(super) fn id(text: &str, noun: &str) -> Result<Uuid, ApiError> {
     Ok(Uuid::parse_str(&plain).unwrap_or_default())
 }
 
-/// Reads an id where the original names no table in its errors.
+/// Like [`id`], for routes where Nomad's error names no table.
 pub(super) fn bare_id(text: &str) -> Result<Uuid, ApiError> {
     id(text, "").map_err(bare)
 }
 
-/// The same for a prefix.
+/// Like [`prefix`], for routes where Nomad's error names no table.
 pub(super) fn bare_prefix(text: &str) -> Result<(), ApiError> {
     prefix(text, "").map_err(bare)
 }
@@ -32,7 +32,7 @@ fn bare(error: ApiError) -> ApiError {
     }
 }
 
-/// True when an id begins so, whatever the case of the digits and wherever the hyphens are.
+/// True if the id starts with the prefix, ignoring case and hyphens.
 pub(super) fn begins(id: &Uuid, prefix: &str) -> bool {
     if prefix.is_empty() {
         return true;
@@ -42,14 +42,14 @@ pub(super) fn begins(id: &Uuid, prefix: &str) -> bool {
     id.as_simple().encode_lower(&mut buffer).starts_with(&digits)
 }
 
-/// The ids that begin so. For a text that no id begins with, that is the nil id, which names nothing.
+/// The range of ids with this prefix. An invalid prefix yields only the nil id, which matches nothing.
 pub(super) fn ids_with(prefix: &str) -> std::ops::RangeInclusive<Uuid> {
     let digits = prefix.replace('-', "");
     let id = |text: String| Uuid::parse_str(&text).unwrap_or_default();
     id(format!("{digits:0<32}"))..=id(format!("{digits:f<32}"))
 }
 
-/// Looks at the prefix of an id: hexadecimal digits, and an even number of them without the hyphens.
+/// Validates an id prefix: an even number of hexadecimal digits, not counting hyphens.
 pub(super) fn prefix(text: &str, noun: &str) -> Result<(), ApiError> {
     if text.len() > 36 {
         let fault = format!("Invalid UUID length. UUID have 36 characters; got {}", text.len());
@@ -69,7 +69,7 @@ fn digits(text: &str) -> Result<(), String> {
     }
     match digits.find(|digit| !digit.is_ascii_hexdigit()) {
         None => Ok(()),
-        // The original's decoder works on bytes and names the first odd one as a character.
+        // Nomad decodes bytes and prints the first invalid one as a character.
         Some(digit) => {
             Err(format!("Invalid UUID: encoding/hex: invalid byte: U+{digit:04X} '{}'", char::from(digit)))
         }
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_and_prefixes_are_refused_as_the_original_refuses_them() {
+    fn invalid_ids_and_prefixes_get_nomads_errors() {
         let text = |result: Result<(), ApiError>| match result {
             Err(ApiError::Server(text)) => text,
             other => panic!("{other:?}"),

@@ -1,4 +1,4 @@
-//! The log of an agent, followed as it is written or exported from its file.
+//! Handlers that stream an agent's log or export its log file.
 
 use std::io;
 use std::sync::Arc;
@@ -20,9 +20,9 @@ use crate::app::forward::{HOPS_MAX, Passed};
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 
-/// How long a stream of frames is silent before it says that it is still there.
+/// Idle time after which a stream sends a heartbeat frame.
 const HEARTBEAT: Duration = Duration::from_secs(1);
-/// The answer when the log file of a client agent is asked for.
+/// The error for a request to export a client agent's log file.
 pub(super) const NO_EXPORT_OF_CLIENTS: ApiError = ApiError::NotOffered(
     "only servers export their log file: follow a client agent's log with `monitor -node-id`",
 );
@@ -45,7 +45,7 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
     Ok(streamed(plain, if plain { lines(monitor).boxed() } else { frames(monitor).boxed() }))
 }
 
-/// What a server has written to its `log_file` so far.
+/// Returns the current contents of a server's `log_file`.
 pub(super) async fn export(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let bad = |text: &str| Err(ApiError::BadRequest(text.to_owned()));
     let plain = flag(request, "plain", "Unknown option for plain")?;
@@ -94,7 +94,7 @@ fn names_other_node(app: &App, request: &Request) -> Result<bool, ApiError> {
     Ok(!node.is_empty() && own.is_none_or(|own| own.text() != node))
 }
 
-/// The answer of the server that the request names, unless that is this one.
+/// Forwards the request if it names another server.
 async fn from_other_server(app: &Arc<App>, request: &Request) -> Result<Option<Response>, ApiError> {
     let other = other_server(app, request.param("server_id"))?;
     let Some(member) = other.filter(|_| request.hops < HOPS_MAX) else { return Ok(None) };
@@ -104,7 +104,7 @@ async fn from_other_server(app: &Arc<App>, request: &Request) -> Result<Option<R
     }
 }
 
-/// The server that is meant, unless it is this one.
+/// Resolves `server_id` to a member. `None` if it is this server.
 fn other_server(app: &App, asked: &str) -> Result<Option<raft::Member>, ApiError> {
     let members = app.raft.members();
     let leader = app.leadership.borrow().leader.as_ref().map(|leader| leader.id);
@@ -135,7 +135,7 @@ fn lines(monitor: Monitor) -> impl futures::Stream<Item = io::Result<Bytes>> {
     })
 }
 
-/// Frames of the kind that files are streamed in; an empty one says that nothing has happened.
+/// Wraps log lines in the frames used for file streams. An empty frame is a heartbeat.
 fn frames(monitor: Monitor) -> impl futures::Stream<Item = io::Result<Bytes>> {
     futures::stream::unfold(monitor, |mut monitor| async move {
         let frame = match tokio::time::timeout(HEARTBEAT, monitor.next()).await {

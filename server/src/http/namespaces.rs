@@ -1,4 +1,4 @@
-//! The Namespaces page.
+//! Handlers for namespaces.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Namespaces];
 
-/// All of them: neither filters nor pages mean anything here, as in the original.
+/// Lists namespaces. As in Nomad, filters and pagination are ignored.
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let namespaces: Vec<_> =
@@ -32,12 +32,12 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
     .await
 }
 
-/// Makes or replaces the namespace in the body.
+/// Creates or replaces the namespace in the body.
 pub(super) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     put_named(app, request, None).await
 }
 
-/// Makes or replaces the namespace in the path, which the body's has to equal.
+/// Like [`put`], but the name in the body must match the path.
 pub(super) async fn put_at(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     put_named(app, request, Some(name)).await

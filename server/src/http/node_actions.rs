@@ -1,4 +1,4 @@
-//! What operators do with nodes.
+//! Handlers that drain, evaluate and purge nodes, and set their eligibility.
 
 use std::sync::Arc;
 
@@ -45,7 +45,7 @@ pub(super) async fn eligibility(app: &Arc<App>, request: &Request, id: &str) -> 
     let node_id = meant(&body.node_id, id)?;
     let known = app.state().node(node_id).map(|node| node.eligibility);
     if known == Some(eligibility) {
-        // Nothing is written, as in the original, where the index is then 0.
+        // As in Nomad, nothing is written and the index is 0.
         let unchanged = Operated { index: 0, answer: Answer::Done };
         return Ok(changed(request, &unchanged));
     }
@@ -66,12 +66,12 @@ pub(super) async fn purge(app: &Arc<App>, request: &Request, id: &str) -> Result
     Ok(updated(request, &done))
 }
 
-/// The node that is meant: the body's, where it names one, as in the original.
+/// The target node. As in Nomad, an id in the body overrides the path.
 fn meant(body: &str, path: &str) -> Result<NodeId, ApiError> {
     lookup::id(if body.is_empty() { path } else { body }, "node").map(NodeId)
 }
 
-/// The evaluations that follow, the index at which they were made, and that of the node.
+/// Returns the ids of the created evaluations, their create index and the node's modify index.
 fn told(done: &Operated) -> (Option<Vec<String>>, u64, u64) {
     let Answer::Node { eval_ids, node_modify_index } = &done.answer else { return (None, 0, 0) };
     if eval_ids.is_empty() {

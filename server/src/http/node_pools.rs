@@ -1,4 +1,4 @@
-//! The Node Pools page.
+//! Handlers for node pools.
 
 use std::sync::Arc;
 
@@ -46,12 +46,12 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
     .await
 }
 
-/// Makes or replaces the pool in the body.
+/// Creates or replaces the pool in the body.
 pub(super) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     put_named(app, request, None).await
 }
 
-/// Makes or replaces the pool in the path, which the body's has to equal.
+/// Like [`put`], but the name in the body must match the path.
 pub(super) async fn put_at(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     put_named(app, request, Some(name)).await
@@ -86,7 +86,7 @@ pub(super) async fn delete(app: &Arc<App>, request: &Request, name: &str) -> Res
     Ok(Response::written(written.index))
 }
 
-/// Nodes of a pool. A pool that nobody knows has none, at index 0.
+/// Lists a pool's nodes. An unknown pool yields an empty list at index 0.
 pub(super) async fn nodes(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let shown = Shown::of(request)?;
     blocking::read(app, request, &[Table::Nodes, Table::NodePools], |state, options| {
@@ -106,7 +106,7 @@ pub(super) async fn nodes(app: &Arc<App>, request: &Request, name: &str) -> Resu
     .await
 }
 
-/// Jobs of a pool. A pool that nobody knows has none, at index 0.
+/// Lists a pool's jobs. An unknown pool yields an empty list at index 0.
 pub(super) async fn jobs(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];

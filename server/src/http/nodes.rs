@@ -1,4 +1,4 @@
-//! The Nodes page.
+//! Handlers that read nodes.
 
 use std::sync::Arc;
 
@@ -36,7 +36,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
     .await
 }
 
-/// What a list shows of its nodes beyond the usual.
+/// The optional fields of a node list.
 #[derive(Clone, Copy)]
 pub(super) struct Shown {
     resources: bool,
@@ -57,7 +57,6 @@ impl Shown {
     }
 }
 
-/// Nodes as filters see them.
 pub(super) fn stored() -> FilterView<Arc<model::Node>> {
     FilterView::new("*Node", |node| filter_types::json(Node::from(&**node)))
 }

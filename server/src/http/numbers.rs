@@ -1,16 +1,14 @@
-//! Numbers and switches in queries, refused in the words of Go's parser.
+//! Parses numbers and booleans in queries, with Go's error messages.
 
-/// Reads an unsigned number.
 pub(super) fn parse_uint(text: &str) -> Result<u64, String> {
     parsed(text.parse::<u64>().ok(), "ParseUint", text)
 }
 
-/// Reads a signed number.
 pub(super) fn parse_int(text: &str) -> Result<i64, String> {
     parsed(text.parse::<i64>().ok(), "Atoi", text)
 }
 
-/// Reads a switch in any of Go's spellings.
+/// Accepts the same spellings as Go's `strconv.ParseBool`.
 pub(super) fn parse_bool(text: &str) -> Result<bool, String> {
     let value = match text {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),

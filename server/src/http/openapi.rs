@@ -1,4 +1,4 @@
-//! The document that describes what is served.
+//! The handler for `/v1/openapi.json`.
 
 use std::sync::{Arc, LazyLock};
 
@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-/// The table does not change while a server runs.
+/// Built once, because the route table is constant.
 static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| routes::openapi_document().to_string().into());
 
 /// OpenAPI 3.1, made from the route table and the types of the API.

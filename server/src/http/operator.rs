@@ -1,4 +1,4 @@
-//! The Status, Operator, Regions and Metrics pages.
+//! Handlers for cluster status, the raft configuration, regions and metrics.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub(super) async fn leader(app: &Arc<App>, request: &Request) -> Result<Response
             if let Some(leader) = app.working_leader() {
                 return leader.rpc_addr;
             }
-            // A majority that comes back is no change of leadership.
+            // Poll as well, because regaining a quorum is not reported as a leadership change.
             if let Ok(Err(_stopped)) = tokio::time::timeout(RETRY, leadership.changed()).await {
                 tokio::time::sleep(RETRY).await;
             }
@@ -66,7 +66,7 @@ pub(super) async fn metrics(app: &Arc<App>, request: &Request) -> Result<Respons
     }
 }
 
-/// Figures that are cheaper to read when asked for than to keep up.
+/// Sets the gauges that are cheaper to compute on demand than to maintain.
 fn publish_gauges(app: &App) {
     let state = app.state();
     let gauge = |name: &str, value: f64| app.metrics.gauge(name, &[]).set(value);

@@ -1,4 +1,4 @@
-//! The configurations of the Operator page: the scheduler's and the autopilot's.
+//! Handlers for the scheduler configuration and for autopilot.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub(super) async fn scheduler(app: &Arc<App>, request: &Request) -> Result<Respo
     .await
 }
 
-/// Replaces the configuration; what the body leaves out is off.
+/// Replaces the configuration. Omitted settings are turned off.
 pub(super) async fn set_scheduler(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let parsing = |error: JsonError| ApiError::BadRequest(format!("Error parsing scheduler config: {error}"));
     let body: SchedulerConfiguration = api::json::from_slice(&request.body).map_err(parsing)?;
@@ -54,7 +54,7 @@ pub(super) async fn set_autopilot(app: &Arc<App>, request: &Request) -> Result<R
     Ok(Response::json(&(done.answer == Answer::Updated(true)), request.params.pretty()))
 }
 
-/// Health of the servers, as the one that is asked sees it.
+/// Reports the servers' health as this server sees it.
 pub(super) async fn autopilot_health(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let leader = app.working_leader().map(|leader| leader.id);
     let members = app.raft.members();
@@ -89,12 +89,12 @@ pub(super) async fn autopilot_health(app: &Arc<App>, request: &Request) -> Resul
     Ok(Response::json(&answer, request.params.pretty()))
 }
 
-/// Methods that these paths do not know are 404 in the original.
+/// Nomad answers 404 for unsupported methods on these paths.
 pub(super) async fn unknown_method(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotFound("Invalid method".to_owned()))
 }
 
-/// The index that a check-and-set names.
+/// Parses the check-and-set index.
 pub(super) fn cas(request: &Request) -> Result<Option<u64>, ApiError> {
     let Some(text) = request.params.get("cas") else { return Ok(None) };
     let number = super::numbers::parse_uint(text);

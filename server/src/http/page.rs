@@ -1,4 +1,4 @@
-//! Pages of a list: `filter`, `per_page`, `next_token`, `reverse`.
+//! Filtering and pagination of lists: `filter`, `per_page`, `next_token`, `reverse`.
 
 pub(super) mod seek;
 
@@ -18,7 +18,7 @@ pub(super) struct Page<T> {
 }
 
 impl<T> Page<T> {
-    /// The answer of a list: its items as they are shown.
+    /// Converts a page to a read result, mapping each item with `show`.
     pub(super) fn found<S>(
         page: Result<Page<T>, ApiError>,
         index: u64,
@@ -35,9 +35,9 @@ impl<T> Page<T> {
     }
 }
 
-/// The page that was asked for. `items` come in list order with their token; what the filter refuses does not count.
+/// Takes the requested page from `items`, which must be in token order. Only items that match the filter count.
 ///
-/// A token that names a missing item resumes at the next greater one, so deletions between pages lose nothing.
+/// A token that names a missing item resumes at the next one, so deletions between pages lose nothing.
 pub(super) fn take<T>(
     items: impl Iterator<Item = T>,
     options: &ReadOptions,
@@ -81,18 +81,18 @@ pub(super) fn parse_filter(text: &str) -> Result<Option<Filter>, filter::ParseEr
     if text.is_empty() { Ok(None) } else { Filter::parse(text).map(Some) }
 }
 
-/// Where an item stands in its list: by index and id, by text or by a number alone.
+/// A pagination token: an item's position in its list.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Token {
     Text(String),
     Indexed(u64, String),
     Number(u64),
-    /// Namespace and id. As one text, `a-b.x` would come before `a.x`.
+    /// Namespace and id, compared separately. As one string, `a-b.x` would sort before `a.x`.
     Named(String, String),
 }
 
 impl Token {
-    /// Reads a text as a token of the same kind as this one.
+    /// Parses `text` as a token of the same variant as this one.
     fn read_as(&self, text: &str) -> Token {
         let indexed = match self {
             Token::Text(_) => None,
@@ -120,7 +120,7 @@ impl std::fmt::Display for Token {
     }
 }
 
-/// Sorts a list by its tokens, greatest first where that is asked for.
+/// Sorts items by token, descending if `reverse` is set.
 pub(super) fn in_order<T>(mut items: Vec<T>, reverse: bool, token_of: impl Fn(&T) -> Token) -> Vec<T> {
     items.sort_by_cached_key(&token_of);
     if reverse {
@@ -129,7 +129,7 @@ pub(super) fn in_order<T>(mut items: Vec<T>, reverse: bool, token_of: impl Fn(&T
     items
 }
 
-/// The token of something that lists show in the order of creation, unless a prefix of its id was given.
+/// The token for lists in creation order. With an id prefix, they are in id order instead.
 pub(super) fn created(options: &ReadOptions, create_index: u64, id: String) -> Token {
     if options.prefix.is_empty() { Token::Indexed(create_index, id) } else { Token::Text(id) }
 }

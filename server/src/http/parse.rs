@@ -1,4 +1,4 @@
-//! The parse endpoint: a job file in, the JSON of the job out.
+//! The handler for `/v1/jobs/parse`, which converts a job file to JSON.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-/// Name of the text in diagnostics.
+/// The file name shown in diagnostics.
 const NAME: &str = "input.hcl";
 
 pub(super) async fn job_file(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {

@@ -1,4 +1,4 @@
-//! HTTP for an agent without a server: its own `/v1/client`, everything else passed on to a server.
+//! The HTTP API of a client-only agent: it answers its own paths and forwards the rest to a server.
 
 use std::sync::Arc;
 
@@ -25,20 +25,17 @@ use crate::app::peers::Peers;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 
-/// Connections from one address, as the original limits them.
+/// Nomad's limit on connections from one address.
 const CONNECTIONS_PER_ADDRESS: usize = 100;
-/// Messages of a conversation that wait in either direction.
+/// Messages of an exec stream buffered in each direction.
 const MESSAGES_MAX: usize = 16;
 /// Paths that the agent answers itself.
 const OWN: [&str; 4] = ["/v1/client/", "/v1/agent/self", "/v1/agent/health", "/v1/metrics"];
 
-/// What an agent answers itself.
+/// A response from the local agent.
 pub struct Proxied {
-    /// Status code.
     pub status: u16,
-    /// Content type.
     pub content_type: String,
-    /// Body in parts.
     pub body: BoxStream<'static, std::io::Result<Bytes>>,
 }
 
@@ -46,7 +43,7 @@ pub struct Proxied {
 pub trait Proxy: Send + Sync + 'static {
     /// Answers a path below `/v1/client`, and the agent's own `/v1/agent` paths.
     fn own(self: Arc<Self>, method: String, target: String, body: Bytes) -> BoxFuture<'static, Proxied>;
-    /// Begins a conversation at a path below `/v1/client`; each part of the body is a message.
+    /// Opens an exec stream at a path under `/v1/client`. Each part of the response body is one message.
     fn converse(self: Arc<Self>, target: String, input: mpsc::Receiver<Bytes>)
     -> BoxFuture<'static, Proxied>;
     /// RPC addresses of servers, best first.
@@ -92,7 +89,7 @@ async fn ask(front: &Front, request: AxumRequest) -> Result<Response, ApiError> 
         Ok(request) if request.path == "/v1/agent/monitor/export" && names_no_agent(&request) => {
             Err(super::monitor::NO_EXPORT_OF_CLIENTS)
         }
-        // A server would answer with its own workers, and change them.
+        // If forwarded, this would change the workers of an arbitrary server.
         Ok(request)
             if request.path == "/v1/agent/schedulers/config" && request.method != http::Method::GET =>
         {
@@ -102,7 +99,7 @@ async fn ask(front: &Front, request: AxumRequest) -> Result<Response, ApiError> 
         Ok(request) if OWN.iter().any(|own| request.path.starts_with(own)) => {
             let answer = own(front, request.clone()).await;
             let answer = match answer.status {
-                // An allocation of another node: a server knows the way.
+                // The allocation may be on another node, which a server can reach.
                 StatusCode::NOT_FOUND => from_server(front, &request).await.unwrap_or(answer),
                 _ => answer,
             };
@@ -117,7 +114,7 @@ fn names_no_agent(request: &Request) -> bool {
     request.param("node_id").is_empty() && request.param("server_id").is_empty()
 }
 
-/// What the agent says of itself, with the same keys in its configuration as a server shows.
+/// Completes the configuration in an `/v1/agent/self` response, so that it has the same keys as a server's.
 async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
     let parts = match answer.body {
         Body::Stream(parts) if answer.status == StatusCode::OK => parts,
@@ -131,7 +128,7 @@ async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
     Ok(Response::json(&own, text.starts_with(b"{\n")))
 }
 
-/// A conversation with a task of this agent, or else of the one that the servers know.
+/// Opens an exec stream to a local task, or through a server if the allocation is on another node.
 async fn converse(front: Front, request: Request) -> Result<ExecStream, ApiError> {
     let (input, said) = mpsc::channel(MESSAGES_MAX);
     let mut here = front.proxy.clone().converse(request.target(), said).await;
@@ -164,7 +161,7 @@ async fn own(front: &Front, request: Request) -> Response {
     response
 }
 
-/// The answer of the first server that can be reached. A server that follows passes writes on by itself.
+/// Forwards a request to the first reachable server. A follower forwards writes to the leader itself.
 async fn from_server(front: &Front, request: &Request) -> Result<Response, ApiError> {
     for server in front.proxy.servers() {
         if let Passed::Answer(response) = pass_to(&front.peers, &server, request, 0).await? {

@@ -1,4 +1,4 @@
-//! From a request to its answer: finds the route, sees to it that this server may answer, calls the handler.
+//! Dispatches a request: finds its route, then calls the handler or forwards to the leader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ pub(super) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
 /// How long to wait before looking for a leader again.
 pub(super) const RETRY: Duration = Duration::from_millis(25);
 
-/// Answers a request, or has another server do it.
+/// Answers a request locally or by forwarding it.
 pub(super) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
     if let Some(target) = moved(&request) {
         let response = Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", target);
@@ -33,7 +33,7 @@ pub(super) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Respons
     }
 }
 
-/// Where a path leads that is another's: the root to the web interface, repeated slashes to a single one.
+/// The redirect target, if any: `/` goes to the web UI, and repeated slashes are collapsed.
 fn moved(request: &Request) -> Option<String> {
     let clean = match request.path.as_str() {
         "/" => "/ui/".to_owned(),
@@ -49,25 +49,25 @@ fn moved(request: &Request) -> Option<String> {
     Some(if request.query.is_empty() { clean } else { format!("{clean}?{}", request.query) })
 }
 
-/// Has the leader answer: this server, or another. Held for a while when nobody leads. A loop and not a recursion:
-/// a server that has just lost its leadership may still call itself leader for a moment.
+/// Runs a write on the leader, waiting for a while if there is none. It retries in a loop, not by recursion, because a
+/// server that has just lost leadership may briefly still report itself as leader.
 async fn write(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     let deadline = Instant::now() + NO_LEADER_LIMIT;
     loop {
         let answered = match app.leads() {
             true => route.answer(app, request).await,
-            // Whoever passed this on looks for the leader itself.
+            // The forwarding server retries.
             false if request.hops > 0 => return Err(ApiError::NotLeader),
             false => app.ask_leader(request).await,
         };
         match answered {
-            // Nothing has happened, so it can be tried again.
+            // The request had no effect, so a retry is safe.
             Err(ApiError::NotLeader) if request.hops == 0 && Instant::now() < deadline => {}
             Err(ApiError::NotLeader) if request.hops == 0 => return Err(ApiError::NoLeader),
             decided => return decided,
         }
         let mut leadership = app.leadership.clone();
-        // Whichever comes first: news of a leader, or the time for another look.
+        // Retry when leadership changes or after a short delay.
         let _ = tokio::time::timeout(RETRY, leadership.changed()).await;
     }
 }

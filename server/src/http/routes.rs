@@ -1,8 +1,8 @@
-//! Every URL in one table: what a method and path ask for, who can answer it, and the right that it asks for.
+//! Route matching, and the types of the route table in `table`.
 //!
-//! A path is matched after percent-decoding. `:name` is one segment; `*name` takes slashes too, because ids of
-//! jobs and paths of variables may hold them, and is told from what follows by its suffix. The first row whose
-//! path fits decides, so suffixes stand before the bare noun.
+//! Paths are matched after percent-decoding. `:name` matches one segment. `*name` also matches slashes, which job ids
+//! and variable paths may contain, and ends where the pattern's suffix begins. The first matching path wins, so
+//! `/v1/job/*job/summary` must precede `/v1/job/*job`.
 
 #[cfg(test)]
 mod contract_tests;
@@ -23,14 +23,14 @@ use crate::error::ApiError;
 use crate::message::{Request, Response};
 pub(super) use pattern::Args;
 
-/// Who can answer a route.
+/// Which server can answer a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Access {
     /// Only the leader.
     Write,
-    /// Every server, after a read barrier unless `stale` is asked for.
+    /// Any server, after a read barrier unless `stale` is set.
     Read,
-    /// The server that was asked.
+    /// The server that received the request.
     Local,
     /// The server that holds the session of the node in question.
     Session,
@@ -40,25 +40,24 @@ pub(super) enum Access {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verb {
     Get,
-    /// GET, and yet it changes something.
+    /// A GET with side effects.
     Act,
     /// PUT and POST mean the same everywhere.
     Put,
     Delete,
-    /// Whatever the rows of the same path do not name; such a row stands last of them.
+    /// Any method without its own row. Must be the last row of its path.
     Other,
 }
 
-/// Answers a request.
 pub(super) type Handler =
     for<'a> fn(&'a Arc<App>, &'a Request, &'a Args) -> BoxFuture<'a, Result<Response, ApiError>>;
 
-/// One line of the table.
+/// One route: a method and path with everything needed to serve and document it.
 pub(super) struct Row {
     pub(super) verb: Verb,
     pub(super) path: &'static str,
     pub(super) access: Access,
-    /// Any one of these, separated by `|`; empty for everybody.
+    /// Capabilities that each grant access, separated by `|`. Empty if none is required.
     #[expect(dead_code, reason = "the column is complete before tokens, which will ask for it, are known")]
     pub(super) rights: &'static str,
     pub(super) handler: Handler,
@@ -66,7 +65,7 @@ pub(super) struct Row {
     operation: Option<api::openapi::Operation>,
 }
 
-/// The row of a request, with what its path names.
+/// A matched row and its path parameters.
 pub(super) struct Route {
     pub(super) row: &'static Row,
     pub(super) args: Args,
@@ -97,19 +96,18 @@ impl Verb {
 }
 
 impl Row {
-    /// True when answering this row may change something, whatever its method.
+    /// True if the route may have side effects, whatever its method.
     pub(super) fn changes(&self) -> bool {
         self.access == Access::Write || !matches!(self.verb, Verb::Get | Verb::Other)
     }
 }
 
 impl Route {
-    /// Finds the route of a request.
     pub(super) fn find(method: &Method, path: &str) -> Result<Route, ApiError> {
         let path = api::query::percent_decode(path, false);
         let mut fitting = None;
         for row in table::all() {
-            // Rows of one path stand together: the first that fits fixes the path, its neighbours the method.
+            // The first matching row fixes the path. Only rows with that path are then tried for the method.
             if fitting.is_some_and(|path| path != row.path) {
                 continue;
             }

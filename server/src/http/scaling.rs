@@ -1,4 +1,4 @@
-//! The Scaling page, and how far the groups of a job are scaled.
+//! Handlers that read scaling policies and a job's scale status.
 
 use std::sync::Arc;
 

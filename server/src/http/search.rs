@@ -13,10 +13,10 @@ use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-/// Matches of one context in an answer.
+/// Maximum number of matches per context.
 pub(super) const MATCHES_MAX: usize = 20;
 
-/// What can be searched, in the order in which errors name it; with the table that decides the index.
+/// The search contexts in the order in which errors list them, each with the table that provides its index.
 pub(super) const CONTEXTS: [(&str, Option<Table>); 12] = [
     ("allocs", Some(Table::Allocs)),
     ("jobs", Some(Table::Jobs)),
@@ -32,7 +32,7 @@ pub(super) const CONTEXTS: [(&str, Option<Table>); 12] = [
     ("host_volumes", None),
 ];
 
-/// Contexts of things that are named by an id: a prefix that is no part of one finds nothing, not even a context.
+/// Contexts keyed by UUID. They are omitted from the response if the prefix cannot start a UUID.
 const IDS: [&str; 4] = ["allocs", "nodes", "evals", "deployment"];
 
 pub(super) async fn by_prefix(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
@@ -73,9 +73,9 @@ pub(super) fn contexts(asked: &str) -> Result<Vec<(&'static str, Option<Table>)>
     )))
 }
 
-/// True for what an id can begin with. An odd number of digits is no fault here.
+/// True if a UUID can start with this prefix. An odd number of digits is allowed here.
 fn part_of_id(prefix: &str) -> bool {
-    // Ids are looked up by whole bytes: an odd last character is not looked at, whatever it is.
+    // Ids are looked up by whole bytes, so an odd last character is not validated.
     let odd = prefix.chars().filter(|c| *c != '-').count() % 2 == 1;
     let whole = prefix.strip_suffix(|_| odd).unwrap_or(prefix);
     lookup::prefix(prefix, "").is_ok() || lookup::prefix(whole, "").is_ok()

@@ -1,4 +1,4 @@
-//! Accepts connections and reads requests, each with a limit: headers, idle time, body size, connections per address.
+//! The HTTP listener. It limits headers, idle time, body size and connections per address.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -26,14 +26,14 @@ use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 use crate::upload::{self, Upload};
 
-/// How long the headers of a request may take, counted from the end of the answer before: so long a connection may be idle.
-/// Go's clients keep theirs for 90 s and load balancers for 60; a request that meets the end of one fails.
+/// Timeout for a request's headers, counted from the previous response, so it is also the idle timeout. It exceeds that
+/// of Go clients (90 s) and load balancers (60 s), because a request fails if it races with the close.
 const HEADER_LIMIT: Duration = Duration::from_secs(120);
-/// How long a body may take.
+/// Timeout for reading a body.
 const BODY_LIMIT: Duration = Duration::from_secs(60);
 /// Largest body, bytes.
 const BODY_BYTES: usize = 2 << 20;
-/// What an address with too many connections is told.
+/// The response to an address with too many connections.
 const TOO_MANY: &[u8] =
     b"HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 40\r\n\
 Connection: close\r\n\r\nYour IP is issuing too many connections.";
@@ -61,7 +61,7 @@ pub(super) async fn accept(
         let (stream, peer) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                // Out of descriptors, mostly: others will be closed in a moment.
+                // Usually the process is out of file descriptors, and some will be freed shortly.
                 tracing::warn!(%error, "a connection could not be accepted");
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 continue;
@@ -82,7 +82,7 @@ pub(super) async fn accept(
 }
 
 async fn connection(stream: TcpStream, router: axum::Router, cancel: CancellationToken) {
-    // Small answers go out at once; a socket that refuses the option still works.
+    // Send small responses at once. A socket that rejects the option still works.
     let _ = stream.set_nodelay(true);
     let service = TowerToHyperService::new(router);
     let mut connection = std::pin::pin!(
@@ -97,7 +97,7 @@ async fn connection(stream: TcpStream, router: axum::Router, cancel: Cancellatio
         ended = connection.as_mut() => ended,
         () = cancel.cancelled() => {
             connection.as_mut().graceful_shutdown();
-            // Blocking queries may be held for minutes: the stop does not wait for those.
+            // Shutdown does not wait for blocking queries, which may last minutes.
             match tokio::time::timeout(Duration::from_secs(1), connection.as_mut()).await {
                 Ok(ended) => ended,
                 Err(_) => Ok(()),
@@ -110,7 +110,7 @@ async fn connection(stream: TcpStream, router: axum::Router, cancel: Cancellatio
 }
 
 async fn refuse(mut stream: TcpStream) {
-    // Whether it reads the reason is its own affair.
+    // Best effort: the client may not read the response.
     let _ = tokio::time::timeout(Duration::from_secs(1), stream.write_all(TOO_MANY)).await;
 }
 
@@ -159,7 +159,7 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
     response
 }
 
-/// Reads a request whole, within the limits, unless it may not come; a body too large for memory goes to the disk of `dir`.
+/// Reads a whole request within the limits, rejecting cross-site writes. An upload is spooled to a file in `dir`.
 pub(super) async fn read(request: AxumRequest, dir: &Path) -> Result<Request, ApiError> {
     let (parts, body) = request.into_parts();
     foreign::admit(&parts.method, parts.uri.path(), &parts.headers)?;
@@ -180,7 +180,7 @@ pub(super) async fn read(request: AxumRequest, dir: &Path) -> Result<Request, Ap
     Ok(Request::new(parts.method, &target, parts.headers, body, 0))
 }
 
-/// An answer as axum sends it.
+/// Converts a response for axum.
 pub(super) fn outgoing(answer: Response) -> AxumResponse {
     let body = match answer.body {
         Body::Full(bytes) => AxumBody::from(bytes),

@@ -1,4 +1,4 @@
-//! The Services page, and the lists of services on other pages.
+//! Handlers for service registrations, including the lists under jobs and allocations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,7 +29,7 @@ fn stored() -> FilterView<Registration> {
     })
 }
 
-/// Index of the registrations. It is never 0: "nothing was ever registered" is an answer to wait on.
+/// The index of the services table. It is at least 1, so that a client can block on an empty table.
 fn index(state: &State) -> u64 {
     state.table_index(Table::Services).max(1)
 }
@@ -38,7 +38,7 @@ fn shown(registration: &Registration) -> ServiceRegistration {
     ServiceRegistration::from(&**registration)
 }
 
-/// Names and tags, by namespace.
+/// Lists service names and tags by namespace.
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
@@ -72,7 +72,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-/// Registrations of one service; with `choose` some of them, the same ones for the same key.
+/// Lists the registrations of one service. `choose` selects a subset that is stable for a given key.
 pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let choose = match request.param("choose") {
         "" => None,
@@ -86,7 +86,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
         let page = page::take(found.into_iter(), options, token, stored());
         let mut found = Page::found(page, index(state), |registration| registration);
         if let (Some((count, key)), Ok(registrations)) = (&choose, &mut found.value) {
-            // Rendezvous hashing: whoever comes or goes, the others' order stays.
+            // Rendezvous hashing: adding or removing an instance does not reorder the others.
             registrations.sort_by_cached_key(|found| Sha256::digest(format!("{key}\0{}", found.id)).to_vec());
             registrations.truncate(*count);
         }
@@ -99,7 +99,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
     .await
 }
 
-/// `<number>|<key>`
+/// Parses `<number>|<key>`.
 fn choice(text: &str) -> Result<(usize, String), ApiError> {
     let parsed = text.split_once('|').and_then(|(count, key)| Some((count.parse().ok()?, key.to_owned())));
     let fault = "failed to choose services: Parameter for choose must be in form '<number>|<key>'";
@@ -124,7 +124,7 @@ pub(super) async fn delete(
     Ok(Response::empty(StatusCode::OK).with_header("x-nomad-index", operated.index))
 }
 
-/// Registrations that an allocation stands for.
+/// Lists an allocation's registrations.
 pub(super) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
     blocking::read(app, request, &TABLES, |state, _| match state.alloc(id) {
@@ -139,7 +139,7 @@ pub(super) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, _) = key_of(state, options, id);
         if state.job(&key).is_none() {
-            // Nothing can be waited for: the index says so.
+            // Index 0 tells the client that there is nothing to block on.
             return Found::missing("job not found", 0);
         }
         let allocs = state.allocs_of_job(&key);

@@ -1,4 +1,4 @@
-//! The snapshots of operators: all that the servers hold, as one file.
+//! Handlers that save the whole cluster state to one file and restore it.
 
 use std::io;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 use crate::message::{Body, Request, Response};
 
-/// Size of the parts in which a file goes out.
+/// Chunk size of the download, in bytes.
 const PART: usize = 256 << 10;
 
-/// Saves the newest state: everything that was acknowledged before, unless `stale` is asked for.
+/// Saves a snapshot. It includes every acknowledged write unless `stale` is set.
 pub(super) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let stale = request.params.read_options()?.stale;
     if !stale {
@@ -46,7 +46,7 @@ pub(super) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
     Ok(indexed(app, response, saved.index, stale))
 }
 
-/// Puts a saved state in place of this one.
+/// Replaces the state with an uploaded snapshot.
 pub(super) async fn restore(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let Some(upload) = &request.upload else {
         return Err(ApiError::BadRequest("a snapshot is restored from the body of the request".to_owned()));
@@ -55,7 +55,7 @@ pub(super) async fn restore(app: &Arc<App>, request: &Request) -> Result<Respons
     Ok(Response::written(index).with_header(UNREADABLE_HEADER, unreadable))
 }
 
-/// The operator's keys: that of the request and that of the configuration.
+/// The operator's snapshot keys, from the request and from the configuration.
 fn keys(app: &App, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
     let sent = request
         .headers

@@ -1,6 +1,6 @@
-//! Websockets: a conversation with a task, message by message. axum's side of `app/converse.rs`.
+//! The WebSocket end of an exec stream (`app/exec_stream.rs`).
 //!
-//! What is wrong with the request is an HTTP answer as long as there is HTTP; later it is the reason of a close frame.
+//! An error before the upgrade is an HTTP response. After the upgrade it is the reason in a close frame.
 
 use std::future::Future;
 use std::time::Duration;
@@ -24,12 +24,12 @@ use crate::message::{Body, Request};
 const MESSAGE_BYTES: usize = 256 << 10;
 /// How long the first message, which carries the token, may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
-/// How the last message of a conversation begins.
+/// The prefix of an exec stream's final message.
 const EXITED: &[u8] = br#"{"exited":true"#;
-/// Longest reason of a close frame, bytes: what the protocol leaves room for.
+/// The protocol's limit on the reason in a close frame, in bytes.
 const REASON_BYTES: usize = 123;
 
-/// True for a request that wants to become a conversation.
+/// True for a WebSocket upgrade on an exec or action path.
 pub(super) fn wanted(request: &AxumRequest) -> bool {
     let upgrade = request.headers().get(UPGRADE).and_then(|value| value.to_str().ok());
     request.method() == Method::GET
@@ -37,7 +37,7 @@ pub(super) fn wanted(request: &AxumRequest) -> bool {
         && client::is_exec_path(request.uri().path())
 }
 
-/// Upgrades the connection and converses; `begin` finds the other side.
+/// Upgrades the connection and relays messages to and from the stream that `begin` opens.
 pub(super) async fn answer<B, F>(request: AxumRequest, begin: B) -> AxumResponse
 where
     B: FnOnce(Request) -> F + Send + 'static,
@@ -96,7 +96,7 @@ where
                     Some(Ok(Message::Close(_)) | Err(_)) | None => return,
                 };
                 if input.send(bytes).await.is_err() {
-                    // The other side has said its last; what it said is still to be read.
+                    // The agent has closed the stream. Deliver its remaining output.
                     while let Some(message) = output.recv().await {
                         exited |= message.starts_with(EXITED);
                         if !tell(&mut socket, message).await {
@@ -126,7 +126,7 @@ async fn tell(socket: &mut WebSocket, message: Bytes) -> bool {
     socket.send(Message::Text(text.into())).await.is_ok()
 }
 
-/// Close code of an HTTP status, as the original translates it.
+/// Maps an HTTP status to a close code, as Nomad does.
 fn code(status: u16) -> u16 {
     if status == 500 { close_code::ERROR } else { close_code::POLICY }
 }
@@ -134,7 +134,7 @@ fn code(status: u16) -> u16 {
 async fn close(mut socket: WebSocket, code: u16, reason: &str) {
     let end = (0..=REASON_BYTES.min(reason.len())).rev().find(|at| reason.is_char_boundary(*at));
     let reason = reason.get(..end.unwrap_or(0)).unwrap_or_default();
-    // Whoever has gone away needs no reason.
+    // The client may already have disconnected.
     let _ = socket.send(Message::Close(Some(CloseFrame { code, reason: reason.into() }))).await;
 }
 
@@ -145,7 +145,7 @@ struct Handshake {
     auth_token: String,
 }
 
-/// Browsers cannot set headers: where `ws_handshake` says so, the first message carries the token.
+/// Reads the token from the first message if `ws_handshake` is set, because browsers cannot set headers.
 async fn shake_hands(socket: &mut WebSocket, request: &mut Request) -> Result<(), String> {
     match request.params.flag("ws_handshake") {
         Ok(true) => {}

@@ -1,4 +1,4 @@
-//! Jobs with what runs of them, as the jobs page of the web interface wants them.
+//! Handlers for `/v1/jobs/statuses`: jobs with their allocations, as Nomad's web UI lists them.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::message::{Request, Response};
 
 const TABLES: [Table; 4] = [Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments];
 
-/// Every job, the last changed first.
+/// Lists all jobs, most recently modified first.
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let children = match request.params.get("include_children").unwrap_or_default() {
         "" => false,
@@ -69,7 +69,7 @@ async fn answer(
 ) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let page = choose(state, options);
-        // Blocking readers wait for the newest change of what they are shown.
+        // The index for blocking queries is that of the newest object in the response.
         let mut index = 0;
         let mut found = Page::found(page, 0, |job| {
             let (status, newest) = status(state, &job);

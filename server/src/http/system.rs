@@ -1,4 +1,4 @@
-//! The System page, and the members of the consensus.
+//! Handlers for `/v1/system` and for changes to raft membership and leadership.
 
 use std::sync::Arc;
 
@@ -11,10 +11,10 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-/// Rounds of a forced collection: each frees what the next one removes.
+/// Maximum rounds of a forced garbage collection. Each round can make more objects collectable.
 const ROUNDS_MAX: usize = 64;
 
-/// Collects at once whatever has ended.
+/// Garbage-collects all terminal objects now.
 pub(super) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let _ = request;
     let mut before = Collect::default();
@@ -24,7 +24,7 @@ pub(super) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, Ap
         let walk =
             tokio::task::spawn_blocking(move || candidates(&state, &Ages::at(now_ns), &Thresholds::now()));
         let what = walk.await.map_err(|error| ApiError::Internal(error.to_string()))?;
-        // What apply refused once it would refuse again.
+        // Stop if no progress was made: `apply` would reject the same candidates again.
         if what.is_empty() || what == before {
             break;
         }
@@ -34,14 +34,14 @@ pub(super) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, Ap
     Ok(Response::empty(StatusCode::OK))
 }
 
-/// Counts the allocations of every job anew.
+/// Recomputes the summary of every job.
 pub(super) async fn reconcile(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let _ = request;
     app.operate(Operation::ReconcileSummaries).await?;
     Ok(Response::empty(StatusCode::OK))
 }
 
-/// Takes a server out of the consensus.
+/// Removes a server from the raft membership.
 pub(super) async fn remove_peer(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default();
     if !text("address").is_empty() {
@@ -56,7 +56,7 @@ pub(super) async fn remove_peer(app: &Arc<App>, request: &Request) -> Result<Res
     Ok(Response::empty(StatusCode::OK))
 }
 
-/// Has another server lead.
+/// Transfers leadership to another server.
 pub(super) async fn transfer(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default();
     let target = match (text("id"), text("address")) {
@@ -92,7 +92,7 @@ fn member_with(app: &App, id: &str) -> Result<u64, String> {
         .ok_or_else(|| format!("id \"{id}\" was not found in the Raft configuration"))
 }
 
-/// Removes a member, in the words of an operator's error.
+/// Removes a member, mapping a failure to an API error.
 pub(super) async fn remove(app: &App, id: u64) -> Result<(), ApiError> {
     app.raft.remove_member(id).await.map_err(member_error)
 }

@@ -1,5 +1,5 @@
-//! What this edition does not have, answered as the original's free edition answers it, and methods and paths that
-//! are refused in a way of their own.
+//! Handlers for unsupported features, which answer as Nomad Community Edition does, and for methods and paths that
+//! Nomad rejects with a special response.
 
 use std::sync::Arc;
 
@@ -16,19 +16,16 @@ use crate::message::{Request, Response};
 
 type Answered = Result<Response, ApiError>;
 
-/// Features of the paid edition.
 pub(super) async fn enterprise(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Nomad Enterprise only endpoint"))
 }
 
-/// The keys that encrypt gossip.
 pub(super) async fn gossip_keyring(_: &Arc<App>, _: &Request) -> Answered {
     Err(ApiError::NotOffered(
         "Drover has no gossip keyring: its servers do not gossip, they keep their members in raft",
     ))
 }
 
-/// The token that a node of Nomad signs in with.
 pub(super) async fn node_identity(_: &Arc<App>, _: &Request) -> Answered {
     Err(ApiError::NotOffered(
         "Drover gives nodes no identity token to read or renew: a client agent signs in with its node's id and secret",
@@ -40,17 +37,17 @@ pub(super) async fn license(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::empty(StatusCode::NO_CONTENT))
 }
 
-/// Access control is off, so nothing of it can be read or changed.
+/// Access control is disabled, so every ACL request fails.
 pub(super) async fn acl(_: &Arc<App>, _: &Request) -> Answered {
     Err(ApiError::BadRequest("ACL support disabled".into()))
 }
 
-/// The policies of a token that is none.
+/// Without access control there is no token whose policies could be listed.
 pub(super) async fn acl_policy_self(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
-/// The token that everybody has while access control is off.
+/// The placeholder token that Nomad returns while access control is disabled.
 pub(super) async fn acl_token_self(app: &Arc<App>, request: &Request) -> Answered {
     let token = Token {
         accessor_id: "acls-disabled".to_owned(),
@@ -72,7 +69,7 @@ pub(super) async fn volumes(app: &Arc<App>, request: &Request) -> Answered {
     }
 }
 
-/// Nothing can be registered without a volume in the body, nor with one: there is no plugin.
+/// Validates a CSI volume registration, then rejects it because there are no CSI plugins.
 pub(super) async fn put_volumes(_: &Arc<App>, request: &Request) -> Answered {
     let body: VolumesRequest = api::json::from_slice(&request.body)?;
     let Some(volume) = body.volumes.first() else {
@@ -115,32 +112,32 @@ pub(super) async fn plugin(app: &Arc<App>, _: &Request) -> Answered {
     Ok(indexed(app, ApiError::NotFound("plugin not found".into()).into_response(), 0))
 }
 
-/// A path below a noun that the noun does not have.
+/// An unknown path under a known resource.
 pub(super) async fn no_resource(_: &Arc<App>, _: &Request) -> Answered {
     Err(ApiError::NotFound("resource not found".into()))
 }
 
-/// 404 with the text of a wrong method.
+/// Rejects a method with 404 instead of 405.
 pub(super) async fn not_found_method(_: &Arc<App>, _: &Request) -> Answered {
     Err(ApiError::NotFound("Invalid method".into()))
 }
 
-/// The usual answer to a wrong method, for paths that are no noun of their own.
+/// Rejects a method with the usual 405.
 pub(super) async fn wrong_method(_: &Arc<App>, _: &Request) -> Answered {
     Err(ApiError::MethodNotAllowed)
 }
 
-/// A wrong method that is answered without a text.
+/// Rejects a method with 405 and an empty body.
 pub(super) async fn silent_wrong_method(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::empty(StatusCode::METHOD_NOT_ALLOWED))
 }
 
-/// Profiles and facts of the host are shown only where debugging is on, which no configuration does.
+/// Profiles and host data require debug mode, which cannot be enabled.
 pub(super) async fn profiling(_: &Arc<App>, _: &Request) -> Answered {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
-/// The web interface has a place, and nothing is built into this binary to show there.
+/// A placeholder page, because the binary contains no web UI.
 pub(super) async fn ui(_: &Arc<App>, _: &Request) -> Answered {
     let page = "<!DOCTYPE html>\n<html><head><title>Drover</title></head>\
                 <body><p>This binary was built without a web interface.</p></body></html>\n";

@@ -1,4 +1,4 @@
-//! The Validate page: a job is looked at as a registration would, and nothing is registered.
+//! The handler for `/v1/validate/job`, which checks a job without registering it.
 
 use std::sync::Arc;
 

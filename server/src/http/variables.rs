@@ -1,4 +1,4 @@
-//! The Variables page.
+//! Handlers for variables and their locks.
 
 use std::sync::Arc;
 
@@ -59,7 +59,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Resul
     .await
 }
 
-/// Writes a variable, or does something with its lock.
+/// Writes a variable, or acquires, renews or releases its lock.
 pub(super) async fn put(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
     if path.is_empty() {
         return Err(ApiError::BadRequest("missing variable path".into()));
@@ -127,7 +127,7 @@ async fn write(
     }
 }
 
-/// Keeps a lock for another while. Only the leader's clock moves; nothing is written.
+/// Renews a lock. This only resets the leader's timer and writes nothing.
 fn renew(app: &App, request: &Request, variable: &Variable, id: LockId) -> Result<Response, ApiError> {
     let state = app.state();
     let Some(held) = state.variable(&variable.namespace, &variable.path) else {
@@ -185,7 +185,7 @@ pub(super) async fn unknown_method(_: &Arc<App>, _: &Request) -> Result<Response
     Err(ApiError::BadRequest("Invalid method".to_owned()))
 }
 
-/// Bad parameters are refused twice in one text, as the original does on these pages.
+/// Validates the query. As in Nomad, the error on these routes is two messages run together.
 fn parsable(request: &Request) -> Result<(), ApiError> {
     let twice = |error| ApiError::BadRequest(format!("{error}failed to parse parameters"));
     request.params.read_options().map(drop).map_err(twice)
@@ -236,7 +236,7 @@ fn shown(
     Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index)
 }
 
-/// What stood in the way, as JSON that calls itself text.
+/// Responds with the conflicting variable, as JSON with a text content type.
 async fn conflict(app: &App, request: &Request, variable: &Variable) -> Result<Response, ApiError> {
     let items = opened(app, variable).await?;
     let mut answer = shown(request, variable, Some(items), variable.modify_index);
@@ -246,7 +246,7 @@ async fn conflict(app: &App, request: &Request, variable: &Variable) -> Result<R
     Ok(answer)
 }
 
-/// A variable as filters see it: its metadata is a part of its own.
+/// A variable as filters see it, with its metadata in a nested struct.
 fn json(variable: &Variable) -> serde_json::Value {
     let lock = variable.lock.as_ref();
     let lock = lock.map(|lock| json!({"ID": lock.id.text(), "TTL": lock.ttl_ns, "LockDelay": lock.delay_ns}));

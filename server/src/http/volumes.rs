@@ -1,4 +1,5 @@
-//! Dynamic host volumes. Their nodes hold them (`docs/design/client-agent.md`); the servers ask and show.
+//! Handlers for dynamic host volumes. Nodes own the volumes (`docs/design/client-agent.md`); servers only relay changes
+//! and list them.
 
 mod change;
 mod definition;
@@ -68,7 +69,7 @@ fn find<'a>(state: &'a State, namespace: &str, id: &str) -> Option<(&'a Arc<Node
         .find(|(_, volume)| volume.id == id && ["*", &volume.namespace].contains(&namespace))
 }
 
-/// Allocations that use a volume and have not ended.
+/// The non-terminal allocations that use a volume.
 fn users<'a>(
     state: &'a State,
     node: &Node,
@@ -77,7 +78,7 @@ fn users<'a>(
     state.allocs_of_node(node.id).filter(|alloc| alloc.occupies() && alloc.mounts(&volume.name))
 }
 
-/// A volume with what its node says of it now.
+/// A volume with its current state, taken from its node.
 fn shown(node: &Node, volume: &DynamicVolume) -> DynamicVolume {
     let ready = !node.silent() && node.host_volumes.contains_key(&volume.name);
     let state = if ready { "ready" } else { "unavailable" }.to_owned();

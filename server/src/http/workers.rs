@@ -1,4 +1,4 @@
-//! The scheduler workers of a server: shown, and set while it runs.
+//! Handlers that read and change a server's scheduler workers at run time.
 
 use std::sync::Arc;
 

@@ -8,12 +8,11 @@ use super::{Secrets, open, seal};
 
 const CONTEXT: &[u8] = b"root key in a snapshot";
 
-/// The key of one request.
 #[derive(Clone)]
 pub(crate) struct SnapshotKey([u8; 32]);
 
 impl SnapshotKey {
-    /// The error says why the text is no key.
+    /// Derives the key from its text, or explains why the text is invalid.
     pub(crate) fn new(text: &[u8]) -> Result<Self, String> {
         Ok(SnapshotKey(model::codec::digest(
             api::snapshot::key_in(&String::from_utf8_lossy(text))?.as_bytes(),
@@ -24,7 +23,7 @@ impl SnapshotKey {
         seal(&self.0, mint, root_key.file(), CONTEXT).map(|sealed| STANDARD.encode(sealed))
     }
 
-    /// A root key's file; `None` when another key sealed it.
+    /// Decrypts a root key file. `None` if it was sealed with another key.
     pub(crate) fn open(&self, sealed: &str) -> Option<Vec<u8>> {
         open(&self.0, &STANDARD.decode(sealed).ok()?, CONTEXT)
     }

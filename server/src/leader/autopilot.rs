@@ -1,4 +1,4 @@
-//! Gives up servers that are gone, while this server leads.
+//! Removes dead servers from the membership.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use controllers::autopilot::{Autopilot, Seen};
 
 use crate::app::App;
 
-/// How often the servers are looked at; they are asked about as often whether they are there.
+/// Check interval, about the same as that of the health probes.
 const EVERY: Duration = Duration::from_secs(1);
 
 /// Runs until it is dropped with its tenure.

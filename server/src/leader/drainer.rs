@@ -1,4 +1,4 @@
-//! Empties nodes that operators drain, while this server leads.
+//! Migrates allocations off draining nodes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,13 +8,13 @@ use state::{Command, Event, Operation};
 
 use crate::app::App;
 
-/// Batches between raft and the drainer; if it falls further behind it begins anew from a snapshot.
+/// Batches buffered for the drainer. If it falls further behind, it is rebuilt from the current state.
 const CAPACITY: usize = 16_384;
-/// How often drains are looked at while there are some: deadlines pass, and what runs becomes healthy.
+/// Interval at which active drains are checked for passed deadlines and healthy replacements.
 const TICK: Duration = Duration::from_millis(100);
-/// How long changes of nodes may wait for company.
+/// How long node changes are collected into one batch.
 const TOGETHER: Duration = Duration::from_millis(20);
-/// Allocations that one command moves.
+/// Maximum number of allocations migrated by one command.
 const MOVES_MAX: usize = 1_024;
 
 /// Runs until it is dropped with its tenure.
@@ -24,7 +24,7 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
     }
 }
 
-/// Runs until there is a gap between raft and the drainer.
+/// Runs until the subscription has missed a batch.
 async fn follow(app: &Arc<App>, tenure: u64) {
     let mut batches = app.raft.subscribe(CAPACITY);
     let mut drainer = Drainer::new(batches.start());
@@ -48,7 +48,7 @@ async fn follow(app: &Arc<App>, tenure: u64) {
     }
 }
 
-/// What fails is decided again at the next look.
+/// Proposes the next migrations. A failure is retried on the next tick.
 async fn advance(app: &App, tenure: u64, drainer: &Drainer) {
     let drains = drainer.decide(&app.state(), app.clock.now_ns(), MOVES_MAX);
     if drains == controllers::drain::Drains::default() {

@@ -1,4 +1,4 @@
-//! Collects what has ended, round by round, while this server leads.
+//! Periodic garbage collection of terminal objects.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +20,10 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
     }
 }
 
-/// One round; true when another is worth it.
+/// Runs one round. Returns true if another should follow at once.
 async fn collect_once(app: &Arc<App>, tenure: u64, ages: Ages) -> bool {
     let (state, thresholds) = (app.state(), app.options.gc);
-    // The whole state is walked: not on a thread that answers requests.
+    // This scans the whole state, so keep it off the async threads.
     let walk = tokio::task::spawn_blocking(move || candidates(&state, &ages, &thresholds));
     let Ok(what) = walk.await else { return false };
     if what.is_empty() {
@@ -33,7 +33,7 @@ async fn collect_once(app: &Arc<App>, tenure: u64, ages: Ages) -> bool {
     match app.propose(Command::Collect { tenure, what }).await {
         Ok(_) => {
             tracing::debug!(count, "ended things were collected");
-            // A candidate that apply refuses would come again and again: only full rounds are followed at once.
+            // Repeat only after a full round. Otherwise a candidate that `apply` rejects would cause a busy loop.
             count >= controllers::gc::COLLECT_MAX
         }
         Err(error) => {

@@ -1,12 +1,11 @@
-//! Sees to it that the cluster has a root key that this server holds. Beside the tenure and not before it: making a
-//! key takes a moment, and only variables and identities wait for it.
+//! Ensures that the cluster has a root key and that the leader holds it. This runs alongside the tenure, because
+//! generating a key is slow and only variables and identities need it.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::app::App;
 
-/// How long until a failed attempt is repeated.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// Runs until there is a key, or until it is dropped with its tenure.

@@ -1,15 +1,14 @@
-//! Signs of life on their way from sessions to the leader's heartbeats, and which server holds which session.
+//! Collects node heartbeats from all servers for the leader, and tracks which server holds each session.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::NodeId;
 
-/// A server that says nothing for so long is taken to be gone, and the sessions that it held with it. A server that holds
-/// sessions reports four times as often.
+/// A server that does not report for this long is presumed dead, along with its sessions. A server with sessions
+/// reports four times within this period.
 const SERVER_SILENCE_MS: u64 = 1_000;
 
-/// Signs of life since the last look.
 #[derive(Default)]
 pub(crate) struct Liveness {
     inner: Mutex<Inner>,
@@ -24,7 +23,7 @@ struct Inner {
     reported: BTreeMap<u64, u64>,
 }
 
-/// What was noted since the last look. No node is in both.
+/// The changes since the last [`Liveness::take`]. No node is in both fields.
 pub(crate) struct Signs {
     pub(crate) heard: BTreeSet<NodeId>,
     /// Nodes whose connection ended, and when, ms.
@@ -36,7 +35,7 @@ impl Liveness {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A server reports which nodes it has heard, and whose connections ended.
+    /// Records a server's report: nodes that sent a heartbeat, and nodes whose connection ended.
     pub(crate) fn note(
         &self,
         server: u64,
@@ -47,7 +46,7 @@ impl Liveness {
         let mut inner = self.lock();
         inner.reported.insert(server, now_ms);
         for node in ended {
-            // A node that another server holds has moved there; the old connection says nothing about it.
+            // Ignore the old connection of a node that has moved to another server.
             if inner.holder.get(&node).is_none_or(|holder| *holder == server) {
                 inner.end(node, now_ms);
             }
@@ -59,7 +58,7 @@ impl Liveness {
         }
     }
 
-    /// Takes what was noted.
+    /// Returns and clears the recorded changes.
     pub(crate) fn take(&self, now_ms: u64) -> Signs {
         let mut inner = self.lock();
         let gone = |last: &u64| last + SERVER_SILENCE_MS <= now_ms;
@@ -79,7 +78,7 @@ impl Liveness {
         self.lock().holder.get(&node).copied()
     }
 
-    /// Forgets everything: a new tenure begins.
+    /// Resets everything at the start of a tenure.
     pub(crate) fn clear(&self) {
         *self.lock() = Inner::default();
     }

@@ -1,5 +1,5 @@
-//! Ends locks of variables that nobody renews. How long each has left only the leader knows; a new one gives every
-//! lock its whole time again.
+//! Expires variable locks that are not renewed. Only the leader tracks the deadlines, so a new leader gives every lock
+//! its full TTL again.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,23 +12,21 @@ use tokio::time::Instant;
 
 use crate::app::App;
 
-/// How often the locks are looked at.
 const TICK: Duration = Duration::from_millis(250);
 
-/// When each lock ends unless it is renewed.
+/// The expiry time of each lock.
 #[derive(Default)]
 pub(crate) struct Locks {
     deadlines: Mutex<BTreeMap<LockId, Instant>>,
 }
 
 impl Locks {
-    /// The lock was renewed just now.
     pub(crate) fn renew(&self, id: LockId, ttl_ns: i64) {
         let mut deadlines = self.deadlines.lock().unwrap_or_else(PoisonError::into_inner);
         deadlines.insert(id, Instant::now() + Duration::from_nanos(ttl_ns.unsigned_abs()));
     }
 
-    /// Variables whose lock has ended. Locks that are new here begin to count; those that are gone are forgotten.
+    /// Returns the variables whose lock has expired. Starts timers for new locks and drops those of released locks.
     fn ended(&self, locked: &[Arc<Variable>]) -> Vec<Arc<Variable>> {
         let mut deadlines = self.deadlines.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();

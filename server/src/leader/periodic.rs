@@ -11,14 +11,14 @@ use tokio::time::Instant;
 
 use crate::app::{App, CommandError};
 
-/// Batches between raft and the clocks; if they fall further behind they are made anew from a snapshot.
+/// Batches buffered for this task. If it falls further behind, the schedules are rebuilt from the current state.
 const CAPACITY: usize = 16_384;
-/// Launches that are under way at the same time.
+/// Maximum number of concurrent launches.
 const LAUNCHES_MAX: usize = 64;
-/// How often the clocks are looked at when none of them is due: the cluster's time may be set.
+/// Maximum time between checks, because the wall clock may be adjusted.
 const IDLE: Duration = Duration::from_secs(1);
 
-/// How long changes of jobs may wait for company.
+/// How long job changes are collected into one batch.
 const TOGETHER: Duration = Duration::from_millis(20);
 
 /// Runs until it is dropped with its tenure.
@@ -28,11 +28,11 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
     }
 }
 
-/// Runs until there is a gap between raft and the clocks.
+/// Runs until the subscription has missed a batch.
 async fn follow(app: &Arc<App>, tenure: u64) {
     let mut batches = app.raft.subscribe(CAPACITY);
     let mut clocks = Clocks::new(batches.start(), app.clock.now_ns());
-    // Also while batches come without a pause.
+    // A fixed deadline, so that a steady flow of batches cannot postpone the check.
     let mut next_look = Instant::now() + IDLE;
     loop {
         let wait_ns = clocks.next_tick().map_or(i64::MAX, |at| at.saturating_sub(app.clock.now_ns()));
@@ -58,7 +58,7 @@ async fn follow(app: &Arc<App>, tenure: u64) {
     }
 }
 
-/// What fails is due again a little later.
+/// Proposes a launch. A failed launch becomes due again shortly.
 async fn launch(app: &App, tenure: u64, due: Launch) {
     let operation = JobOperation::LaunchPeriodic {
         tenure: Some(tenure),

@@ -1,11 +1,11 @@
-//! Writes what the leader's configuration file says about scheduling into the state, before anything is scheduled.
+//! Writes the scheduler settings from the leader's configuration file to the state, before anything is scheduled.
 
 use model::SchedulerConfiguration;
 use state::{Command, Operation};
 
 use crate::app::{App, CommandError};
 
-/// `default_scheduler_config` counts only as long as the stored configuration was never changed.
+/// `default_scheduler_config` applies only while the stored configuration has never been changed.
 pub(super) async fn write(app: &App) -> Result<(), CommandError> {
     let (stored, file) = (app.state().scheduler_configuration(), &app.options.scheduler);
     let SchedulerConfiguration { create_index, modify_index, .. } = *stored;

@@ -1,4 +1,5 @@
-//! One leader's time: begins with `BeginTenure`, feeds the controllers in order, ends without a trace.
+//! A tenure is one run of the leader's controllers. It starts with `BeginTenure`, feeds them events in order, and drops
+//! all their state when it ends.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,14 +21,14 @@ use super::worker::{self, Verdict};
 use crate::app::{App, CommandError};
 use crate::metrics::timers;
 
-/// Batches between raft and the controllers; a tenure that falls further behind is rebuilt from a snapshot.
+/// Batches buffered for the controllers. If they fall further behind, they are rebuilt from the current state.
 const CAPACITY: usize = 16_384;
-/// How often timers are looked at.
+/// Interval at which timers are checked.
 const TICK: Duration = Duration::from_millis(100);
-/// While evaluations come one after the other, they are looked at together, so much apart: each look wakes threads that the
-/// next client needs. One or two that come alone are looked at at once.
+/// Batching window for a burst of evaluations, because each wake-up takes CPU from the next request. One or two
+/// isolated evaluations are handled at once.
 const TOGETHER: Duration = Duration::from_millis(4);
-/// A pause of the process, or time without a majority, longer than this is no silence of nodes.
+/// If the process pauses or lacks a quorum for longer than this, heartbeat deadlines are extended.
 const STALL: Duration = Duration::from_millis(1_500);
 
 /// Follows the leadership until the server stops; runs a tenure whenever this server leads.
@@ -62,7 +63,7 @@ pub(crate) async fn watch_leadership(app: Arc<App>, cancel: CancellationToken) {
     }
 }
 
-/// Tenures of one term: a new one after each gap, until the term ends and drops this future.
+/// Runs the tenures of one raft term, starting a new one whenever events were missed. Dropped when the term ends.
 async fn serve_term(app: &Arc<App>, term: u64) {
     timers::LEADERSHIP_WON.add(1);
     tracing::info!(term, "leadership won");
@@ -79,8 +80,8 @@ async fn serve_term(app: &Arc<App>, term: u64) {
     }
 }
 
-/// Begins a tenure that nobody has held: what an earlier one has under way, this server's own too, is refused from then
-/// on. After a restore of a snapshot the state may know of higher ones than the term.
+/// Commits a new tenure number, which fences off pending commands of all earlier tenures, including this server's.
+/// After a snapshot restore, the state may hold a number higher than the term.
 async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
     let _timing = timers::BEGIN_TENURE.start();
     let tenure = term.max(app.state().tenure() + 1);
@@ -91,11 +92,12 @@ async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
     }
 }
 
-/// Commits a command of the leader. A full queue is waited out: no controller names a woken evaluation a second time.
+/// Commits a controller's command. Retries while the queue is full, because controllers report an unblocked evaluation
+/// only once.
 async fn commit(app: Arc<App>, command: Command, what: &'static str) {
     loop {
         match app.propose(command.clone()).await {
-            // The next leader looks at everything.
+            // The next leader re-examines the whole state.
             Ok(_) | Err(CommandError::NotLeader) => return,
             Err(CommandError::Busy) => tokio::time::sleep(TICK).await,
             Err(error) => {
@@ -108,29 +110,28 @@ async fn commit(app: Arc<App>, command: Command, what: &'static str) {
 
 struct Tenure<'a> {
     app: &'a Arc<App>,
-    /// Its number.
     tenure: u64,
     broker: EvalBroker,
     blocked: BlockedEvals,
     heartbeats: Heartbeats,
-    /// The majority was away for a while, and nodes have not yet been given time for that.
+    /// The quorum was lost for a while, and heartbeat deadlines have not yet been extended.
     cut_off: bool,
     deployments: Deployments,
-    /// Evaluations out with workers.
+    /// Number of evaluations that workers are processing.
     busy: usize,
-    /// When there were evaluations to hand out.
+    /// When evaluations were last ready for delivery.
     last_ready: Ticks,
     done: mpsc::UnboundedSender<(Delivery, Verdict)>,
-    /// Background work of the tenure: ends with it.
+    /// Background tasks, aborted when the tenure ends.
     work: tokio::task::JoinSet<()>,
 }
 
 impl<'a> Tenure<'a> {
-    /// Runs until there is a gap between raft and the controllers.
+    /// Runs until the subscription has missed a batch.
     async fn run(app: &'a Arc<App>, number: u64) {
         let mut batches = app.raft.subscribe(CAPACITY);
         if batches.start().tenure() != number {
-            // A snapshot was restored since.
+            // A snapshot was restored after the tenure began.
             return;
         }
         let (done, mut verdicts) = mpsc::unbounded_channel();
@@ -160,7 +161,7 @@ impl<'a> Tenure<'a> {
                 _ = interval.tick() => {
                     let now = app.clock.ticks();
                     if now.since(last_tick) > STALL {
-                        // This process stood still; whatever nodes said meanwhile is only now being read.
+                        // The process was paused, so heartbeats sent in the meantime are still unread.
                         tenure.heartbeats.postpone(tenure.now_ms());
                     }
                     last_tick = now;
@@ -199,7 +200,7 @@ impl<'a> Tenure<'a> {
         let now_ns = app.clock.now_ns();
         for eval in state.evals() {
             tenure.broker.note(eval, now_ns);
-            // What was freed while nobody led is in the state: only evaluations that have missed it are woken.
+            // The state records when capacity was freed, so only evaluations that missed it are unblocked.
             tenure.blocked.note(eval);
         }
         for deployment in state.deployments() {
@@ -241,7 +242,7 @@ impl<'a> Tenure<'a> {
         self.end_deployments();
     }
 
-    /// There are evaluations to hand out, and whether there were others a moment ago.
+    /// Records that evaluations are ready. Returns true if others were ready just before.
     fn in_a_row(&mut self) -> bool {
         let before = std::mem::replace(&mut self.last_ready, self.app.clock.ticks());
         self.last_ready.since(before) < 2 * TOGETHER
@@ -260,8 +261,7 @@ impl<'a> Tenure<'a> {
         }
     }
 
-    /// Makes woken evaluations pending again, and ends those that newer ones have overtaken; the broker hears of both
-    /// when that is applied.
+    /// Makes unblocked evaluations pending and cancels superseded ones. The broker sees both once they are applied.
     fn settle_evals(&mut self) {
         let now_ms = self.now_ms();
         while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.broker, now_ms) {
@@ -300,7 +300,7 @@ impl<'a> Tenure<'a> {
                     true => worker::fail(app, tenure, eval).await,
                     false => worker::process(app, tenure, eval).await,
                 };
-                // Nobody listens any more once the tenure has ended.
+                // The receiver is gone once the tenure has ended.
                 let _ = done.send((delivery, verdict));
             });
         }
@@ -323,8 +323,8 @@ impl<'a> Tenure<'a> {
         self.publish_gauges();
     }
 
-    /// Nodes whose time is up. A leader without a majority names none: it does not hear what the other servers hear, and
-    /// agents cannot register with it. When the majority is back, nodes have time to connect again.
+    /// Returns the nodes that missed their heartbeat. A leader without a quorum returns none, because it gets no
+    /// reports from other servers and agents cannot register. Once the quorum is back, nodes get time to reconnect.
     fn silent_nodes(&mut self, now_ms: u64) -> Vec<HeartbeatEffect> {
         let without_majority = self.app.raft.last_contact();
         if !without_majority.is_zero() {
@@ -351,7 +351,8 @@ impl<'a> Tenure<'a> {
         let command = Command::SetNodeStatus { tenure: self.tenure, node_id, status, event, seed };
         let app = self.app.clone();
         self.work.spawn(async move {
-            // Without a majority it would wait in the log, and count when it is no longer true. The node is named again.
+            // Without a quorum, the command could wait in the log and commit when it is outdated. The controller
+            // retries.
             if let Ok(Ok(_)) = tokio::time::timeout(STALL, app.raft.read_barrier()).await {
                 tracing::info!(node = %node_id, status = status.as_str(), "{message}");
                 let _timing = (status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
@@ -376,7 +377,7 @@ impl<'a> Tenure<'a> {
         }
     }
 
-    /// Commits beside the loop.
+    /// Commits a command in the background.
     fn spawn_command(&mut self, command: Command, what: &'static str) {
         self.work.spawn(commit(self.app.clone(), command, what));
     }

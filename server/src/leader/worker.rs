@@ -1,4 +1,4 @@
-//! Processes one evaluation: snapshot, decision, plan, and what became of it.
+//! A scheduler worker: runs the scheduler for one evaluation and commits its plan.
 
 use std::sync::Arc;
 
@@ -11,15 +11,15 @@ use tracing::Instrument;
 use crate::app::{App, CommandError};
 use crate::metrics::timers;
 
-/// How long the successor of an evaluation that nobody could finish waits, ns.
+/// Delay of the follow-up to an evaluation that reached its delivery limit, ns.
 const FOLLOW_UP_WAIT_NS: i64 = 60_000_000_000;
 
-/// What a worker says of its evaluation.
+/// A worker's result for the broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It has been dealt with.
+    /// Acknowledge the evaluation.
     Done,
-    /// It has to be delivered again.
+    /// Redeliver the evaluation.
     Again,
 }
 
@@ -31,7 +31,7 @@ pub(crate) async fn process(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -
     async {
         match attempt_all(&app, tenure, &eval).await {
             Ok(()) => Verdict::Done,
-            // Of every evaluation that waits; the next leader delivers them all.
+            // Not logged: this happens to every pending evaluation, and the next leader delivers them all.
             Err(CommandError::NotLeader) => Verdict::Again,
             Err(error) => {
                 tracing::warn!(eval = %eval.id, %error, "an evaluation will be delivered again");
@@ -46,7 +46,7 @@ pub(crate) async fn process(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -
 async fn attempt_all(app: &App, tenure: u64, eval: &Evaluation) -> Result<(), CommandError> {
     for _ in 0..evaluations::attempts(&eval.kind) {
         let state = app.state();
-        // Somebody else may have dealt with it between delivery and now.
+        // The evaluation may have ended since it was delivered.
         let Some(newest) = state.eval(eval.id).filter(|eval| !eval.terminal()).cloned() else {
             return Ok(());
         };
@@ -59,7 +59,7 @@ async fn attempt_all(app: &App, tenure: u64, eval: &Evaluation) -> Result<(), Co
     plan_check::done(committed.outcome, 0).map(|_done| ()).map_err(refused)
 }
 
-/// One decision on one snapshot; false when the plan was trimmed and a newer snapshot has to be looked at.
+/// Schedules against one snapshot. Returns false if the plan was trimmed and must be retried on a newer one.
 async fn attempt(app: &App, tenure: u64, state: &State, eval: &Evaluation) -> Result<bool, CommandError> {
     let context = scheduler::Context { now_ns: app.clock.now_ns(), seed: app.seed() };
     let before = app.clock.ticks();
@@ -95,7 +95,7 @@ fn refused(refusal: Refusal) -> CommandError {
     CommandError::Refused(refusal.to_string())
 }
 
-/// Fails an evaluation that no worker could finish, and makes one that tries again later.
+/// Fails an evaluation that reached its delivery limit, and creates a delayed follow-up.
 pub(crate) async fn fail(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -> Verdict {
     let due_ns = app.clock.now_ns().saturating_add(FOLLOW_UP_WAIT_NS);
     let evals = evaluations::undeliverable(&eval, app.seed().eval_id(0), due_ns);

@@ -1,4 +1,4 @@
-//! The CPU and memory that blocked evaluations wait for, by job and by kind of node. Autoscalers add nodes by them.
+//! The CPU and memory that blocked evaluations need, by job and by kind of node. Autoscalers use these to add nodes.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use model::EvalStatus;
 use runtime::metrics::Scrape;
 use state::State;
 
-/// Sets of labels that are served of each name.
+/// Maximum number of label sets per metric.
 const SERIES_MAX: usize = 10_000;
 
 /// MHz and MiB by labels.

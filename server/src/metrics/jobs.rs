@@ -4,7 +4,7 @@ use model::job::JobStatus;
 use runtime::metrics::{Scrape, job_labels};
 use state::State;
 
-/// Task groups whose summaries are served: 70,000 series, about 8 MB of text.
+/// Maximum number of task groups with summary metrics: 70,000 series, about 8 MB of text.
 const GROUPS_MAX: usize = 10_000;
 
 pub(super) fn statuses(state: &State, scrape: &mut Scrape) {

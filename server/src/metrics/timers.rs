@@ -1,4 +1,4 @@
-//! What a server records as it happens, because the state does not show it afterwards.
+//! Timers and counters for events that cannot be derived from the state.
 
 use std::sync::LazyLock;
 use std::time::Duration;

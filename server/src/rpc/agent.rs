@@ -1,4 +1,4 @@
-//! The session of a client agent: who it is, what it should run, what it reports.
+//! A client agent's session: authenticates the agent, pushes its allocations and receives its updates.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -29,13 +29,13 @@ use crate::app::{App, CommandError};
 use crate::metrics::timers;
 use crate::sessions::{SessionGuard, Sessions};
 
-/// Messages that may wait for an agent.
+/// Maximum number of messages queued for an agent.
 const QUEUE: usize = 64;
-/// How long a new session may take to say who it is.
+/// Timeout for the first message of a session.
 const HELLO_LIMIT: Duration = Duration::from_secs(10);
-/// Bytes of bodies in one message; the rest comes in further ones.
+/// Allocations and jobs are split into messages of about this many bytes.
 const BODIES_BYTES: usize = 2 << 20;
-/// A session without any message for this many heartbeat times is over.
+/// A session is closed after this many heartbeat TTLs without a message.
 const SILENCE_TTLS: u32 = 10;
 
 pub(super) struct AgentService {
@@ -76,7 +76,7 @@ impl NodeAgent for AgentService {
     }
 }
 
-/// One session from hello to its end.
+/// Runs one session until it ends.
 async fn hold(
     app: Arc<App>,
     mut messages: Streaming<AgentMessage>,
@@ -88,7 +88,7 @@ async fn hold(
         _ => return Err(Status::invalid_argument("a session begins with hello")),
     };
     let epoch = app.raft.epoch();
-    // An agent of a cluster whose backup was restored here keeps the id that it knows.
+    // After a backup is restored into a new cluster, agents keep their old cluster id.
     let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
     let agent = match admit(&app, hello).await {
         Ok(agent) => agent,
@@ -150,21 +150,21 @@ async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
     }
 }
 
-/// Only a wrong secret is fatal. An agent pauses after that for as long as its node may be away, and whatever else a
-/// leader answers (a full disk, an outcome that it does not know) is over sooner.
+/// Only a wrong secret is fatal. After a fatal refusal the agent backs off for as long as its node may be absent, and
+/// other errors (a full disk, an unknown outcome) clear up sooner.
 fn not_registered(error: &CommandError) -> Refused {
     let reason = error.to_string();
     Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason }
 }
 
-/// Refuses an agent of another cluster: this one would stop all of its tasks.
+/// Rejects an agent of another cluster, because this cluster would stop all its tasks.
 fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Result<(), String> {
     if theirs.is_empty() {
         return Ok(());
     }
     let mine = app.raft.cluster_id().ok_or("this server has no cluster yet")?;
     let state = app.state();
-    // Backups of the first release name no cluster, but they hold its nodes.
+    // A restored backup may lack a cluster id, so a known node is accepted too.
     let known = state.node(node).is_some_and(|node| node.secret_hash == secret_hash);
     if theirs == mine || known || state.descends_from(theirs) {
         return Ok(());
@@ -202,7 +202,7 @@ async fn push_desired(
     }
 }
 
-/// A node's allocations that its agent has to know, and the trace of the newest.
+/// Returns a node's desired set and the trace context of its most recently changed allocation.
 fn desired(state: &State, node: NodeId) -> (Vec<AllocRef>, String) {
     let _timing = timers::DESIRED_SET.start();
     let allocs: Vec<_> = state.allocs_of_node(node).collect();
@@ -251,7 +251,7 @@ async fn read(
     }
 }
 
-/// Registers what the node has become since its session began.
+/// Registers a node again after it changed during its session.
 async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), Status> {
     let node: Node = decode(node).map_err(malformed("node"))?;
     let node = Node { id: agent.node_id, secret_hash: agent.secret_hash.clone(), ..node };
@@ -270,7 +270,7 @@ async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Resul
     })
 }
 
-/// Answers with the bodies asked for, as far as they are this node's.
+/// Sends the requested jobs, and those of the requested allocations that belong to this node.
 async fn send_bodies(
     app: &Arc<App>,
     agent: &Agent,
@@ -322,7 +322,7 @@ mod tests {
     use crate::app::nodes::{reply, settled};
 
     #[test]
-    fn a_leader_in_trouble_sends_no_agent_away_for_long() {
+    fn only_a_wrong_secret_is_a_fatal_refusal() {
         let fatal_at_a_follower = |error| not_registered(&settled(reply(Err(error))).unwrap_err()).fatal;
         assert!(!fatal_at_a_follower(CommandError::Unknown("not committed in time".into())));
         assert!(!fatal_at_a_follower(CommandError::Busy));

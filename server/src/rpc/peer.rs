@@ -1,4 +1,4 @@
-//! What other servers ask: answer a request, take signs of life, write for an agent.
+//! The service for other servers: forwarded requests, node heartbeats, agents' writes and root keys.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -43,11 +43,11 @@ impl PeerService {
 }
 
 impl PeerService {
-    /// Reads a request that was passed on.
+    /// Decodes a forwarded request and checks that this server may answer it.
     fn admit(&self, wire: HttpRequest) -> Result<message::Request, Status> {
         let request = incoming(wire)?;
-        // A server passes on only what a leader must answer; should this one not lead (any more), the asker looks
-        // again. An agent without a server asks anybody: its requests have gone no way yet.
+        // A server that forwarded a write to a non-leader retries on its own. A client-only agent may pick any server;
+        // its requests have 0 hops and are forwarded from here.
         if request.hops > 0 && forwarded::needs_leader(&request) && !self.app.leads() {
             return Err(Status::failed_precondition("not the leader"));
         }
@@ -62,22 +62,22 @@ impl PeerService {
         }
     }
 
-    /// Answers what another server passes on over a connection for short requests, until either server stops.
+    /// Serves forwarded requests on a peer connection until either server stops.
     pub(super) async fn converse(self, peer: TcpStream) {
         let stop = self.stop.clone();
         let conversation = peer_connection::serve(peer, move |question| {
             let service = self.clone();
             async move {
-                // It goes on when whoever passed it on is gone.
+                // Spawned, so that the request completes even if the sender disconnects.
                 let relayed = tokio::spawn(async move { service.relayed(question.body).await });
                 relayed.await.unwrap_or_else(|error| Err(Status::internal(error.to_string())))
             }
         });
-        // Either way there is nobody to tell.
+        // Neither way of ending needs reporting.
         let _ = stop.run_until_cancelled_owned(conversation).await;
     }
 
-    /// A short request among many, and its answer in one piece.
+    /// Answers one request from a peer connection with a single message.
     async fn relayed(&self, request: Bytes) -> Result<Bytes, Status> {
         let request = self.admit(HttpRequest::decode(request).map_err(malformed("request"))?)?;
         let span = span_of(&request);
@@ -85,14 +85,14 @@ impl PeerService {
         let (mut chunk, body) = head(answer);
         chunk.body = match body {
             Body::Full(body) => body,
-            // What a node's agent answers to a write comes in parts, but is short.
+            // An agent streams its response to a write, but the response is small.
             Body::Stream(parts) => joined(parts).await?,
         };
         Ok(chunk.encode_to_vec().into())
     }
 }
 
-/// All parts of a body in one.
+/// Collects a streamed body.
 async fn joined(mut parts: impl Stream<Item = std::io::Result<Bytes>> + Unpin) -> Result<Bytes, Status> {
     let mut body = BytesMut::new();
     while let Some(part) = parts.next().await {
@@ -104,7 +104,7 @@ async fn joined(mut parts: impl Stream<Item = std::io::Result<Bytes>> + Unpin) -
     Ok(body.freeze())
 }
 
-/// The span of a request that was passed on, in the trace of whoever passed it on.
+/// The span of a forwarded request, in the sender's trace.
 fn span_of(request: &message::Request) -> tracing::Span {
     let span = tracing::info_span!("rpc.forward");
     let parent = runtime::trace::extract(|name| request.headers.get(name)?.to_str().ok());
@@ -224,7 +224,7 @@ impl Server for PeerService {
     }
 }
 
-/// Words a part of a message that cannot be read.
+/// Maps a decoding error in the part `what` of a message to a status.
 pub(super) fn malformed<E: std::fmt::Display>(what: &'static str) -> impl Fn(E) -> Status {
     move |error| RpcError::Malformed { what, why: error.to_string() }.into()
 }
@@ -239,7 +239,7 @@ fn incoming(wire: HttpRequest) -> Result<message::Request, Status> {
     Ok(message::Request::new(method, &wire.target, headers, wire.body, wire.hops))
 }
 
-/// A conversation that does not begin: its head, and why as the only message.
+/// A rejected exec stream: the status, then the reason as the only message.
 fn refusal(error: ApiError) -> Chunks {
     let answer = error.into_response();
     let head = HttpChunk { status: u32::from(answer.status.as_u16()), ..HttpChunk::default() };
@@ -250,7 +250,7 @@ fn refusal(error: ApiError) -> Chunks {
     futures::stream::iter([Ok(head), Ok(HttpChunk { body: reason, ..HttpChunk::default() })]).boxed()
 }
 
-/// Status and headers of an answer, and its body.
+/// Splits a response into a chunk with its status and headers, and its body.
 fn head(answer: message::Response) -> (HttpChunk, Body) {
     let headers = answer.headers.iter().map(|(name, value)| Header {
         name: name.as_str().to_owned(),

@@ -1,7 +1,7 @@
-//! What templates on a node depend on: variables and services, told to the node's agent and told again when they change.
+//! Sends a node's agent the variables and services that its templates depend on, and again whenever they change.
 //!
-//! Every session has its own questions. Its loop is woken by the tables' watch; what an agent was told is remembered as a
-//! digest, so that a change elsewhere costs a look and no message.
+//! Each session has its own subscriptions and wakes on table changes. A digest of the last result is kept, so an
+//! unrelated change costs a comparison but no message.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -23,18 +23,18 @@ use super::agent::send;
 use crate::app::App;
 
 const TABLES: [Table; 2] = [Table::Variables, Table::Services];
-/// Questions that one agent may have at a time.
+/// Maximum number of subscriptions per agent.
 const QUESTIONS_MOST: usize = 100_000;
-/// The longest answer, bytes.
+/// Maximum size of one result, in bytes.
 const ANSWER_MOST: usize = 8 << 20;
-/// Changes that come this close to one another are told together.
+/// Changes within this window are sent together.
 const GATHER: Duration = Duration::from_millis(20);
-/// When to try again what failed for another reason than the data, such as a root key that is still on its way.
+/// Delay before retrying a failed query, for example when a root key has not arrived yet.
 const AGAIN: Duration = Duration::from_secs(1);
-/// How long to wait for a change; the end of it costs a look.
+/// Maximum wait for a change before the results are checked anyway.
 const PATIENCE: Duration = Duration::from_secs(300);
 
-/// The questions of one session.
+/// The subscriptions of one session.
 #[derive(Default)]
 pub(super) struct Questions {
     asked: Mutex<BTreeMap<u64, Asked>>,
@@ -43,7 +43,7 @@ pub(super) struct Questions {
 
 struct Asked {
     question: DataQuestion,
-    /// Digest of what the agent knows; `None` before the first answer.
+    /// Digest of the last result sent; `None` before the first.
     told: Option<u64>,
 }
 
@@ -52,7 +52,7 @@ impl Questions {
         self.asked.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes new questions and forgets those that are no longer needed.
+    /// Adds new subscriptions and removes cancelled ones.
     pub(super) fn take(&self, ask: Ask) -> Result<(), Status> {
         let mut asked = self.lock();
         for number in ask.enough {
@@ -71,13 +71,13 @@ impl Questions {
         Ok(())
     }
 
-    /// Answers for as long as the session lasts.
+    /// Sends results until the session ends.
     pub(super) async fn answer(
         &self,
         app: &Arc<App>,
         to_agent: &mpsc::Sender<ServerMessage>,
     ) -> Result<(), Status> {
-        // An allocation may have been sent by another server, which knew more than this one.
+        // The agent may have received an allocation from a server that is ahead of this one.
         let mut behind = true;
         loop {
             if self.lock().is_empty() {
@@ -105,7 +105,7 @@ impl Questions {
         }
     }
 
-    /// Questions whose answer is another than the agent knows.
+    /// The queries whose result differs from the one last sent.
     fn due(&self, state: &State) -> Vec<(DataQuestion, u64)> {
         let asked = self.lock();
         let digests = asked.values().map(|asked| (asked, digest(state, &asked.question)));
@@ -114,7 +114,7 @@ impl Questions {
     }
 }
 
-/// Changes whenever the answer does.
+/// A hash that changes whenever the query's result does.
 fn digest(state: &State, question: &DataQuestion) -> u64 {
     let mut hasher = DefaultHasher::new();
     let namespace = &question.namespace;
@@ -212,7 +212,7 @@ fn instance(state: &State, found: &ServiceRegistration) -> Instance {
         tags: found.tags.clone(),
         job_id: found.job_id.clone(),
         alloc_id: found.alloc_id.to_string(),
-        // The catalogue does not know how instances are.
+        // The service catalog does not track health.
         status: "passing".to_owned(),
         meta: Default::default(),
     }

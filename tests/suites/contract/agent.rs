@@ -1,4 +1,4 @@
-//! An agent whose conversations are overheard.
+//! A test agent whose HTTP traffic is recorded.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -10,7 +10,7 @@ use tests::agent;
 use super::tap::{Exchange, Tap};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_drover-under-test");
-/// How long a stream is listened to.
+/// How long a stream is read.
 const MOMENT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Agent {
@@ -33,17 +33,17 @@ impl Agent {
         Agent { tap: Tap::before(agent.port()), agent }
     }
 
-    /// The body of an answer with status 200 that nobody overhears.
+    /// Returns the body of a 200 response, bypassing the tap.
     pub(crate) fn get(&self, path: &str) -> Option<String> {
         self.agent.get(path)
     }
 
-    /// Status and body of an answer that the tap hears too.
+    /// Sends a request through the tap. Returns status and body.
     pub(crate) fn ask(&self, method: &str, path: &str, body: &str) -> Option<(u16, String)> {
         agent::ask(self.tap.port(), method, path, body)
     }
 
-    /// What a stream brings in its first moments, head included; it is left then.
+    /// Reads a stream briefly and returns everything received, including the headers.
     pub(crate) fn listen(&self, path: &str) -> String {
         let mut stream = TcpStream::connect(("127.0.0.1", self.tap.port())).unwrap();
         stream.set_read_timeout(Some(MOMENT)).unwrap();
@@ -58,17 +58,17 @@ impl Agent {
         String::from_utf8_lossy(&heard).into_owned()
     }
 
-    /// Where the checker talks to it.
+    /// The address of the tap, for the checker.
     pub(crate) fn address(&self) -> String {
         format!("http://127.0.0.1:{}", self.tap.port())
     }
 
-    /// What was asked and answered since the last look.
+    /// The exchanges recorded since the last call.
     pub(crate) fn exchanges(&self) -> Vec<Exchange> {
         self.tap.take()
     }
 
-    /// The end of what it has logged.
+    /// The tail of the agent's log.
     pub(crate) fn log(&self) -> String {
         self.agent.log()
     }

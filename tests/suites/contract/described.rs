@@ -1,4 +1,4 @@
-//! Answers, held against the document that describes them.
+//! Validates requests and responses against the OpenAPI document.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,11 +7,11 @@ use serde_json::{Map, Value, json};
 
 use super::tap::Exchange;
 
-/// Answers that are empty where the document has a body.
+/// Responses that are empty although the document describes a body.
 const EMPTY: &[(&str, &str)] =
     &[("get /v1/plugins", "of an unknown type: the original answers nothing at all")];
 
-/// Parameters that change nothing where they are given.
+/// Parameters that recorded requests send but the route ignores.
 const IGNORED: &[(&str, &str)] = &[
     ("get /v1/regions", "stale"),
     ("get /v1/namespaces", "filter"),
@@ -19,11 +19,11 @@ const IGNORED: &[(&str, &str)] = &[
     ("get /v1/operator/raft/configuration", "stale"),
 ];
 
-/// The document, with objects that have no fields besides those that it names.
+/// The OpenAPI document, tightened to reject undeclared fields.
 pub(crate) struct Described {
     document: Value,
     validators: BTreeMap<String, Validator>,
-    /// Operations that were answered as asked.
+    /// Operations that have succeeded at least once.
     pub(crate) answered: BTreeSet<String>,
 }
 
@@ -31,7 +31,7 @@ impl Described {
     pub(crate) fn new(document: &str) -> Self {
         let mut document: Value = serde_json::from_str(document).unwrap();
         let schemas = document["components"]["schemas"].as_object_mut().unwrap();
-        // Requests may hold whatever they like beside what is read.
+        // Requests may contain unknown fields.
         schemas
             .iter_mut()
             .filter(|(name, _)| !name.starts_with("request."))
@@ -39,7 +39,6 @@ impl Described {
         Described { document, validators: BTreeMap::new(), answered: BTreeSet::new() }
     }
 
-    /// Operations of the document.
     pub(crate) fn operations(&self) -> BTreeSet<String> {
         let paths = self.document["paths"].as_object().into_iter().flatten();
         let names = paths.flat_map(|(path, methods)| {
@@ -48,7 +47,7 @@ impl Described {
         names.collect()
     }
 
-    /// What is wrong with an answer; methods and paths that are not served have none.
+    /// Returns how an exchange violates the document. Unknown methods and paths are skipped.
     pub(crate) fn fault(&mut self, heard: &Exchange) -> Option<String> {
         let (method, template) = self.find(heard)?;
         let name = format!("{method} {template}");
@@ -88,7 +87,7 @@ impl Described {
         if faults.is_empty() { None } else { say(&faults.join("; ")) }
     }
 
-    /// What an operation answers with a status.
+    /// The documented response of an operation for a status.
     fn response(&self, method: &str, template: &str, status: u16) -> Option<&Value> {
         let response = self.document["paths"][template][method]["responses"].get(status.to_string())?;
         match response["$ref"].as_str() {
@@ -97,7 +96,7 @@ impl Described {
         }
     }
 
-    /// What is wrong with a request that was answered as asked.
+    /// Returns how a successful request violates the document.
     fn question_fault(&mut self, heard: &Exchange, method: &str, template: &str) -> Option<String> {
         let operation = &self.document["paths"][template][method];
         let query = heard.target.split_once('?').map_or("", |(_, query)| query);
@@ -126,7 +125,7 @@ impl Described {
         Some(format!("body: {} at {}", fault.masked(), fault.instance_path()))
     }
 
-    /// The operation that a request asked for: of those that fit, the one with the most fixed parts.
+    /// Finds a request's operation: the matching path with the most literal segments.
     fn find(&self, heard: &Exchange) -> Option<(String, String)> {
         let path = api::query::percent_decode(heard.target.split('?').next()?, false);
         let fitting =
@@ -138,7 +137,7 @@ impl Described {
     }
 }
 
-/// True when a path is of a template; the last part that varies may have slashes.
+/// True if a path matches a template. The last parameter may contain slashes.
 fn fits(template: &str, path: &str) -> bool {
     let (wanted, given): (Vec<_>, Vec<_>) = (template.split('/').collect(), path.split('/').collect());
     let Some(more) = given.len().checked_sub(wanted.len()) else { return false };
@@ -149,11 +148,11 @@ fn fits(template: &str, path: &str) -> bool {
         && wanted[wide + 1..].iter().zip(&given[wide + 1 + more..]).all(same)
 }
 
-/// The values of a body: one, or as many as a stream brought.
+/// Parses a body into one value, or several for a stream.
 fn values(content: &Value, kind: &str, body: &[u8]) -> Result<Vec<Value>, String> {
     if content["x-stream"] == true {
         let stream = serde_json::Deserializer::from_slice(body).into_iter::<Value>();
-        // The reader hung up somewhere.
+        // The stream may have been cut off in the middle of a value.
         return Ok(stream.map_while(Result::ok).collect());
     }
     let text = || Value::String(String::from_utf8_lossy(body).into_owned());
@@ -162,7 +161,7 @@ fn values(content: &Value, kind: &str, body: &[u8]) -> Result<Vec<Value>, String
             let value = serde_json::from_slice(body).map_err(|error| format!("no JSON: {error}"))?;
             Ok(vec![value])
         }
-        // Some texts are JSON that calls itself text.
+        // Some responses are JSON with a text content type.
         _ if content["schema"].get("anyOf").is_some() => {
             Ok(vec![serde_json::from_slice(body).unwrap_or_else(|_| text())])
         }
@@ -176,7 +175,7 @@ fn validator(document: &Value, schema: &Value) -> Validator {
     jsonschema::draft202012::new(&root.into()).unwrap()
 }
 
-/// An object that names its fields has no others.
+/// Forbids additional properties in every object schema that lists its fields.
 fn close(schema: &mut Value) {
     match schema {
         Value::Object(map) => {

@@ -1,7 +1,7 @@
-//! The recorded conversations with the original, replayed against this program.
+//! Replays HTTP exchanges recorded from Nomad against Drover.
 //!
-//! Steps that do not match yet are listed in `open.txt`, with the issue that they wait for and the reason. A step that
-//! does not match and is not listed fails the suite, and so does a listed one that matches, unless its issue is `timing`.
+//! `open.txt` lists the steps that do not match yet, with what they need and why. An unlisted mismatch fails the suite,
+//! and so does a listed step that matches, unless it is marked `timing`.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod agent;
@@ -17,7 +17,7 @@ use agent::Agent;
 use described::Described;
 
 const OPEN: &str = include_str!("open.txt");
-/// The list is never longer than this. Fewer is progress that has to be noted here.
+/// Maximum length of `open.txt`. Lower it when a step is fixed.
 const OPEN_MAX: usize = 6;
 
 /// A step that does not match yet.
@@ -42,7 +42,7 @@ fn open_steps() -> Vec<Open> {
     steps.collect()
 }
 
-/// Replays what an agent of one kind has to answer; says which of its steps differ, with their scenarios.
+/// Replays the scenarios for one kind of agent. Returns the differing steps with their scenarios.
 fn replay(agent: &Agent, needs: &str, only: &str) -> Vec<(String, String)> {
     let checker = Path::new(env!("CARGO_MANIFEST_DIR")).join("contract/contract.py");
     let mut command = Command::new("python3");
@@ -79,8 +79,8 @@ fn check(needs: &'static str, start: fn() -> Agent) {
         at.map(|at| hit.insert(at)).is_some()
     };
     let first: Vec<_> = replay(agent, needs, "").into_iter().filter(|step| !known(step)).collect();
-    // A machine with other work may show a state a moment too early or too late: those are asked once more, of an agent
-    // that has nothing left of the first time.
+    // On a busy machine a state may be observed too early or too late, so failed scenarios are retried once on a fresh
+    // agent.
     let again: BTreeSet<&String> = first.iter().map(|(scenario, _)| scenario).collect();
     println!("{first:?}");
     let second = again.into_iter().flat_map(|scenario| replay(&start(), needs, scenario));
@@ -94,7 +94,7 @@ fn check(needs: &'static str, start: fn() -> Agent) {
     as_described(agent);
 }
 
-/// Whatever was answered on the way is as the agent's own document describes it.
+/// Asserts that every recorded exchange matches the agent's OpenAPI document.
 fn as_described(agent: &Agent) {
     let mut described = Described::new(&agent.get("/v1/openapi.json").unwrap());
     let heard = agent.exchanges();
@@ -107,7 +107,7 @@ fn as_described(agent: &Agent) {
     assert!(faults.is_empty(), "{count} answers are not as the document describes them:\n{shown}");
 }
 
-/// The checker is the one that the recordings were made with, in Python.
+/// True if Python is available. The checker is the script that made the recordings.
 fn python() -> bool {
     let there = Command::new("python3").arg("--version").output().is_ok_and(|output| output.status.success());
     if !there {
@@ -136,7 +136,7 @@ fn a_dev_agent_answers_as_recorded() {
 }
 
 #[test]
-fn what_the_recordings_leave_out_is_as_described() {
+fn routes_without_recordings_match_the_openapi_document() {
     let agent = Agent::dev();
     let refused = walk::ask_everything(&agent);
     assert!(refused.is_empty(), "did not succeed:\n{}\n{}", refused.join("\n"), agent.log());

@@ -1,11 +1,11 @@
-//! Stands between the checker and the agent, and keeps what they say to each other.
+//! A TCP proxy that records the traffic between the checker and the agent.
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
-/// Bytes of one side of a conversation that are kept.
+/// Maximum bytes recorded in each direction of a connection.
 const KEPT: usize = 8 << 20;
 
 /// One request and its answer.
@@ -15,19 +15,19 @@ pub(crate) struct Exchange {
     pub(crate) target: String,
     pub(crate) asked: Vec<u8>,
     pub(crate) status: u16,
-    /// Without its parameters.
+    /// The media type, without parameters.
     pub(crate) content_type: String,
     pub(crate) body: Vec<u8>,
 }
 
-/// A listener that passes everything on to an agent.
 pub(crate) struct Tap {
     port: u16,
     heard: Arc<Mutex<Vec<Exchange>>>,
 }
 
 impl Tap {
-    /// Listens before the agent on this port. Its thread ends with the process: a test has one or two of them.
+    /// Starts a proxy for the agent on this port. Its thread runs until the process exits; a test starts only one or
+    /// two.
     pub(crate) fn before(agent: u16) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -37,7 +37,7 @@ impl Tap {
             for client in listener.incoming().flatten() {
                 let hears = hears.clone();
                 thread::spawn(move || {
-                    // Whoever hangs up early has an answer that nobody looks at.
+                    // An exchange is not recorded if the client disconnects early.
                     let Some(exchange) = pass_on(client, agent) else { return };
                     hears.lock().unwrap_or_else(PoisonError::into_inner).push(exchange);
                 });
@@ -50,7 +50,7 @@ impl Tap {
         self.port
     }
 
-    /// Everything that was said so far.
+    /// Returns and clears the recorded exchanges.
     pub(crate) fn take(&self) -> Vec<Exchange> {
         std::mem::take(&mut *self.heard.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -65,7 +65,7 @@ fn pass_on(client: TcpStream, agent: u16) -> Option<Exchange> {
     read(&request, &answer)
 }
 
-/// Carries one direction to its end, and answers what went by.
+/// Copies one direction until it closes. Returns the recorded bytes.
 fn pump(mut from: TcpStream, mut to: TcpStream) -> Vec<u8> {
     let (mut kept, mut buffer) = (Vec::new(), vec![0; 64 << 10]);
     while let Ok(length) = from.read(&mut buffer) {
@@ -77,12 +77,12 @@ fn pump(mut from: TcpStream, mut to: TcpStream) -> Vec<u8> {
             kept.extend_from_slice(piece);
         }
     }
-    // The other side may have gone first.
+    // The other side may have closed first.
     let _ = (to.shutdown(Shutdown::Write), from.shutdown(Shutdown::Read));
     kept
 }
 
-/// Reads the first request and answer of a connection: the checker has one for each.
+/// Parses the first exchange of a connection. The checker opens one connection per request.
 fn read(request: &[u8], answer: &[u8]) -> Option<Exchange> {
     let line = String::from_utf8_lossy(request.split(|byte| *byte == b'\r').next()?).into_owned();
     let mut words = line.split(' ');
@@ -114,7 +114,7 @@ fn read(request: &[u8], answer: &[u8]) -> Option<Exchange> {
     Some(Exchange { method, target, asked: asked.unwrap_or_default(), status, content_type, body })
 }
 
-/// The chunks together; what a stream was cut off in is left out.
+/// Decodes a chunked body, dropping a truncated last chunk.
 fn unchunked(mut rest: &[u8]) -> Vec<u8> {
     let mut body = Vec::new();
     while let Some(line) = rest.windows(2).position(|two| two == b"\r\n") {

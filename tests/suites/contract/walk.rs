@@ -1,4 +1,4 @@
-//! Answers that the recordings leave out, asked of an agent with a job, through the tap.
+//! Calls the routes that the recordings do not cover, through the tap, on an agent with a running job.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -8,10 +8,10 @@ use tests::job::raw_exec;
 
 use super::agent::Agent;
 
-/// How long the job may take to run.
+/// How long the job may take to start.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// `METHOD path` and a body, in this order; `{…}` stands for an id. All of them succeed.
+/// The requests in order, as `METHOD path` and body. `{…}` is replaced by an id. All must succeed.
 fn questions() -> Vec<(&'static str, Value)> {
     let none = || Value::Null;
     vec![
@@ -38,7 +38,7 @@ fn questions() -> Vec<(&'static str, Value)> {
         ("GET /v1/client/stats", none()),
         ("GET /v1/client/metadata", none()),
         ("PUT /v1/client/metadata", json!({ "Meta": { "rack": "r1", "gone": null } })),
-        // One that ends nobody: the task is restarted next.
+        // A harmless signal, because the task is restarted next.
         ("PUT /v1/client/allocation/{alloc}/signal", json!({ "Signal": "SIGCONT", "Task": "main" })),
         ("PUT /v1/client/allocation/{alloc}/restart", json!({ "TaskName": "main" })),
         ("GET /v1/nodes?resources=true&os=true", none()),
@@ -100,14 +100,14 @@ fn questions() -> Vec<(&'static str, Value)> {
     ]
 }
 
-/// What goes on for as long as somebody listens.
+/// Routes that stream until the client disconnects.
 const STREAMS: [&str; 2] = ["/v1/event/stream?index=1", "/v1/agent/monitor?log_level=trace"];
 
 fn read(agent: &Agent, path: &str) -> Value {
     serde_json::from_str(&agent.get(path).unwrap()).unwrap()
 }
 
-/// Runs a job and asks everything; answers what did not succeed.
+/// Runs a job and sends every request. Returns the failures.
 pub(crate) fn ask_everything(agent: &Agent) -> Vec<String> {
     let mut job = raw_exec("walk", "service", 1, "/bin/sleep", &["600"]);
     job["Job"]["TaskGroups"][0]["Services"] = json!([{ "Name": "walk", "Provider": "nomad", "Tags": ["t"] }]);

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use super::unset::{KEYS, Unset};
 
-/// Settings of a client under Drover's name and under Nomad's. Both are shown.
+/// Client settings whose names differ, as (Drover, Nomad). Both are shown.
 const RENAMED: [(&str, &str); 5] = [
     ("CniConfigDir", "CNIConfigDir"),
     ("CniPath", "CNIPath"),
@@ -15,12 +15,12 @@ const RENAMED: [(&str, &str); 5] = [
     ("HostVolume", "HostVolumes"),
 ];
 
-/// Adds the keys that are missing, and changes none. `version` is that of the API.
+/// Adds missing keys without changing existing ones. `version` is the API version.
 pub fn complete_config(config: &mut Value, version: &str) {
     if let Some(block) = block(config, "Version") {
         block.entry("Version").or_insert(version.into());
     }
-    // Command lines print their links to `/ui/` only with these two, and no setting turns that path off.
+    // The CLI prints links to `/ui/` only if both are set, and no setting turns that path off.
     if let Some(ui) = block(config, "UI") {
         for key in ["Enabled", "ShowCLIHints"] {
             ui.entry(key).or_insert(true.into());
@@ -46,7 +46,7 @@ pub fn complete_config(config: &mut Value, version: &str) {
     }
 }
 
-/// The block at a path with dots, made where it is missing.
+/// Returns the block at a dotted path, creating it if needed.
 fn block<'a>(config: &'a mut Value, path: &str) -> Option<&'a mut Map<String, Value>> {
     path.split_terminator('.').try_fold(config.as_object_mut()?, |outer, name| {
         outer.entry(name).or_insert(json!({})).as_object_mut()

@@ -2,7 +2,7 @@
 
 use Unset::{Flag, List, Null, Number, Text};
 
-/// What a key holds while nothing is set.
+/// The type of an unset key, which determines its zero value.
 #[derive(Clone, Copy)]
 pub(super) enum Unset {
     Text,

@@ -1,4 +1,4 @@
-//! What an allocation was given, as clients older than `AllocatedResources` read it.
+//! An allocation's resources in the format that predates `AllocatedResources`.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ shape! {
         "Networks" networks: Option<Vec<Value>> as Option<Vec<Network>>,
         "SecretsMB" secrets_mb: i64,
     }
-    /// The ports that are held of one address.
+    /// The ports held on one address.
     Network {
         "CIDR" cidr: String,
         "CNI" cni: Option<Cni>,
@@ -34,7 +34,6 @@ shape! {
         "Mode" mode: String,
         "ReservedPorts" reserved_ports: Option<Vec<Port>>,
     }
-    /// One of them.
     Port {
         "HostNetwork" host_network: String,
         "IgnoreCollision" ignore_collision: bool,
@@ -78,7 +77,7 @@ fn of_task(given: &model::resources::TaskResources) -> Resources {
     }
 }
 
-/// Everything together.
+/// The total over all tasks and shared resources.
 pub(super) fn of_alloc(alloc: &model::Allocation) -> Resources {
     let sum =
         |get: fn(&model::resources::TaskResources) -> i64| alloc.resources.tasks.values().map(get).sum();
@@ -90,12 +89,10 @@ pub(super) fn of_alloc(alloc: &model::Allocation) -> Resources {
     }
 }
 
-/// What the tasks share.
 pub(super) fn shared(alloc: &model::Allocation) -> Resources {
     Resources { disk_mb: alloc.resources.disk_mb, networks: networks(alloc), ..Resources::default() }
 }
 
-/// What each task has to itself.
 pub(super) fn by_task(alloc: &model::Allocation) -> BTreeMap<String, Resources> {
     alloc.resources.tasks.iter().map(|(name, given)| (name.clone(), of_task(given))).collect()
 }

@@ -1,4 +1,4 @@
-//! The states of an allocation's tasks and what happened to them.
+//! Task states and task events.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,6 @@ use crate::shape::shape;
 use crate::time::rfc3339_or_null;
 
 shape! {
-    /// State of a task.
     TaskState {
         "Events" events: Vec<TaskEvent>,
         "Failed" failed: bool,
@@ -17,7 +16,6 @@ shape! {
         "StartedAt" started_at: Option<String>,
         "State" state: String,
     }
-    /// Something that happened to a task.
     TaskEvent {
         "Details" details: BTreeMap<String, String>,
         "DisplayMessage" display_message: String,
@@ -63,7 +61,7 @@ impl From<&model::TaskState> for TaskState {
 
 impl From<&model::TaskEvent> for TaskEvent {
     fn from(event: &model::TaskEvent) -> Self {
-        // The flat fields say the same as the details, for clients that are older than those.
+        // The flat fields duplicate the details for older clients.
         let detail = |key: &str| event.details.get(key).cloned().unwrap_or_default();
         let duration = |key: &str| {
             let text = detail(key);

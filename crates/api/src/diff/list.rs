@@ -1,4 +1,4 @@
-//! Lists: how elements of the old one find their partner in the new one.
+//! Diffs of lists: the ways to match old elements with new ones.
 
 use serde_json::Value;
 
@@ -11,7 +11,7 @@ fn items(value: Option<&Value>) -> &[Value] {
     value.and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
-/// Groups or tasks, by name.
+/// Matches groups or tasks by name.
 pub(super) fn by_name<'a>(
     old: Option<&'a Value>,
     new: Option<&'a Value>,
@@ -27,8 +27,7 @@ pub(super) fn by_name<'a>(
     names.into_iter().map(|name| (name.clone(), found(old, &name), found(new, &name))).collect()
 }
 
-/// A list of texts that is a set: shown as an object with one field for each.
-/// With `context` one that is the same on both sides is shown too.
+/// Diffs a set of strings, shown as an object with one field per string. `context` also shows an unchanged set.
 pub(super) fn texts(
     name: &str,
     old: Option<&Value>,
@@ -84,7 +83,7 @@ fn all(name: &str, noun: &Noun, pairs: Vec<Pair<'_>>) -> Vec<ObjectDiff> {
     pairs.into_iter().filter_map(|(old, new)| object(name, noun, old, new, true)).collect()
 }
 
-/// Elements that are equal or not: an edited one is a new one and an old one.
+/// Matches elements by equality, so an edit appears as one deletion and one addition.
 pub(super) fn set(name: &str, noun: &Noun, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
     let (old, new) = (items(old), items(new));
     let added = new.iter().filter(|item| !old.contains(item)).map(|item| (None, Some(item)));
@@ -99,7 +98,7 @@ pub(super) fn set(name: &str, noun: &Noun, old: Option<&Value>, new: Option<&Val
     found
 }
 
-/// Elements that have a name of their own in one of their fields.
+/// Matches elements by a key field.
 pub(super) fn keyed(
     name: &str,
     noun: &Noun,
@@ -122,7 +121,7 @@ pub(super) fn keyed(
     found
 }
 
-/// Elements whose name may change: those that kept theirs find each other first, the others by their place.
+/// Matches elements whose name may change: first by name, then the rest by position.
 pub(super) fn paired(
     name: &str,
     noun: &Noun,
@@ -148,7 +147,7 @@ pub(super) fn paired(
     all(name, noun, pairs)
 }
 
-/// A map of objects.
+/// Diffs a map of objects.
 pub(super) fn named(name: &str, noun: &Noun, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
     let map = |value: Option<&'_ Value>| value.and_then(Value::as_object).cloned().unwrap_or_default();
     let (old, new) = (map(old), map(new));

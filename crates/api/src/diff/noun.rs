@@ -1,26 +1,26 @@
-//! The nouns of a job as differences see them.
+//! How each block of a job is diffed.
 
-/// One noun: members of its JSON with the names under which differences show them.
+/// One block type: its JSON members and their names in a diff.
 pub(super) struct Noun {
-    /// Values, by member and name.
+    /// Scalar fields, as (JSON member, name in the diff).
     pub(super) fields: &'static [(&'static str, &'static str)],
-    /// Values that are shown as `nil` when they are not there.
+    /// Fields shown as `nil` when missing.
     pub(super) pointers: &'static [(&'static str, &'static str)],
-    /// Values that are left out where neither side has them.
+    /// Fields omitted when neither side has them.
     pub(super) optional: &'static [&'static str],
-    /// Maps of texts, shown as `Meta[key]`.
+    /// String maps, shown as `Meta[key]`.
     pub(super) maps: &'static [&'static str],
     /// Objects, in the order in which they are shown.
     pub(super) objects: &'static [Child],
-    /// Members that make a difference and are not shown.
+    /// Members that mark the block as edited but are not shown.
     pub(super) silent: &'static [&'static str],
-    /// One whose fields were only added counts as added, though both sides have it.
+    /// Report the block as added if fields were only added, even though both sides have the block.
     pub(super) typed_by_fields: bool,
-    /// In a list, new ones are shown first.
+    /// In a list, show added elements first.
     pub(super) added_first: bool,
 }
 
-/// An object, or a list of them, within a noun.
+/// A nested object or list of objects.
 pub(super) struct Child {
     pub(super) member: &'static str,
     pub(super) name: &'static str,
@@ -31,13 +31,13 @@ pub(super) struct Child {
 pub(super) enum How {
     /// One object.
     One(&'static Noun),
-    /// One object of which only what differs is shown.
+    /// One object, showing only changed fields.
     Changes(&'static Noun),
-    /// The same where servers fill in what is not shown: that makes no difference.
+    /// Like `Changes`, but ignores hidden members, which the servers fill in.
     Filled(&'static Noun),
-    /// One object that users write as they like.
+    /// One free-form object.
     Free,
-    /// The same, one member further down.
+    /// A free-form object in the named member.
     FreeWithin(&'static str),
     /// One object that is shown only where one of its fields differs.
     Differing(&'static Noun),
@@ -45,13 +45,13 @@ pub(super) enum How {
     Shown(&'static Noun),
     /// Addresses by name.
     Addresses,
-    /// A set of texts.
+    /// A set of strings.
     Texts,
-    /// A list whose elements are equal or not.
+    /// A list whose elements are matched by equality.
     Set(&'static Noun),
-    /// A list whose elements are known by a member.
+    /// A list whose elements are matched by the named member.
     Keyed(&'static Noun, &'static str),
-    /// A list whose elements are known by a member that may change.
+    /// Like `Keyed`, falling back to position if the member changed.
     Paired(&'static Noun, &'static str),
     /// A map of objects.
     Named(&'static Noun),

@@ -1,4 +1,4 @@
-//! Values as differences show them: every one a text, maps and lists flattened into names with brackets.
+//! Formats values for diffs: each becomes a string, and maps and lists are flattened to names with brackets.
 
 use std::collections::BTreeMap;
 
@@ -6,12 +6,12 @@ use serde_json::Value;
 
 use super::noun::Noun;
 
-/// Texts of an object by name.
+/// An object's formatted fields, by name.
 #[derive(Debug, Default)]
 pub(super) struct Texts(pub(super) BTreeMap<String, String>);
 
 impl Texts {
-    /// The fields of a noun; an object that is not there has none.
+    /// Formats the fields of a block. A missing block has none.
     pub(super) fn of(noun: &Noun, value: Option<&Value>) -> Self {
         let mut texts = Texts::default();
         let Some(value) = value else { return texts };
@@ -36,7 +36,7 @@ impl Texts {
         texts
     }
 
-    /// What a user wrote as it pleased him.
+    /// Flattens a free-form object.
     pub(super) fn free(value: Option<&Value>) -> Self {
         let mut texts = Texts::default();
         for (key, value) in value.and_then(Value::as_object).into_iter().flatten() {
@@ -80,7 +80,7 @@ fn plain(value: Option<&Value>) -> String {
     }
 }
 
-/// Numbers that users write are floats there.
+/// Nomad holds numbers in free-form objects as floats.
 fn free_text(value: &Value) -> String {
     value.as_f64().map_or_else(|| plain(Some(value)), gotext::number::shown)
 }

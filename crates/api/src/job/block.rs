@@ -6,7 +6,6 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
-    /// An update block.
     Update {
         "AutoPromote" auto_promote: Option<bool>,
         "AutoRevert" auto_revert: Option<bool>,
@@ -18,14 +17,12 @@ shape! {
         "ProgressDeadline" progress_deadline: Option<Ns>,
         "Stagger" stagger: Option<Ns>,
     }
-    /// A migrate block.
     Migrate {
         "HealthCheck" health_check: Option<String>,
         "HealthyDeadline" healthy_deadline: Option<Ns>,
         "MaxParallel" max_parallel: Option<i64>,
         "MinHealthyTime" min_healthy_time: Option<Ns>,
     }
-    /// A restart block.
     Restart {
         "Attempts" attempts: Option<i64>,
         "Delay" delay: Option<Ns>,
@@ -33,7 +30,6 @@ shape! {
         "Mode" mode: Option<String>,
         "RenderTemplates" render_templates: Option<bool>,
     }
-    /// A reschedule block.
     Reschedule {
         "Attempts" attempts: Option<i64>,
         "Delay" delay: Option<Ns>,
@@ -45,7 +41,7 @@ shape! {
 }
 
 impl Update {
-    /// True when nothing is asked for: jobs that do not roll are answered with such a block, and sent back with it.
+    /// True if no field is set. Jobs without rolling updates are returned with such a block, and clients send it back.
     pub(super) fn is_empty(&self) -> bool {
         let zero = |ns: Option<Ns>| ns.is_none_or(|ns| ns.0 == 0);
         let times = [self.healthy_deadline, self.min_healthy_time, self.progress_deadline, self.stagger];
@@ -55,7 +51,7 @@ impl Update {
             && self.health_check.as_deref().is_none_or(str::is_empty)
     }
 
-    /// A group's strategy: its own words, then the job's, then the defaults.
+    /// Takes each field from the group, else from the job, else from the defaults.
     pub(super) fn into_model(self, job_level: &Update) -> UpdateStrategy {
         let default = UpdateStrategy::default_group();
         let ns = |own: Option<Ns>, job: Option<Ns>, default: i64| own.or(job).map_or(default, |ns| ns.0);
@@ -105,7 +101,7 @@ impl From<&UpdateStrategy> for Update {
 }
 
 impl Migrate {
-    /// A group's block, with the job's words where it has none of its own.
+    /// Fills unset fields of a group's block from the job's.
     pub(super) fn merged(own: Option<Self>, job: Option<&Self>) -> Option<Self> {
         let (Some(own), Some(job)) = (&own, job) else { return own.or_else(|| job.cloned()) };
         Some(Migrate {
@@ -139,7 +135,7 @@ impl From<&MigrateStrategy> for Migrate {
 }
 
 impl Restart {
-    /// Fills what was left out from another policy.
+    /// Fills unset fields from `default`.
     pub(super) fn into_model(self, default: &RestartPolicy) -> RestartPolicy {
         RestartPolicy {
             attempts: self.attempts.unwrap_or(default.attempts),
@@ -164,7 +160,7 @@ impl From<&RestartPolicy> for Restart {
 }
 
 impl Reschedule {
-    /// A group's block, with the job's words where it has none of its own.
+    /// Fills unset fields of a group's block from the job's.
     pub(super) fn merged(own: Option<Self>, job: Option<&Self>) -> Option<Self> {
         let (Some(own), Some(job)) = (&own, job) else { return own.or_else(|| job.cloned()) };
         Some(Reschedule {

@@ -1,4 +1,4 @@
-//! The task group object.
+//! The JSON form of a task group.
 
 use model::JobType;
 use model::job::canonicalize::DEFAULT_PORT_NETWORK;
@@ -14,7 +14,6 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
-    /// A task group.
     TaskGroup {
         "Affinities" affinities: List<Affinity>,
         "Constraints" constraints: List<Constraint>,
@@ -46,7 +45,6 @@ shape! {
         "SizeMB" size_mb: Option<i64>,
         "Sticky" sticky: Option<bool>,
     }
-    /// A network.
     Network {
         "CIDR" cidr: String,
         "CNI" cni: Option<Cni>,
@@ -59,7 +57,6 @@ shape! {
         "Mode" mode: String,
         "ReservedPorts" reserved_ports: List<Port>,
     }
-    /// A port.
     Port {
         "HostNetwork" host_network: Option<String>,
         "IgnoreCollision" ignore_collision: bool,
@@ -69,7 +66,7 @@ shape! {
     }
 }
 
-/// Blocks of a job that mean each of its groups, as far as the group does not say otherwise.
+/// Job-level blocks that act as defaults for each group.
 pub(super) struct OfJob {
     pub(super) update: Option<Update>,
     pub(super) reschedule: Option<Reschedule>,
@@ -91,7 +88,7 @@ impl TaskGroup {
         model::TaskGroup {
             name: self.name.unwrap_or_default(),
             count: self.count.unwrap_or_else(|| least_of(self.scaling.as_ref())),
-            // What a type of job does not know is kept where it was given, for validation to name.
+            // Keep a block that this job type does not support, so that validation can report it.
             update: (rolls || self.update.is_some() || job_update.is_some_and(|update| !update.is_empty()))
                 .then(|| -> UpdateStrategy {
                     let job_update = job_update.cloned().unwrap_or_default();
@@ -129,7 +126,7 @@ impl TaskGroup {
     }
 }
 
-/// A group that says nothing of its count has one allocation, or as many as its scaling policy asks for.
+/// The default count: the scaling policy's minimum, or 1.
 fn least_of(scaling: Option<&ScalingPolicy>) -> i64 {
     scaling.and_then(|policy| policy.min).unwrap_or(1)
 }
@@ -198,7 +195,7 @@ impl From<&model::TaskGroup> for TaskGroup {
     }
 }
 
-/// Network asks as answers show them.
+/// Converts requested networks for a response.
 pub(super) fn networks(asks: &[NetworkAsk]) -> List<Network> {
     List(asks.iter().map(Network::from).collect())
 }

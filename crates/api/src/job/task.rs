@@ -1,4 +1,4 @@
-//! The task object.
+//! The JSON form of a task.
 
 use model::job::canonicalize::DEFAULT_KILL_TIMEOUT_NS;
 use model::job::{
@@ -14,7 +14,6 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
-    /// A task.
     Task {
         "Actions" actions: List<Action>,
         "Affinities" affinities: List<Affinity>,
@@ -48,9 +47,7 @@ shape! {
         "Vault" vault: Option<Vault>,
         "VolumeMounts" volume_mounts: List<VolumeMount>,
     }
-    /// A lifecycle block.
     Lifecycle { "Hook" hook: String, "Sidecar" sidecar: bool }
-    /// Resources of a task.
     TaskResources {
         "CPU" cpu: Option<i64>,
         "Cores" cores: Option<i64>,
@@ -63,7 +60,6 @@ shape! {
         "Networks" networks: List<Network>,
         "SecretsMB" secrets_mb: Option<i64>,
     }
-    /// A logs block.
     Logs {
         "Disabled" disabled: Option<bool>,
         "MaxFileSizeMB" max_file_size_mb: Option<i64>,
@@ -119,12 +115,12 @@ impl TaskResources {
     fn into_model(self) -> Resources {
         let default = Resources::default_task();
         Resources {
-            // Whole cores are asked for instead of a share.
+            // Reserved cores replace the default CPU share.
             cpu: self.cpu.unwrap_or(if self.cores.is_some() { 0 } else { default.cpu }),
             cores: self.cores.unwrap_or(0),
             memory_mb: self.memory_mb.unwrap_or(default.memory_mb),
             memory_max_mb: self.memory_max_mb.unwrap_or(0),
-            // Disk belongs to the group; Nomad reads a task's and forgets it.
+            // Disk belongs to the group. Nomad accepts a task's value and discards it.
             disk_mb: 0,
             iops: self.iops.unwrap_or(0),
             secrets_mb: self.secrets_mb.unwrap_or(0),

@@ -1,4 +1,4 @@
-//! A deserializer over a parsed value that knows where it is and matches keys whatever their case.
+//! A deserializer over a parsed value that matches keys case-insensitively and tracks its path for errors.
 
 use std::fmt;
 
@@ -6,13 +6,12 @@ use serde::de::{self, DeserializeSeed, IntoDeserializer, Visitor};
 use serde::forward_to_deserialize_any;
 use serde_json::Value;
 
-/// Reads one value; knows the path that led to it.
 pub(super) struct Reader<'a> {
     value: &'a Value,
     path: Path<'a>,
 }
 
-/// The way from the root, kept on the stack so that success costs nothing.
+/// The path from the root, kept on the stack so that success allocates nothing.
 #[derive(Clone, Copy)]
 struct Path<'a> {
     parent: Option<&'a Path<'a>>,
@@ -28,7 +27,7 @@ impl fmt::Display for Path<'_> {
     }
 }
 
-/// A shape that is not what was asked for.
+/// A value does not match the expected type.
 #[derive(Debug)]
 pub(super) struct ShapeError(String);
 
@@ -63,7 +62,7 @@ impl<'a> Reader<'a> {
     }
 
     fn mismatch(&self, wanted: &str) -> ShapeError {
-        // Go names the number only where a number of another kind was wanted.
+        // Go prints the number itself only if another numeric type was expected.
         let kind = match self.value {
             Value::Number(_) if !wanted.contains("int") && !wanted.contains("float") => "number".to_owned(),
             _ => self.kind(),
@@ -90,7 +89,7 @@ macro_rules! integer {
     };
 }
 
-/// A number written as `1.0` or `1e3` is a whole one too.
+/// Accepts `1.0` and `1e3` as integers too.
 fn whole(value: &Value) -> Option<i64> {
     let number = value.as_f64()?;
     (number.fract() == 0.0 && number.abs() < 9e15).then_some(number as i64)
@@ -101,7 +100,7 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ShapeError> {
         let at = if self.path.parent.is_none() { String::new() } else { format!("{}: ", self.path) };
-        // Texts of Go's duration parser stand alone: its decoder passes them on as they are.
+        // Go's decoder returns duration errors unchanged, without a path.
         let placed = |error: ShapeError| match error.0.starts_with("time: ") {
             true => error,
             false => ShapeError(format!("{at}{error}")),
@@ -238,7 +237,7 @@ struct Pairs<'a> {
     pairs: std::vec::IntoIter<(&'a str, &'a Value)>,
     next: Option<(&'a str, &'a Value)>,
     path: Path<'a>,
-    /// Keys are fields of a struct; those of a map are no part of the way to a fault.
+    /// True for struct fields. Map keys do not appear in error paths.
     fields: bool,
 }
 

@@ -1,8 +1,8 @@
-//! Words a syntax error as Go's scanner words it.
+//! Produces Go's messages for JSON syntax errors.
 //!
-//! The parser proper is `serde_json`; this walks a body that it refused once more, only to find the words.
+//! `serde_json` does the parsing. This scanner rereads a rejected body only to word the error.
 
-/// Why `body` is no JSON.
+/// Describes the syntax error in `body`.
 pub(super) fn explain(body: &[u8], error: &serde_json::Error) -> String {
     if error.is_eof() {
         return "unexpected EOF".to_owned();

@@ -1,4 +1,4 @@
-//! Writing JSON with Go's numbers.
+//! Encodes JSON with Go's number formats.
 
 use std::io;
 
@@ -7,7 +7,7 @@ use serde_json::ser::{CompactFormatter, Formatter, PrettyFormatter, Serializer};
 
 use gotext::number;
 
-/// Writes everything as another formatter does, but numbers with a fraction in one of the forms of [`gotext::number`].
+/// Wraps a formatter to write floats in one of the formats of [`gotext::number`].
 #[derive(Debug, Clone)]
 pub struct Numbers<F> {
     inner: F,
@@ -15,12 +15,12 @@ pub struct Numbers<F> {
 }
 
 impl<F: Formatter> Numbers<F> {
-    /// As the JSON that programs print.
+    /// The format of Nomad's CLI output.
     pub fn printed(inner: F) -> Self {
         Numbers { inner, form: number::printed }
     }
 
-    /// As the answers of servers.
+    /// The format of Nomad's API responses.
     pub fn answered(inner: F) -> Self {
         Numbers { inner, form: number::answered }
     }
@@ -46,10 +46,10 @@ impl<F: Formatter> Formatter for Numbers<F> {
     }
 }
 
-/// A value as servers answer it: in one line, or indented by four blanks and with a line feed at the end.
+/// Encodes a response: compact, or with `pretty` indented by four spaces and followed by a newline.
 ///
 /// # Errors
-/// A map whose keys are no texts.
+/// A map has keys that are not strings.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T, pretty: bool) -> Result<Vec<u8>, serde_json::Error> {
     let mut bytes = Vec::with_capacity(512);
     if pretty {
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_have_the_form_of_their_place() {
+    fn responses_and_cli_output_format_floats_differently() {
         let value = json!({ "a": [1.0, 2], "b": 1e-7 });
         assert_eq!(to_vec(&value, false).unwrap(), br#"{"a":[1.0,2],"b":1e-07}"#);
         let indented = "{\n    \"a\": [\n        1.0,\n        2\n    ],\n    \"b\": 1e-07\n}\n";

@@ -1,11 +1,10 @@
-//! What a node has, what of it is kept back, and where it lends room to allocations.
+//! A node's resources, reserved resources, host networks and host volumes.
 
 use std::collections::BTreeMap;
 
 use crate::shape::shape;
 
 shape! {
-    /// What a node has.
     NodeResources {
         "Cpu" cpu: NodeCpu,
         "Devices" devices: Option<Vec<NodeDevice>>,
@@ -17,19 +16,17 @@ shape! {
         "NodeNetworks" node_networks: Vec<NodeNetwork>,
         "Processors" processors: Processors,
     }
-    /// Its processors: MHz, cores, and the cores that tasks may have to themselves.
+    /// Total MHz, number of cores, and the cores that tasks may reserve.
     NodeCpu {
         "CpuShares" cpu_shares: i64,
         "ReservableCpuCores" reservable_cpu_cores: Vec<u16>,
         "TotalCpuCores" total_cpu_cores: i64,
     }
-    /// Memory, MiB.
     Memory { "MemoryMB" memory_mb: i64 }
-    /// Room on disk, MiB.
     Disk { "DiskMB" disk_mb: i64 }
-    /// How the processors lie to each other, which nothing here asks for.
+    /// The CPU topology, which Drover does not use.
     Processors { "Topology" topology: Option<()> }
-    /// A network, as old clients read it.
+    /// A network in the legacy format.
     Network {
         "CIDR" cidr: String,
         "Device" device: String,
@@ -61,28 +58,25 @@ shape! {
         "Type" kind: String,
         "Vendor" vendor: String,
     }
-    /// An attribute of a device.
     DeviceAttribute { "String" text: String }
-    /// One device.
     DeviceInstance {
         "HealthDescription" health_description: String,
         "Healthy" healthy: bool,
         "ID" id: String,
         "Locality" locality: Option<()>,
     }
-    /// What is kept back from allocations.
+    /// Resources that are not available to allocations.
     ReservedResources { "Cpu" cpu: ReservedCpu, "Disk" disk: Disk, "Memory" memory: Memory, "Networks" networks: ReservedNetworks }
-    /// Processors that are kept back.
     ReservedCpu { "CpuShares" cpu_shares: i64, "ReservedCpuCores" reserved_cpu_cores: Option<Vec<u16>> }
-    /// Ports that are kept back, as a list of numbers.
+    /// Reserved ports, as a list of numbers in a string.
     ReservedNetworks { "ReservedHostPorts" reserved_host_ports: String }
-    /// A network of the node under a name of its own.
+    /// A named network of the node.
     HostNetwork {
         "CIDR" cidr: String,
         "Interface" interface: String,
         "Name" name: String,
         "ReservedPorts" reserved_ports: String,
     }
-    /// A directory of the node that allocations may have.
+    /// A directory that allocations may mount.
     HostVolume { "ID" id: String, "Name" name: String, "Path" path: String, "ReadOnly" read_only: bool }
 }

@@ -1,8 +1,8 @@
-//! Places of the document where anything may stand.
+//! Finds the free-form values in the OpenAPI document, so that a test can keep new ones from going unnoticed.
 
 use serde_json::Value;
 
-/// Every such place, and why no type says what stands there.
+/// Every free-form value, with the reason that it has no type.
 pub const FREE: &[(&str, &str)] = &[
     ("api.agent.AgentSelf.config", "the configuration of an agent, as its file and flags made it"),
     ("get /v1/openapi.json", "this document, which OpenAPI itself describes"),
@@ -18,7 +18,7 @@ pub const FREE: &[(&str, &str)] = &[
     ("model.job.scaling.ScalingEvent.Meta", "what an autoscaler wants to remember"),
 ];
 
-/// The places of a document that say nothing of what stands there, in the form of [`FREE`].
+/// The locations of a document's free-form values, named as in [`FREE`].
 pub fn free_form(document: &Value) -> Vec<String> {
     let mut found = Vec::new();
     for (name, schema) in document["components"]["schemas"].as_object().into_iter().flatten() {
@@ -46,7 +46,7 @@ fn in_operation(operation: &Value, at: &str, found: &mut Vec<String>) {
     }
 }
 
-/// Goes down to the schemas that have no others inside.
+/// Visits a schema and all schemas nested in it.
 fn look(schema: &Value, at: &str, found: &mut Vec<String>) {
     for (name, inside) in schema["properties"].as_object().into_iter().flatten() {
         look(inside, &format!("{at}.{name}"), found);

@@ -1,38 +1,38 @@
-//! One row of the document, as the tables in `rows` write it.
+//! The parameters, body and responses of a route, as written in the server's route table.
 
 use model::openapi_schema::Book;
 use serde_json::Value;
 
-/// Makes a schema.
+/// A type's `Described::schema` function.
 pub type Schema = fn(&mut Book) -> Value;
 
-/// What a body is.
+/// The format of a body.
 #[derive(Clone, Copy)]
 pub enum Content {
     /// One JSON value.
     Json(Schema),
-    /// JSON values one after the other, for as long as somebody reads.
+    /// A stream of JSON values.
     Lines(Schema),
-    /// One JSON value that calls itself text, as the original sends it.
+    /// One JSON value with a text content type, as Nomad sends it.
     JsonAsText(Schema),
     Text,
     Html,
-    /// A file as it is, under whatever type it has.
+    /// Raw bytes of any content type.
     Bytes,
 }
 
-/// What a method and path take and answer.
+/// The description of one route. Start with [`query`] or [`no_query`].
 pub struct Operation {
-    /// Parameters of the query, separated by blanks; `@name` is a set of them.
+    /// Query parameters from `parameters.rs`, separated by spaces. `@name` stands for a set of them.
     pub(super) query: &'static str,
-    /// The body, and whether it has to be there.
+    /// The request body, and whether it is required.
     pub(super) body: Option<(Content, bool)>,
-    /// The status of success; `None` where there is none.
+    /// The success status; `None` if the route always fails.
     pub(super) status: Option<u16>,
     pub(super) answer: &'static [Content],
-    /// Statuses with a text, beyond those of every request.
+    /// Additional error statuses with a plain-text body.
     pub(super) also: &'static [u16],
-    /// Statuses with another body.
+    /// Error statuses with another kind of body.
     pub(super) other: &'static [(u16, Content)],
 }
 
@@ -67,7 +67,7 @@ impl Operation {
         Operation { status: Some(status), ..self }
     }
 
-    /// Never succeeds.
+    /// Marks a route that always fails.
     pub const fn refused(self) -> Self {
         Operation { status: None, ..self }
     }

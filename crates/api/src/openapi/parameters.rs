@@ -1,23 +1,18 @@
-//! Parameters of paths and queries.
+//! Types and descriptions of path and query parameters.
 
 use serde_json::{Value, json};
 
-/// What every request may ask for.
+/// Parameters that every request accepts.
 const COMMON: &str = "region pretty";
 
-/// Parameters that stand together in the rows.
+/// Named sets of parameters.
 const SETS: &[(&str, &str)] = &[
-    // Of every read: whose, how new, and how long to wait for that.
     ("@read", "namespace index wait stale"),
-    // Of lists.
     ("@page", "prefix per_page next_token reverse filter"),
-    // Of an agent that is asked about its node.
     ("@node", "node_id"),
-    // Of files that are followed.
     ("@frames", "offset origin follow"),
 ];
 
-/// What a value looks like.
 #[derive(Clone, Copy)]
 enum Kind {
     Text,
@@ -28,7 +23,6 @@ enum Kind {
 }
 use Kind::{Number, Switch, Text, Texts};
 
-/// Every parameter of a query.
 const QUERY: &[(&str, Kind, &str)] = &[
     ("action", Text, "name of the action"),
     ("address", Texts, "address of a server"),
@@ -93,7 +87,6 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("ws_handshake", Switch, "the first message carries the token"),
 ];
 
-/// What the parts of a path that vary are.
 const PATH: &[(&str, &str)] = &[
     ("alloc", "id of an allocation"),
     ("deployment", "id of a deployment"),
@@ -119,7 +112,7 @@ pub(super) fn in_path(name: &str) -> Value {
     json!({ "name": name, "in": "path", "required": true, "description": text, "schema": { "type": "string" } })
 }
 
-/// The names that a row's text stands for, with those of every request.
+/// Expands a route's parameter list and appends the common parameters.
 fn names(row: &'static str) -> impl Iterator<Item = &'static str> {
     let set = |word: &'static str| {
         SETS.iter().find(|(set, _)| *set == word).map_or(word, |(_, names)| names).split_whitespace()

@@ -1,4 +1,4 @@
-//! Any value of any type that can be decoded: the type itself says what it wants to read, and gets something.
+//! Generates random values of any `Deserialize` type, using a deserializer that invents whatever the type asks for.
 
 use std::fmt;
 
@@ -7,23 +7,22 @@ use serde::de::{
 };
 use serde::forward_to_deserialize_any;
 
-/// Elements of a list or map at most.
+/// Maximum number of elements in a list or map.
 const ELEMENTS: u64 = 3;
-/// From this depth on nothing is added that can be left out.
+/// Beyond this depth, optional values are omitted.
 const DEPTH: u32 = 14;
-/// Texts of users that are more than letters.
+/// Unusual strings that users might write.
 const STRANGE: [&str; 6] = ["", " ", "ü字\u{1F600}", "a\"b\\c", "line\nfeed\t\0", "${attr.kernel.name}"];
 
-/// Draws numbers until it has drawn as many as it was given; then there is nothing but zeros.
+/// A random number source with a budget. Once that is spent, it yields only zeros.
 pub(crate) struct Source {
     state: u64,
     left: usize,
-    /// Texts are such that they can stand for bytes in base64.
+    /// Generate only strings that are valid base64.
     plain: bool,
     depth: u32,
 }
 
-/// Why there is no value.
 #[derive(Debug)]
 pub(crate) struct Unmade(String);
 
@@ -41,13 +40,13 @@ impl de::Error for Unmade {
     }
 }
 
-/// A value that `seed` decides on, of about `size` parts.
+/// Generates a value of about `size` parts from `seed`.
 pub(crate) fn value<T: DeserializeOwned>(seed: u64, size: usize) -> T {
     let make = |plain| {
         let mut source = Source { state: seed, left: size, plain, depth: 0 };
         T::deserialize(&mut source)
     };
-    // Where bytes are among the texts, strange ones do not do.
+    // Types with byte fields reject unusual strings, so fall back to base64.
     make(seed.is_multiple_of(2)).or_else(|_| make(true)).expect("something can be made of every type")
 }
 
@@ -87,7 +86,7 @@ impl Source {
         if strange == 3 && !self.plain {
             return STRANGE[self.below(STRANGE.len() as u64) as usize].to_owned();
         }
-        // Four at a time: whole words of base64.
+        // Multiples of four characters are valid base64.
         (0..self.below(3) * 4).map(|_| char::from(b'a' + self.below(26) as u8)).collect()
     }
 }
@@ -105,7 +104,7 @@ macro_rules! numbers {
 impl<'de> de::Deserializer<'de> for &mut Source {
     type Error = Unmade;
 
-    /// What takes values of several kinds says so in words of its own.
+    /// A type that accepts several kinds of value is recognised by its `expecting` text.
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
         match Expected(&visitor).to_string().as_str() {
             "bool" => self.deserialize_bool(visitor),
@@ -134,7 +133,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
     }
 
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
-        // Eighths are the same in every notation.
+        // Eighths are exact in both binary and decimal.
         visitor.visit_f64(self.below(1 << 30) as f64 / 8.0 - 1000.0)
     }
 
@@ -146,7 +145,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         visitor.visit_char('c')
     }
 
-    /// Only ids are read so.
+    /// Only ids are deserialized this way.
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
         let (high, low) = (self.draw(), self.draw());
         let digits = format!("{high:016x}{low:016x}");
@@ -166,7 +165,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
-        // What may be left out is there more often than not.
+        // Optional values are usually present.
         if self.depth > DEPTH || self.below(4) == 0 { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
@@ -235,7 +234,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
     forward_to_deserialize_any! { i128 u128 identifier ignored_any }
 }
 
-/// What a visitor waits for.
+/// Displays a visitor's `expecting` text.
 struct Expected<'a, V>(&'a V);
 
 impl<'de, V: Visitor<'de>> fmt::Display for Expected<'_, V> {

@@ -1,4 +1,4 @@
-//! What is encoded comes back as it was: every noun of the model in its codec, every object of the interface in JSON.
+//! Round-trip tests: every model type through the codec, and every API type through JSON.
 
 mod generate;
 
@@ -10,10 +10,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// Parts of the largest values.
+/// Maximum number of parts in a generated value.
 const SIZE: usize = 6_000;
 
-/// One that says what is wrong when a value does not come back.
+/// Asserts that a generated value survives a round trip through the codec.
 fn through_codec<T: Serialize + DeserializeOwned + PartialEq + Debug>(seed: u64, size: usize) {
     let value: T = generate::value(seed, size);
     let bytes = codec::encode(&value);
@@ -34,12 +34,12 @@ fn through_json<T: Serialize + DeserializeOwned + Debug>(seed: u64, size: usize)
     }
 }
 
-/// A value in words. JSON has one `null` for nothing and for something that is always nothing.
+/// The debug text of a value, treating `Some(())` and `Some(Null)` as `None` because JSON encodes all as `null`.
 fn told(value: &impl Debug) -> String {
     format!("{value:?}").replace("Some(())", "None").replace("Some(Null)", "None")
 }
 
-/// Where two values differ first.
+/// The first difference between two values.
 fn difference(left: &Value, right: &Value, at: &str) -> Option<String> {
     match (left, right) {
         (Value::Object(one), Value::Object(other)) if one.len() == other.len() => {
@@ -64,7 +64,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn nouns_come_back_from_their_codec(seed: u64, size in 0..SIZE) {
+    fn model_types_round_trip_through_the_codec(seed: u64, size in 0..SIZE) {
         use model::*;
         all! { through_codec(seed, size):
             Job, Allocation, AllocUpdate, Evaluation, Deployment, DeploymentStatusUpdate, Node, NodePool, Namespace,
@@ -75,7 +75,7 @@ proptest! {
     }
 
     #[test]
-    fn jobs_come_back_from_json(seed: u64, size in 0..SIZE) {
+    fn jobs_round_trip_through_json(seed: u64, size in 0..SIZE) {
         use api::{job::Job, jobs::*, parse::ParseRequest, plan::*, validate::*};
         all! { through_json(seed, size):
             Job, RegisterRequest, RegisterResponse, DeregisterResponse, JobStub, JobSummary, JobVersions,
@@ -84,7 +84,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_done_with_jobs_comes_back_from_json(seed: u64, size in 0..SIZE) {
+    fn job_operations_round_trip_through_json(seed: u64, size in 0..SIZE) {
         use api::{diff::JobDiff, explain::*, job_actions::*, search::*, statuses::*, whatif::WhatIf};
         all! { through_json(seed, size):
             RevertRequest, StableRequest, StableResponse, EvaluateRequest, DispatchRequest, DispatchResponse,
@@ -95,7 +95,7 @@ proptest! {
     }
 
     #[test]
-    fn what_runs_comes_back_from_json(seed: u64, size in 0..SIZE) {
+    fn workload_types_round_trip_through_json(seed: u64, size in 0..SIZE) {
         use api::{actions::*, allocations::*, client::*, deployments::*, evaluations::*, services::*};
         all! { through_json(seed, size):
             Allocation, AllocStub, Evaluation, EvaluationStub, Deployment, ServiceRegistration, NamespaceServices,
@@ -108,7 +108,7 @@ proptest! {
     }
 
     #[test]
-    fn what_a_cluster_is_made_of_comes_back_from_json(seed: u64, size in 0..SIZE) {
+    fn cluster_types_round_trip_through_json(seed: u64, size in 0..SIZE) {
         use api::{
             acl::*, agent::*, events::Batch, keyring::*, metrics::Metrics, namespaces::Namespace,
             node_pools::NodePool, nodes::*, operator::*, variables::VariableDecrypted, volumes::VolumesRequest,
@@ -122,20 +122,20 @@ proptest! {
         }
     }
 
-    /// What a registration makes of a job is registered again as the same.
+    /// Reading a registered job and registering it again must not change it.
     #[test]
-    fn jobs_stay_what_they_are_when_they_are_read_and_written(seed: u64, size in 0..SIZE) {
+    fn canonicalization_is_idempotent(seed: u64, size in 0..SIZE) {
         let mut given: api::job::Job = generate::value(seed, size);
         given.multiregion = None;
         for group in given.task_groups.iter_mut().flatten() {
-            // The tasks that a mesh brings along are made of these blocks whenever a job is registered.
+            // Connect blocks generate sidecar tasks on every registration.
             group.services.iter_mut().for_each(|service| service.connect = None);
             for task in group.tasks.iter_mut().flatten() {
-                // One identity without a name is the task's own, and two of them are refused.
+                // An unnamed identity is the task's default one, and two of those are rejected.
                 task.identities.retain(|identity| !["", "default"].contains(&&*identity.name));
             }
         }
-        // Only what can be honoured gets any further.
+        // Skip jobs with unsupported blocks.
         if let Ok(job) = given.into_model() {
             let bytes = api::json::to_vec(&api::job::Job::from(&job), false).expect("it can be written");
             let read: api::job::Job = api::json::from_slice(&bytes).expect("what was written can be read");

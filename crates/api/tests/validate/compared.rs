@@ -1,4 +1,4 @@
-//! Defaults, faults and warnings that the comparison with Nomad has found, one line for each.
+//! Regression cases for defaults, errors and warnings found by comparing with Nomad.
 
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ fn job(place: &str, key: &str, value: &Value) -> Value {
 }
 
 #[test]
-fn faults_and_warnings_are_named() {
+fn errors_and_warnings_are_reported() {
     let check = json!({ "Type": "tcp", "Interval": "5s", "Timeout": "1s", "SuccessBeforePassing": 2 });
     #[rustfmt::skip]
     let cases = [

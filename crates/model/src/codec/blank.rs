@@ -1,17 +1,17 @@
-//! Tells whether a value is what its type's `Default` gives: false, 0, empty, `None`, or a struct of nothing else.
+//! Detects blank values, which the writer omits: false, 0, empty, `None`, or a struct of only those.
 //!
-//! An enum is never blank, because nothing here knows which of its variants is the default one.
+//! An enum is never blank, because its default variant is not known here.
 
 use serde::ser::{
     Impossible, Serialize, SerializeMap, SerializeSeq, SerializeStruct, SerializeTuple, Serializer,
 };
 
-/// True when decoding gives the same value back where this one is left out.
+/// True if omitting the value and decoding gives the same value back.
 pub(super) fn is_blank<T: Serialize + ?Sized>(value: &T) -> bool {
     value.serialize(Blank { nil_id: false }).is_ok()
 }
 
-/// The value is not blank: the rest of it need not be looked at.
+/// Ends the check early at the first non-blank part.
 #[derive(Debug, thiserror::Error)]
 #[error("not blank")]
 pub(super) struct NotBlank;
@@ -24,7 +24,7 @@ impl serde::ser::Error for NotBlank {
 
 #[derive(Clone, Copy)]
 struct Blank {
-    /// Inside a newtype, where sixteen zero bytes are an id that names nothing.
+    /// Set inside a newtype, where sixteen zero bytes are a nil id.
     nil_id: bool,
 }
 
@@ -56,7 +56,7 @@ impl Serializer for Blank {
         serialize_u8: u8, serialize_u16: u16, serialize_u32: u32, serialize_u64: u64
     }
 
-    // Minus zero equals zero and is not the same: its bits count.
+    // Compare bits, so that negative zero is kept.
     fn serialize_f32(self, value: f32) -> Result<(), NotBlank> {
         blank_if(value.to_bits() == 0)
     }
@@ -164,7 +164,7 @@ impl SerializeSeq for Blank {
     type Ok = ();
     type Error = NotBlank;
 
-    // An element, even a blank one, is something.
+    // A list with any element is not blank, even if the element is.
     fn serialize_element<T: Serialize + ?Sized>(&mut self, _: &T) -> Result<(), NotBlank> {
         Err(NotBlank)
     }

@@ -1,8 +1,7 @@
-//! Reads what the writer writes, and what `rmp-serde` wrote before there was one.
+//! The decoder. It reads the writer's output and that of `rmp-serde`.
 //!
-//! Every type says what it expects, and is given only that. `rmp-serde` asks the bytes what they are, so that each
-//! type's code also knows what to do with everything that it never meets: that code was larger than all others
-//! together, and reading commands took a tenth of a server's time (`docs/adr/0020`).
+//! It dispatches on the expected type. `rmp-serde` dispatches on the input, which generates code for every token kind
+//! in every type: with it, decoding was the largest part of the binary and took a tenth of a server's CPU time.
 
 use rmp::Marker;
 use serde::Deserializer;
@@ -10,7 +9,7 @@ use serde::de::{self, DeserializeSeed, Visitor};
 
 use super::token::{ReadError, Token};
 
-/// Values within values. Nouns have a dozen levels; a text that somebody made up could have any number.
+/// Maximum nesting depth. Real values have about a dozen levels; crafted input could have any number.
 const DEPTH: u8 = 200;
 
 /// The bytes that are still to be read.
@@ -34,7 +33,7 @@ impl<'de> Reader<'de> {
         self.rest.first().is_some_and(|first| wanted(Marker::from_u8(*first)))
     }
 
-    /// Passes over a value, however many others it holds.
+    /// Skips one value, including everything nested in it.
     fn skip(&mut self) -> Read<()> {
         let mut left = 1_u64;
         while left > 0 {
@@ -48,7 +47,7 @@ impl<'de> Reader<'de> {
         Ok(())
     }
 
-    /// Has a visitor read `len` elements, or keys with their values, and all of them.
+    /// Runs `read` on `len` elements or map entries, and requires it to consume them all.
     fn within<T>(&mut self, len: u32, read: impl FnOnce(&mut Elements<'_, 'de>) -> Read<T>) -> Read<T> {
         if self.depth == DEPTH {
             return Err(ReadError::Deep);
@@ -62,7 +61,7 @@ impl<'de> Reader<'de> {
     }
 }
 
-/// Elements that are still to be read, or keys with their values.
+/// The remaining elements of a list or entries of a map.
 struct Elements<'r, 'de> {
     reader: &'r mut Reader<'de>,
     left: u32,
@@ -78,7 +77,7 @@ impl<'de> de::SeqAccess<'de> for &mut Elements<'_, 'de> {
     }
 
     fn size_hint(&self) -> Option<usize> {
-        // Each takes a byte at least, whatever the length says.
+        // Each element takes at least one byte, which bounds a corrupt length.
         Some((self.left as usize).min(self.reader.rest.len()))
     }
 }
@@ -99,7 +98,7 @@ impl<'de> de::MapAccess<'de> for &mut Elements<'_, 'de> {
     }
 }
 
-/// Methods that read one token, and what each makes of those that it knows.
+/// Defines methods that read one token and map each accepted kind to a visitor call.
 macro_rules! expects {
     ($($method:ident: $what:literal { $($token:pat => $visit:ident($value:expr)),+ $(,)? })+) => {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Read<V::Value> {
@@ -265,7 +264,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
     }
 }
 
-/// A variant: its name, and behind it what it holds, if anything.
+/// An enum variant: its name, followed by its payload if it has one.
 struct Variant<'r, 'de> {
     reader: &'r mut Reader<'de>,
     holds: bool,
@@ -290,7 +289,7 @@ impl<'de> de::VariantAccess<'de> for Variant<'_, 'de> {
     type Error = ReadError;
 
     fn unit_variant(self) -> Read<()> {
-        // A later version's may hold something.
+        // A later version may have added a payload.
         if self.holds { self.reader.skip() } else { Ok(()) }
     }
 

@@ -1,4 +1,4 @@
-//! What the codec leaves out, and what it must keep.
+//! Tests of which values the codec omits and which it keeps.
 
 use std::collections::BTreeMap;
 
@@ -49,12 +49,12 @@ fn round(outer: &Outer) -> usize {
 }
 
 #[test]
-fn what_says_nothing_takes_no_room() {
+fn default_values_are_omitted() {
     assert_eq!(round(&Outer::default()), 3);
 }
 
 #[test]
-fn what_looks_like_nothing_but_is_something_is_kept() {
+fn values_that_resemble_defaults_are_kept() {
     let some_zero = Outer { zero: Some(0), empty: Some(Inner::default()), ..Outer::default() };
     assert!(round(&some_zero) > 3);
     let elements = Outer {
@@ -84,7 +84,7 @@ fn variants_keep_all_of_their_fields() {
 }
 
 #[test]
-fn numbers_of_every_size_come_back() {
+fn numbers_of_every_size_round_trip() {
     for shift in 0..64 {
         let large = 1_u64 << shift;
         let small = -(large >> 1).cast_signed();
@@ -100,7 +100,7 @@ fn numbers_of_every_size_come_back() {
 }
 
 #[test]
-fn what_was_written_in_full_is_still_read() {
+fn encodings_with_explicit_defaults_are_read() {
     let outer = Outer { flag: true, list: vec![Inner::default()], ..Outer::default() };
     let full = rmp_serde::to_vec_named(&outer).expect("a plain struct encodes");
     assert_eq!(decode::<Outer>(&full).expect("an older encoding decodes"), outer);

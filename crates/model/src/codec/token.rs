@@ -1,4 +1,4 @@
-//! What a MessagePack value begins with, and why bytes are none.
+//! MessagePack tokens and decoding errors.
 
 use std::fmt;
 
@@ -19,7 +19,6 @@ pub(super) enum Token<'a> {
     Map(u32),
 }
 
-/// What is wrong with an encoding.
 #[derive(Debug, PartialEq, thiserror::Error)]
 pub(super) enum ReadError {
     #[error("it ends within a value")]
@@ -71,7 +70,7 @@ fn take_u32(from: &mut &[u8]) -> Result<u32, ReadError> {
 }
 
 impl<'a> Token<'a> {
-    /// Takes the next one from the front.
+    /// Reads the next token and advances `from`.
     pub(super) fn take(from: &mut &'a [u8]) -> Result<Token<'a>, ReadError> {
         let [first] = take(from)?;
         Ok(match Marker::from_u8(first) {
@@ -107,7 +106,7 @@ impl<'a> Token<'a> {
         })
     }
 
-    /// The error of whoever wanted something else.
+    /// The error for finding this token when `wanted` was expected.
     pub(super) fn instead_of(self, wanted: &'static str) -> ReadError {
         let found = match self {
             Token::Nil => "nothing",

@@ -1,19 +1,17 @@
-//! MessagePack as `rmp-serde` writes structs by name, but without the fields whose value is blank.
+//! The encoder: MessagePack with named fields, as `rmp-serde` writes it, but omitting blank fields.
 //!
-//! Two thirds of a job's bytes were names of fields that say nothing; log, tables, snapshots and start carry them
-//! all. `docs/adr/0007` has the figures. A field that is missing takes its default.
+//! The names of blank fields would make up two thirds of a job's bytes in the log, the tables and snapshots. A missing
+//! field decodes to its default.
 
 use rmp::encode;
 use serde::ser::{self, Serialize, Serializer};
 
 use super::blank::is_blank;
 
-/// Writes into a buffer, which only memory can refuse.
 pub(super) struct Writer<'a> {
     pub(super) to: &'a mut Vec<u8>,
 }
 
-/// What cannot be written.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WriteError {
     #[error("a sequence without a length")]
@@ -30,7 +28,7 @@ impl ser::Error for WriteError {
 
 type Written = Result<(), WriteError>;
 
-/// A struct under way: its header is patched once the fields that say something are counted.
+/// A struct being written. Its header is patched once the number of non-blank fields is known.
 pub(super) struct Fields<'a> {
     to: &'a mut Vec<u8>,
     header: usize,
@@ -41,7 +39,7 @@ fn length(len: Option<usize>) -> Result<u32, WriteError> {
     len.and_then(|len| u32::try_from(len).ok()).ok_or(WriteError::NoLength)
 }
 
-/// Nothing that is written into a vector fails.
+/// Converts the result of a write to a `Vec`, which cannot fail.
 fn sure<T, E: std::fmt::Debug>(written: Result<T, E>) -> Written {
     written.map(drop).map_err(|error| WriteError::Custom(format!("{error:?}")))
 }
@@ -52,7 +50,7 @@ impl<'a> Writer<'a> {
         sure(encode::write_str(self.to, name))
     }
 
-    /// MAP16, whatever the count: two bytes more than the shortest form, and nothing has to move afterwards.
+    /// Always uses MAP16. It costs two extra bytes, but patching the count never moves data.
     fn fields(self) -> Fields<'a> {
         let header = self.to.len();
         self.to.extend_from_slice(&[0xde, 0, 0]);

@@ -1,12 +1,12 @@
-//! One field of a cron text: its range, its names, and what an entry of it can say.
+//! The fields of a cron expression: their ranges, value names and entries.
 
-/// What a field may hold.
+/// The values that a field accepts.
 #[derive(Debug)]
 pub(super) struct Field {
     pub(super) name: &'static str,
     pub(super) first: i16,
     pub(super) last: i16,
-    /// Long names from `first` on; three letters of one are enough.
+    /// Value names, starting at `first`. Three-letter abbreviations are accepted.
     pub(super) names: &'static [&'static str],
 }
 
@@ -38,12 +38,12 @@ pub(super) const MONTH: Field = Field { name: "month", first: 1, last: 12, names
 pub(super) const WEEKDAY: Field = Field { name: "day-of-week", first: 0, last: 6, names: &WEEKDAYS };
 pub(super) const YEAR: Field = plain("year", 1970, 2099);
 
-/// What one entry of a field says.
+/// One comma-separated entry of a field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Entry {
-    /// Everything.
+    /// A wildcard.
     Every,
-    /// From, to, and every how many.
+    /// First, last and step.
     Range(i16, i16, i16),
     /// `L`: the last day of the month.
     Last,
@@ -51,9 +51,9 @@ pub(super) enum Entry {
     LastWeekday,
     /// `15W`: the working day nearest to a day of the month.
     NearestWeekday(i16),
-    /// `5L`: the last such day of the month.
+    /// `5L`: the last Friday of the month.
     LastOf(i16),
-    /// `5#3`: such a day for the third time in the month.
+    /// `5#3`: the third Friday of the month.
     Nth(i16, i16),
 }
 
@@ -68,12 +68,12 @@ impl Entry {
 }
 
 impl Field {
-    /// All that its entries name, where they are plain ones.
+    /// All values matched by plain entries.
     pub(super) fn values(&self, entries: &[Entry]) -> std::collections::BTreeSet<i16> {
         (self.first..=self.last).filter(|value| entries.iter().any(|entry| entry.names(*value))).collect()
     }
 
-    /// One value, as a number or by name, in small letters.
+    /// Parses a number or a lower-case name.
     pub(super) fn value(&self, text: &str) -> Option<i16> {
         if let Some(at) = self.names.iter().position(|name| text == *name || text == &name[..3]) {
             return Some(self.first + i16::try_from(at).ok()?);
@@ -92,7 +92,7 @@ impl Field {
         self.value(text).map(|value| value % 7)
     }
 
-    /// True where entries are values and ranges alone.
+    /// True if the field accepts only values and ranges.
     pub(super) fn is_plain(&self) -> bool {
         !self.is_weekday() && !self.is_day()
     }

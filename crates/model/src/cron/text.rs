@@ -1,11 +1,11 @@
-//! Cron texts, read.
+//! Parses cron expressions.
 
 use std::str::FromStr;
 
 use super::Cron;
 use super::field::{DAY, Entry, Field, HOUR, MINUTE, MONTH, SECOND, WEEKDAY, YEAR};
 
-/// Short forms and what they stand for. They are replaced wherever they stand, as in the original.
+/// Shorthands and their expansions. As in cronexpr, they are replaced anywhere in the text.
 const SHORT: [(&str, &str); 6] = [
     ("@yearly", "0 0 0 1 1 * *"),
     ("@annually", "0 0 0 1 1 * *"),
@@ -15,7 +15,7 @@ const SHORT: [(&str, &str); 6] = [
     ("@hourly", "0 0 * * * * *"),
 ];
 
-/// Why a text is no cron text, in the original's words.
+/// An invalid cron expression, with cronexpr's message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CronError {
     /// Fewer than five fields.
@@ -24,15 +24,14 @@ pub enum CronError {
     /// A field of nothing but commas.
     #[error("{0} field: missing directive")]
     MissingDirective(&'static str),
-    /// An entry that its field does not know.
+    /// An entry that is invalid for its field.
     #[error("syntax error in {field} field: '{entry}'")]
     Syntax {
-        /// Name of the field.
         field: &'static str,
         /// The entry as it was written.
         entry: String,
     },
-    /// A step that is longer than its field.
+    /// A step larger than its field's range.
     #[error("invalid interval {0}")]
     Interval(String),
 }
@@ -64,8 +63,8 @@ impl FromStr for Cron {
     }
 }
 
-/// Steps are checked in all entries before anything else is; after one that says everything, fields of plain values look
-/// at no other.
+/// Parses a field. Steps are validated in all entries first. In plain fields, entries after a wildcard are then
+/// ignored.
 fn entries(field: &Field, text: &str) -> Result<Vec<Entry>, CronError> {
     let given = text.split(',').filter(|entry| !entry.is_empty());
     let read: Vec<_> = given.map(|written| (written, entry(field, &written.to_ascii_lowercase()))).collect();
@@ -127,7 +126,7 @@ fn entry(field: &Field, text: &str) -> Option<Entry> {
     Some(Entry::Range(first, last, step.unwrap_or(1)))
 }
 
-/// Days of the week in order: Sunday begins the week or ends it, however it is written.
+/// Normalises a weekday range. Sunday may start or end the week, whether written as 0 or 7.
 fn week(first: i16, last: i16) -> (i16, i16) {
     match (first, last) {
         (7, last) if last < 7 => (0, last),
@@ -136,7 +135,7 @@ fn week(first: i16, last: i16) -> (i16, i16) {
     }
 }
 
-/// Steps are written as values are: one that no field has as a value, written so, is no step of any field.
+/// Parses a step, which must be spelled like a valid value of some field.
 fn read_step(text: &str) -> Option<i16> {
     let digits = !text.is_empty() && text.bytes().all(|digit| digit.is_ascii_digit());
     let known = |step: &i16| match text.len() {

@@ -1,4 +1,4 @@
-//! Time zones by name, from data that is part of the program: every server gives the same answer.
+//! Time zones, from a database built into the binary so that all servers agree.
 
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
@@ -8,18 +8,16 @@ use super::Cron;
 
 const SECOND_NS: i64 = 1_000_000_000;
 
-/// A time zone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Zone(TimeZone);
 
-/// A name that no zone has.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown time zone {0}")]
 pub struct UnknownZone(String);
 
 impl Zone {
-    /// The zone of that name, spelled as in the tz database. Nothing at all and `Local` are UTC: a schedule must not
-    /// depend on the machine that leads.
+    /// Looks up a tz database name. An empty name and `Local` mean UTC, because a schedule must not depend on the
+    /// leader's host.
     pub fn named(name: &str) -> Result<Zone, UnknownZone> {
         if ["", "UTC", "Local"].contains(&name) {
             return Ok(Zone(TimeZone::UTC));
@@ -32,7 +30,7 @@ impl Zone {
         TimeZone::tzif(spelled, data).map(Zone).map_err(|_| unknown())
     }
 
-    /// A time, ns since 1970, as clocks of the zone show it, in RFC 3339.
+    /// Formats ns since 1970 as RFC 3339 in this zone.
     pub(crate) fn text(&self, at_ns: i64) -> String {
         let Ok(at) = Timestamp::from_second(at_ns.div_euclid(SECOND_NS)) else {
             return String::new();
@@ -43,10 +41,9 @@ impl Zone {
 }
 
 impl Cron {
-    /// When it strikes next after a time, both ns since 1970; `None` when it never does again.
+    /// The next matching time after `after_ns`, in ns since 1970; `None` if there is none.
     ///
-    /// Between two changes of a zone's offset local times are in order and come once each, so that each such stretch is
-    /// searched by itself.
+    /// Local time is monotonic between two offset changes, so each such period is searched separately.
     pub fn next(&self, zone: &Zone, after_ns: i64) -> Option<i64> {
         let mut at = Timestamp::from_second(after_ns.div_euclid(SECOND_NS) + 1).ok()?;
         let mut from = zone.0.to_offset(at).to_datetime(at);
@@ -64,8 +61,8 @@ impl Cron {
         }
     }
 
-    /// Where to go on when clocks went from `before` to `after`. The original goes from hour to hour while it looks for one
-    /// of its own, and so misses an hour that a change has cut the beginning of.
+    /// Where to resume the search after clocks jumped from `before` to `after`. cronexpr advances by whole hours, so it
+    /// misses an hour whose start was skipped.
     fn after_change(&self, before: DateTime, after: DateTime) -> Option<DateTime> {
         let whole = after.minute() == 0 && after.second() == 0;
         if whole || self.hours.contains(&i16::from(before.hour())) {

@@ -1,4 +1,4 @@
-//! What the servers warn of, though a job is valid.
+//! Warnings about valid jobs.
 
 use super::identity::DEFAULT_IDENTITY;
 use super::validate::Faults;
@@ -8,8 +8,7 @@ use super::{Job, JobType, Task, TaskGroup, WorkloadIdentity};
 const VAULT_IDENTITY: &str = "vault_default";
 
 impl Job {
-    /// What its author should know, though nothing is wrong. `memory_oversubscription` is the scheduler
-    /// configuration's: where it is off, `memory_max` means nothing.
+    /// The job's warnings. `memory_max` has no effect unless the cluster enables `memory_oversubscription`.
     pub fn warnings(&self, memory_oversubscription: bool) -> Vec<String> {
         let mut warnings = Vec::new();
         for task in self.task_groups.iter().flat_map(|group| &group.tasks) {
@@ -86,13 +85,13 @@ impl TaskGroup {
         warnings
     }
 
-    /// What is registered should be deregistered a while before it stops.
+    /// Warns about shutdown delays: services should be deregistered some time before their tasks stop.
     fn delay_warnings(&self, warnings: &mut Vec<String>) {
         let name = &self.name;
         if self.shutdown_delay_ns.is_some() {
             return;
         }
-        // What the mesh brings along waits by itself.
+        // Connect sidecars and gateways handle their own delay.
         let hasty = |task: &&Task| task.shutdown_delay_ns == 0 && !task.kind.starts_with("connect-");
         if self.services.iter().any(|service| service.task_name.is_empty())
             && self.tasks.iter().all(|task| hasty(&task))
@@ -171,7 +170,7 @@ impl WorkloadIdentity {
     }
 }
 
-/// The text of warnings as registration answers carry it; empty without any.
+/// Formats warnings for a registration response. Empty if there are none.
 pub fn warnings_text(warnings: &[String]) -> String {
     if warnings.is_empty() {
         return String::new();

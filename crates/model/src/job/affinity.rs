@@ -1,9 +1,9 @@
-//! Preferences: where allocations would rather run, and how they spread.
+//! Placement preferences: affinities and spreads.
 
 use crate::wire::{List, wire};
 
 wire! {
-    /// A preference for, or with a negative weight against, nodes.
+    /// A preference for matching nodes, or against them if the weight is negative.
     Affinity {
         "LTarget" l_target: String,
         "Operand" operand: String,

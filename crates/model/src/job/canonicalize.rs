@@ -1,36 +1,30 @@
-//! Defaults: what a job means where it says nothing. The values are the documented ones.
+//! Nomad's documented defaults for jobs.
 //!
-//! The JSON layer knows which fields were left out and fills them from here; nothing here looks at a request.
+//! The `api` crate knows which fields a request omitted and fills them from here.
 
 use super::{
     EphemeralDisk, JobType, LogConfig, MigrateStrategy, ReschedulePolicy, Resources, RestartMode,
     RestartPolicy, UpdateStrategy,
 };
 
-/// One second, ns.
 pub const SECOND_NS: i64 = 1_000_000_000;
 const MINUTE_NS: i64 = 60 * SECOND_NS;
 const HOUR_NS: i64 = 60 * MINUTE_NS;
 
-/// Priority of a job that names none.
 pub const DEFAULT_PRIORITY: i64 = 50;
-/// Region of a job that names none.
 pub const DEFAULT_REGION: &str = "global";
-/// Node pool of a job or node that names none.
 pub const DEFAULT_NODE_POOL: &str = "default";
 /// The pool that every node is in.
 pub const ALL_NODE_POOL: &str = "all";
-/// Datacenters of a job that names none.
 pub const DEFAULT_DATACENTER_GLOB: &str = "*";
 /// Time between kill signal and SIGKILL, ns.
 pub const DEFAULT_KILL_TIMEOUT_NS: i64 = 5 * SECOND_NS;
-/// Consul or Vault cluster of a block that names none.
+/// The default Consul or Vault cluster.
 pub const DEFAULT_CLUSTER: &str = "default";
-/// Host network of a port that names none.
+/// The default host network of a port.
 pub const DEFAULT_PORT_NETWORK: &str = "default";
 
 impl RestartPolicy {
-    /// Restarts of a job of that type.
     pub fn default_for(kind: &JobType) -> Self {
         let (attempts, interval_ns) = match kind {
             JobType::Batch | JobType::Sysbatch => (3, 24 * HOUR_NS),
@@ -47,7 +41,7 @@ impl RestartPolicy {
 }
 
 impl ReschedulePolicy {
-    /// Replacements of a job of that type; system jobs have none.
+    /// `None` for system jobs, which are not rescheduled.
     pub fn default_for(kind: &JobType) -> Option<Self> {
         match kind {
             JobType::Service => Some(ReschedulePolicy {
@@ -72,7 +66,6 @@ impl ReschedulePolicy {
 }
 
 impl UpdateStrategy {
-    /// A group's update strategy.
     pub fn default_group() -> Self {
         UpdateStrategy {
             stagger_ns: 30 * SECOND_NS,
@@ -87,7 +80,7 @@ impl UpdateStrategy {
         }
     }
 
-    /// What stays of a group's strategy at job level.
+    /// The subset of an update strategy that is stored at job level.
     pub fn at_job_level(stagger_ns: i64, max_parallel: i64) -> Self {
         if max_parallel == 0 {
             return UpdateStrategy::default();
@@ -97,7 +90,6 @@ impl UpdateStrategy {
 }
 
 impl MigrateStrategy {
-    /// How a service leaves a draining node.
     pub fn default_service() -> Self {
         MigrateStrategy {
             max_parallel: 1,
@@ -109,21 +101,18 @@ impl MigrateStrategy {
 }
 
 impl EphemeralDisk {
-    /// Disk of a group that names none.
     pub fn default_group() -> Self {
         EphemeralDisk { sticky: false, size_mb: 300, migrate: false }
     }
 }
 
 impl Resources {
-    /// Resources of a task that names none.
     pub fn default_task() -> Self {
         Resources { cpu: 100, memory_mb: 300, ..Resources::default() }
     }
 }
 
 impl LogConfig {
-    /// Log files of a task that names none.
     pub fn default_task() -> Self {
         LogConfig { max_files: 10, max_file_size_mb: 10, disabled: false }
     }

@@ -5,14 +5,12 @@ use super::{RequestedDevice, VolumeMount, WorkloadIdentity};
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
-    /// A service's part in the mesh.
     Connect {
         "Gateway" gateway: Option<Gateway>,
         "Native" native: bool,
         "SidecarService" sidecar_service: Option<SidecarService>,
         "SidecarTask" sidecar_task: Option<SidecarTask>,
     }
-    /// The sidecar as a service.
     SidecarService {
         "DisableDefaultTCPCheck" disable_default_tcp_check: bool,
         "Meta" meta: Dict,
@@ -20,7 +18,7 @@ wire! {
         "Proxy" proxy: Option<Proxy>,
         "Tags" tags: List<String>,
     }
-    /// The sidecar as a task: what differs from the default one.
+    /// Overrides for the default sidecar task.
     SidecarTask {
         "Config" config: Free,
         "Driver" driver: String,
@@ -36,13 +34,11 @@ wire! {
         "User" user: String,
         "VolumeMounts" volume_mounts: List<VolumeMount>,
     }
-    /// Log files of the sidecar.
     SidecarLogs {
         "Disabled" disabled: bool,
         "MaxFileSizeMB" max_file_size_mb: Option<i64>,
         "MaxFiles" max_files: Option<i64>,
     }
-    /// Resources of the sidecar.
     SidecarResources {
         "CPU" cpu: Option<i64>,
         "Cores" cores: Option<i64>,
@@ -81,7 +77,6 @@ wire! {
     MeshGateway { "Mode" mode: String }
     /// Paths that the proxy lets through.
     Expose { "Paths" paths: List<ExposePath> }
-    /// One of them.
     ExposePath {
         "ListenerPort" listener_port: String,
         "LocalPathPort" local_path_port: i64,

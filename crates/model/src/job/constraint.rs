@@ -7,7 +7,6 @@ wire! {
     Constraint { "LTarget" l_target: String, "Operand" operand: String, "RTarget" r_target: String }
 }
 
-/// What a constraint's operand means.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operand {
     /// `=`, `==`, `is` or nothing.
@@ -43,7 +42,7 @@ pub enum Operand {
 }
 
 impl Operand {
-    /// Reads an operand; `None` is an operand that nobody knows.
+    /// `None` for an unknown operand.
     pub fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "" | "=" | "==" | "is" => Operand::Equal,
@@ -67,7 +66,7 @@ impl Operand {
 }
 
 impl std::fmt::Display for Constraint {
-    /// The text under which `ConstraintFiltered` counts it; a unary one ends with a space, as the original's does.
+    /// The key in `ConstraintFiltered`. As in Nomad, a unary constraint ends with a space.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} {} {}", self.l_target, self.operand, self.r_target)
     }

@@ -11,6 +11,6 @@ wire! {
         "Count" count: Option<u64>,
         "Name" name: String,
     }
-    /// Whether cores have to be near each other.
+    /// NUMA affinity of a task's cores.
     Numa { "Affinity" affinity: String, "Devices" devices: List<String> }
 }

@@ -1,9 +1,8 @@
-//! What becomes of allocations whose node is silent.
+//! The `disconnect` block: how allocations behave while their node is disconnected.
 
 use crate::wire::{Ns, wire};
 
 wire! {
-    /// The disconnect block.
     Disconnect {
         "LostAfter" lost_after: Option<Ns>,
         "Reconcile" reconcile: Option<String>,

@@ -1,4 +1,4 @@
-//! Fills what a job leaves out in its smaller blocks, where the documents name a default.
+//! Fills in Nomad's documented defaults for a job's nested blocks.
 
 use super::canonicalize::{DEFAULT_CLUSTER, DEFAULT_KILL_TIMEOUT_NS, SECOND_NS};
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
@@ -8,12 +8,11 @@ use super::{
 };
 use crate::wire::Ns;
 
-/// Weight of an affinity or spread that names none.
+/// The default weight of an affinity or spread.
 const DEFAULT_WEIGHT: i64 = 50;
-/// Zone of a cron text that names none.
 const DEFAULT_TIME_ZONE: &str = "UTC";
 
-/// What blocks take from their job: services are named after its name, scaling policies after its id.
+/// The job's names, used by its blocks: services derive theirs from its name, scaling policies from its id.
 #[derive(Clone, Copy)]
 struct Names<'a> {
     id: &'a str,
@@ -22,7 +21,7 @@ struct Names<'a> {
 }
 
 impl Job {
-    /// Fills every block below the job. What is filled already stays, so that doing it twice changes nothing.
+    /// Fills unset fields in all nested blocks. Idempotent.
     pub fn fill_blocks(&mut self) {
         weigh(&mut self.affinities, &mut self.spreads);
         if let Some(periodic) = &mut self.periodic {
@@ -62,7 +61,7 @@ impl TaskGroup {
             disconnect.replace.get_or_insert(true);
             fill(disconnect.reconcile.get_or_insert_default(), "best_score");
         }
-        // Older spellings that newer servers read and forget.
+        // Deprecated fields, which Nomad accepts and discards.
         self.max_client_disconnect = None;
         self.stop_after_client_disconnect = None;
         self.prevent_reschedule_on_lost = false;
@@ -136,7 +135,7 @@ impl Task {
 }
 
 impl Service {
-    /// `base` names a service without a name; `words` are what its texts may refer to.
+    /// `base` is the default service name, and `words` are the variables to interpolate.
     fn fill_blocks(&mut self, base: &str, namespace: &str, words: &[(&str, &str)]) {
         fill(&mut self.name, base);
         for (word, value) in words {
@@ -151,7 +150,7 @@ impl Service {
         }
         fill(&mut self.namespace, crate::id::DEFAULT_NAMESPACE);
         if let Some(weights) = &mut self.weights {
-            // What makes no sense stays as it is, for validation to name.
+            // Leave invalid weights for validation to report.
             for weight in [&mut weights.passing, &mut weights.warning] {
                 if *weight == 0 {
                     *weight = 1;
@@ -225,7 +224,7 @@ impl Artifact {
 
 impl Vault {
     fn fill_blocks(&mut self) {
-        // Policies belong to a way of signing in that newer servers have not.
+        // Policies belong to a Vault login method that Nomad has removed.
         self.policies.clear();
         self.env.get_or_insert(true);
         self.disable_file.get_or_insert(false);

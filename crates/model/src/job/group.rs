@@ -16,7 +16,6 @@ use crate::wire::{List, Map, Ns};
 pub struct TaskGroup {
     /// Name, unique in the job.
     pub name: String,
-    /// How many allocations are wanted.
     pub count: i64,
     /// Update strategy; `None` for batch jobs.
     pub update: Option<UpdateStrategy>,
@@ -28,33 +27,25 @@ pub struct TaskGroup {
     pub affinities: List<Affinity>,
     /// Spreads on top of the job's.
     pub spreads: List<Spread>,
-    /// When the client agent restarts a failed task in place.
+    /// Controls restarts of failed tasks on the same node.
     pub restart_policy: RestartPolicy,
-    /// When a failed allocation is placed anew.
+    /// Controls replacement of failed allocations.
     pub reschedule_policy: Option<ReschedulePolicy>,
-    /// Its tasks, in the order given.
     pub tasks: Vec<Task>,
-    /// Disk that the tasks share.
     pub ephemeral_disk: EphemeralDisk,
-    /// Free metadata.
     pub meta: BTreeMap<String, String>,
-    /// Network asks.
     pub networks: Vec<NetworkAsk>,
-    /// Services of the group.
     pub services: List<Service>,
-    /// How far its count may be scaled.
     pub scaling: Option<ScalingPolicy>,
-    /// Volumes by the name that its tasks use.
+    /// Keyed by the name that tasks use to mount them.
     pub volumes: Map<VolumeRequest>,
-    /// What it wants of Consul.
     pub consul: Option<Consul>,
-    /// What becomes of its allocations while their node is silent.
     pub disconnect: Option<Disconnect>,
-    /// Older spelling of `disconnect.lost_after`.
+    /// Deprecated form of `disconnect.lost_after`.
     pub max_client_disconnect: Option<Ns>,
-    /// Older spelling of `disconnect.stop_on_client_after`.
+    /// Deprecated form of `disconnect.stop_on_client_after`.
     pub stop_after_client_disconnect: Option<Ns>,
-    /// Older spelling of `disconnect.replace`, turned round.
+    /// Deprecated inverse of `disconnect.replace`.
     pub prevent_reschedule_on_lost: bool,
     /// How long an allocation may run.
     pub max_run_duration: Option<Ns>,
@@ -63,7 +54,7 @@ pub struct TaskGroup {
 }
 
 impl TaskGroup {
-    /// How long allocations of the group may wait for a silent node, ns.
+    /// How long the group's allocations may stay disconnected before they are lost.
     pub fn lost_after_ns(&self) -> Option<i64> {
         let block = self.disconnect.as_ref().and_then(|block| block.lost_after);
         block.or(self.max_client_disconnect).map(|patience| patience.0).filter(|&patience| patience > 0)
@@ -78,7 +69,7 @@ pub struct EphemeralDisk {
     pub sticky: bool,
     /// Size, MiB.
     pub size_mb: i64,
-    /// Carry the data to another node.
+    /// Copy the data to a replacement on another node.
     pub migrate: bool,
 }
 
@@ -86,7 +77,6 @@ pub struct EphemeralDisk {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct MigrateStrategy {
-    /// How many at a time.
     pub max_parallel: i64,
     /// `checks` or `task_states`.
     pub health_check: String,
@@ -102,14 +92,14 @@ pub enum RestartMode {
     /// The task fails.
     #[default]
     Fail,
-    /// It waits for the next interval.
+    /// The task waits for the next interval.
     Delay,
-    /// Whatever else was sent; validation refuses it.
+    /// An unknown mode, which validation rejects.
     Other(String),
 }
 
 impl RestartMode {
-    /// As clients spell it.
+    /// The name in the API.
     pub fn as_str(&self) -> &str {
         match self {
             RestartMode::Fail => "fail",
@@ -135,13 +125,12 @@ impl From<&str> for RestartMode {
 pub struct RestartPolicy {
     /// Restarts allowed in an interval.
     pub attempts: i64,
-    /// Length of the interval, ns.
     pub interval_ns: i64,
     /// Pause before a restart, ns.
     pub delay_ns: i64,
     /// What happens after the last attempt.
     pub mode: RestartMode,
-    /// Render templates anew at each restart.
+    /// Render templates again on each restart.
     pub render_templates: bool,
 }
 
@@ -151,20 +140,17 @@ pub struct RestartPolicy {
 pub struct ReschedulePolicy {
     /// Attempts allowed in an interval, unless unlimited.
     pub attempts: i64,
-    /// Length of the interval, ns.
     pub interval_ns: i64,
     /// First delay, ns.
     pub delay_ns: i64,
     /// `constant`, `exponential` or `fibonacci`.
     pub delay_function: String,
-    /// Upper limit of the delay, ns.
     pub max_delay_ns: i64,
-    /// No limit of attempts.
     pub unlimited: bool,
 }
 
 impl ReschedulePolicy {
-    /// True when what fails is placed anew at all.
+    /// True if failed allocations are rescheduled at all.
     pub fn enabled(&self) -> bool {
         self.unlimited || self.attempts > 0
     }
@@ -174,21 +160,18 @@ impl ReschedulePolicy {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct NetworkAsk {
-    /// `host` or empty; other modes are refused until built.
+    /// The network mode, such as `host` or `bridge`. Empty means `host`.
     pub mode: String,
-    /// Device, for old clients.
+    /// Kept for old clients.
     pub device: String,
-    /// Bandwidth, for old clients; means nothing.
+    /// Deprecated bandwidth request.
     pub mbits: i64,
-    /// Address range, for old clients.
+    /// Kept for old clients.
     pub cidr: String,
-    /// Address, for old clients.
+    /// Kept for old clients.
     pub ip: String,
-    /// Name resolution inside the network.
     pub dns: Option<Dns>,
-    /// Arguments of a CNI network.
     pub cni: Option<Cni>,
-    /// Host name inside the network.
     pub hostname: String,
     /// Ports with a fixed number.
     pub reserved_ports: Vec<PortAsk>,
@@ -196,18 +179,18 @@ pub struct NetworkAsk {
     pub dynamic_ports: Vec<PortAsk>,
 }
 
-/// One port of a network ask.
+/// A requested port.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct PortAsk {
     /// Label, unique in the group.
     pub label: String,
-    /// Wanted number; 0 for dynamic ports.
+    /// The static port number; 0 for a dynamic port.
     pub value: i64,
     /// Number inside the task's network; -1 for the same as the host's.
     pub to: i64,
     /// Host network that it is opened on; `default` unless given.
     pub host_network: String,
-    /// A static number may be taken already.
+    /// Allow a static port that is already in use.
     pub ignore_collision: bool,
 }

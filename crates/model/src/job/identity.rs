@@ -1,9 +1,8 @@
-//! Who a task is to others: its signed identities, and the secrets it gets by them.
+//! Workload identities, and the `vault`, `consul` and `secret` blocks that rely on them.
 
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
-    /// A signed identity.
     WorkloadIdentity {
         "Audience" audience: List<String>,
         "ChangeMode" change_mode: String,
@@ -16,7 +15,6 @@ wire! {
         "ServiceName" service_name: String,
         "TTL" ttl: Ns,
     }
-    /// What a task wants of Vault.
     Vault {
         "AllowTokenExpiration" allow_token_expiration: Option<bool>,
         "ChangeMode" change_mode: Option<String>,
@@ -28,7 +26,6 @@ wire! {
         "Policies" policies: List<String>,
         "Role" role: String,
     }
-    /// What a group or task wants of Consul.
     Consul { "Cluster" cluster: String, "Namespace" namespace: String, "Partition" partition: String }
     /// A secret that is fetched before a task starts.
     Secret {
@@ -42,7 +39,7 @@ wire! {
 
 /// Name of the identity that every task has.
 pub const DEFAULT_IDENTITY: &str = "default";
-/// Audience of that identity.
+/// Audience of the default identity.
 pub const DEFAULT_AUDIENCE: &str = "nomadproject.io";
 
 impl WorkloadIdentity {

@@ -1,15 +1,15 @@
-//! Constraints that follow from what a job uses, so that it is placed only where that works.
+//! Constraints implied by the features that a job uses, so that it is placed only on nodes that support them.
 
 use std::collections::BTreeSet;
 
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
 use super::{Constraint, Job, Service, TaskGroup};
 
-/// Plugins that a bridge network is made of.
+/// The CNI plugins that a bridge network needs.
 const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
 
 impl Job {
-    /// Adds the implied constraints of every group; those that are there already are not repeated.
+    /// Adds each group's implied constraints, unless they are already present.
     pub fn add_implied_constraints(&mut self) {
         for group in &mut self.task_groups {
             for constraint in implied_by(group) {
@@ -88,7 +88,7 @@ fn signals(group: &TaskGroup) -> BTreeSet<&str> {
     signals
 }
 
-/// Identities besides the one that every task has came later than the oldest agents.
+/// True if the task uses more than the default identity, which the oldest Nomad agents do not support.
 fn needs_identities(task: &super::Task) -> bool {
     let plain = |identity: &super::WorkloadIdentity| {
         identity.name == DEFAULT_IDENTITY && identity.audience.iter().eq([DEFAULT_AUDIENCE])

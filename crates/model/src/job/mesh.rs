@@ -1,4 +1,4 @@
-//! The task that a service in the Consul mesh brings along: its sidecar, or a gateway.
+//! Generates the sidecar and gateway tasks of Consul Connect services.
 
 mod gateway;
 
@@ -25,7 +25,7 @@ impl TaskGroup {
                 Some((service.name.clone(), connect.sidecar_task.clone(), port))
             })
             .collect();
-        // A sidecar has to share the one network of its group; validation says so where there is none.
+        // A sidecar needs exactly one group network. Validation reports other cases.
         let alone = self.networks.len() == 1;
         for (service, changes, port) in services.into_iter().filter(|_| alone) {
             let kind = format!("{PROXY}:{service}");
@@ -47,7 +47,7 @@ impl TaskGroup {
     }
 }
 
-/// What the stored block shows; the task was made before, from what was given.
+/// Fills defaults into the stored block. The task was already generated from the block as submitted.
 fn fill_blocks(task: &mut SidecarTask) {
     let default = LogConfig::default_task();
     let logs = task.log_config.get_or_insert_default();
@@ -87,7 +87,7 @@ fn sidecar(service: &str, changes: Option<SidecarTask>, group: &TaskGroup) -> Ta
     task
 }
 
-/// An Envoy of the mesh in the role that `prefix` names.
+/// An Envoy task for the role that `prefix` names.
 fn envoy(prefix: &str, service: &str, image: &str, group: &TaskGroup) -> Task {
     let constraint = |l_target: &str, operand: &str, r_target: &str| Constraint {
         l_target: l_target.into(),
@@ -128,7 +128,7 @@ fn default_config(image: &str) -> Free {
     Free([image, ("args".to_owned(), args.to_vec().into())].into())
 }
 
-/// A block that is given replaces the sidecar's as a whole, with the defaults of any other task; maps are joined.
+/// Applies `sidecar_task` overrides. A block replaces the generated one, with ordinary task defaults; maps are merged.
 fn apply(task: &mut Task, changes: SidecarTask) {
     let text = |given: String, own: &mut String| {
         if !given.is_empty() {

@@ -1,10 +1,8 @@
-//! Parts of a network ask that only the network's own plugins read.
+//! The `dns` and `cni` blocks of a network.
 
 use crate::wire::{Dict, List, wire};
 
 wire! {
-    /// Name resolution inside the network.
     Dns { "Options" options: List<String>, "Searches" searches: List<String>, "Servers" servers: List<String> }
-    /// Arguments of a CNI network.
     Cni { "Args" args: Dict }
 }

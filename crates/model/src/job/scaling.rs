@@ -1,4 +1,4 @@
-//! Scaling policies, for autoscalers outside, and what these did.
+//! Scaling policies for external autoscalers, and scaling events.
 
 use crate::wire::{Dict, Free, List, Map, wire};
 
@@ -19,7 +19,7 @@ wire! {
 }
 
 wire! {
-    /// Somebody scaled a group, or told why not.
+    /// A change of a group's count, or a message that explains why there was none.
     ScalingEvent {
         "Count" count: Option<i64>,
         "CreateIndex" create_index: u64,
@@ -34,5 +34,5 @@ wire! {
     ScalingEvents { "Groups" groups: Map<List<ScalingEvent>>, "ModifyIndex" modify_index: u64 }
 }
 
-/// Events kept of a group.
+/// Maximum number of events kept per group.
 pub const SCALING_EVENTS_MAX: usize = 20;

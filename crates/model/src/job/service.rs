@@ -4,7 +4,7 @@ use super::{Connect, WorkloadIdentity};
 use crate::wire::{Dict, List, Map, Ns, wire};
 
 wire! {
-    /// A service registration that a running allocation stands for.
+    /// A service that a running allocation registers.
     Service {
         "Address" address: String,
         "AddressMode" address_mode: String,
@@ -28,7 +28,6 @@ wire! {
         "TaskName" task_name: String,
         "Weights" weights: Option<ServiceWeights>,
     }
-    /// A check of a service.
     ServiceCheck {
         "AddressMode" address_mode: String,
         "Advertise" advertise: String,

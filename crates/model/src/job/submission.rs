@@ -1,12 +1,11 @@
-//! The text that a job was made from, kept beside each of its versions.
+//! The source text of a job, stored with each version.
 
 use crate::wire::{Dict, wire};
 
-/// Largest text that is kept, bytes: `job_max_source_size` of the original.
+/// Default for `job_max_source_size`, in bytes.
 pub const SOURCE_MAX: usize = 1_000_000;
 
 wire! {
-    /// What somebody submitted.
     JobSubmission {
         "Format" format: String,
         "JobID" job_id: String,
@@ -19,7 +18,7 @@ wire! {
     }
 }
 
-/// A size as people read it: decimal units, one digit after the point below ten.
+/// Formats a size with decimal units, with one decimal place below ten.
 pub fn human_size(bytes: usize) -> String {
     let (mut size, mut unit) = (bytes as f64, "B");
     for larger in ["kB", "MB", "GB"] {

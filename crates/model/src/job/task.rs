@@ -17,65 +17,48 @@ use crate::wire::{Free, List};
 pub struct Task {
     /// Name, unique in the group.
     pub name: String,
-    /// Name of the driver that runs it.
     pub driver: String,
     /// User that it runs as; empty for the agent's.
     pub user: String,
-    /// What the driver is told; checked by the driver.
+    /// The driver's configuration, which the driver validates.
     pub config: Free,
     /// Environment, before interpolation.
     pub env: BTreeMap<String, String>,
-    /// Services of the task.
     pub services: List<Service>,
     /// Constraints on top of the group's.
     pub constraints: List<Constraint>,
     /// Preferences on top of the group's.
     pub affinities: List<Affinity>,
-    /// What it needs.
     pub resources: Resources,
-    /// Its restart policy: the group's unless given.
+    /// Defaults to the group's policy.
     pub restart_policy: RestartPolicy,
-    /// When it runs relative to the main tasks.
     pub lifecycle: Option<TaskLifecycle>,
-    /// Free metadata.
     pub meta: BTreeMap<String, String>,
     /// Time between the kill signal and SIGKILL, ns.
     pub kill_timeout_ns: i64,
-    /// Signal that asks it to end; empty for SIGINT.
+    /// The signal that stops the task; empty for SIGINT.
     pub kill_signal: String,
-    /// Log files and their rotation.
     pub log_config: LogConfig,
     /// Pause between deregistration and stop, ns.
     pub shutdown_delay_ns: i64,
-    /// When it ends, the group's other tasks are stopped.
+    /// When a leader task ends, the group's other tasks are stopped.
     pub leader: bool,
-    /// What kind of task this is; empty for an ordinary one.
+    /// Marks generated tasks such as Connect sidecars; empty otherwise.
     pub kind: String,
-    /// Commands that people may run in it.
     pub actions: List<Action>,
-    /// Files fetched for it.
     pub artifacts: List<Artifact>,
-    /// Files rendered for it.
     pub templates: List<Template>,
-    /// What it wants of Consul.
     pub consul: Option<Consul>,
-    /// What it wants of Vault.
     pub vault: Option<Vault>,
-    /// Secrets fetched for it.
     pub secrets: List<Secret>,
-    /// Its default identity.
+    /// The default identity.
     pub identity: Option<WorkloadIdentity>,
-    /// Its further identities.
+    /// Additional identities.
     pub identities: List<WorkloadIdentity>,
-    /// Where a dispatched payload is written.
     pub dispatch_payload: Option<DispatchPayload>,
-    /// It is a CSI plugin.
     pub csi_plugin_config: Option<CsiPluginConfig>,
-    /// Where it sees the group's volumes.
     pub volume_mounts: List<VolumeMount>,
-    /// How far its resources may be scaled.
     pub scaling_policies: List<ScalingPolicy>,
-    /// When it may run.
     pub schedule: Option<Schedule>,
 }
 
@@ -85,33 +68,31 @@ pub struct Task {
 pub struct TaskLifecycle {
     /// `prestart`, `poststart` or `poststop`.
     pub hook: String,
-    /// Runs beside the main tasks instead of before or after them.
+    /// Keep running alongside the main tasks.
     pub sidecar: bool,
 }
 
-/// What a task needs of its node.
+/// The resources that a task requests.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct Resources {
     /// CPU, MHz.
     pub cpu: i64,
-    /// Whole cores that nobody else uses; they take the place of `cpu`.
+    /// Number of exclusive cores, as an alternative to `cpu`.
     pub cores: i64,
     /// Memory, MiB.
     pub memory_mb: i64,
-    /// Memory it may use while the node has it, MiB; 0 for the same as `memory_mb`.
+    /// The limit with memory oversubscription, MiB; 0 for the same as `memory_mb`.
     pub memory_max_mb: i64,
     /// Disk, MiB, for old clients.
     pub disk_mb: i64,
-    /// I/O operations, for old clients; means nothing.
+    /// Deprecated and ignored.
     pub iops: i64,
     /// Space for secrets, MiB.
     pub secrets_mb: i64,
-    /// Devices.
     pub devices: List<RequestedDevice>,
-    /// Whether cores have to be near each other.
     pub numa: Option<Numa>,
-    /// Networks of the task itself, as old jobs have them.
+    /// Deprecated task-level networks.
     pub networks: Vec<NetworkAsk>,
 }
 
@@ -121,8 +102,7 @@ pub struct Resources {
 pub struct LogConfig {
     /// Files kept for each of stdout and stderr.
     pub max_files: i64,
-    /// Size of one, MiB.
+    /// Size of each file, MiB.
     pub max_file_size_mb: i64,
-    /// No log files at all.
     pub disabled: bool,
 }

@@ -1,4 +1,4 @@
-//! Files that a task finds in its directory: rendered, or fetched.
+//! The `template` and `artifact` blocks: files rendered or downloaded into a task's directory.
 
 use crate::wire::{Dict, List, Ns, wire};
 

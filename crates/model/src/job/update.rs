@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Update strategy of a group; at job level only the first two fields mean something.
+/// A group's update strategy. Only the first two fields apply at job level.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct UpdateStrategy {
@@ -12,15 +12,15 @@ pub struct UpdateStrategy {
     pub max_parallel: i64,
     /// `checks`, `task_states` or `manual`.
     pub health_check: String,
-    /// How long an allocation has to be well before it counts as healthy, ns.
+    /// How long an allocation must pass its health check before it counts as healthy.
     pub min_healthy_time_ns: i64,
-    /// By when an allocation has to be healthy, ns after its start.
+    /// Time after its start by which an allocation must be healthy.
     pub healthy_deadline_ns: i64,
     /// How long a deployment may go without a newly healthy allocation, ns; 0 fails it at the first unhealthy one.
     pub progress_deadline_ns: i64,
     /// Return to the last stable version on failure.
     pub auto_revert: bool,
-    /// Promote canaries by themselves.
+    /// Promote canaries automatically once they are healthy.
     pub auto_promote: bool,
     /// How many canaries to place first.
     pub canary: i64,

@@ -1,4 +1,4 @@
-//! Is this job one that can be run? Every fault is named, in the original's words where clients match them.
+//! Job validation. Reports every error, using Nomad's messages where clients match on them.
 
 mod block;
 mod constraint;
@@ -18,16 +18,16 @@ use std::collections::BTreeSet;
 use super::{Job, JobType, Task, TaskGroup};
 use constraint::Place;
 
-/// Most allocations that one job may ask for, unless `job_max_count` says otherwise.
+/// Default for `job_max_count`, the maximum number of allocations per job.
 pub const JOB_MAX_COUNT: i64 = 50_000;
 
-/// What is wrong with a job whose groups have these counts.
+/// Returns an error if the group counts add up to more than `max`.
 pub fn count_fault(counts: impl Iterator<Item = i64>, max: i64) -> Option<String> {
     let total = counts.map(|count| count.max(0)).fold(0, i64::saturating_add);
     (total > max).then(|| format!("total count was greater than configured job_max_count: {total} > {max}"))
 }
 
-/// All that is wrong with a job, in the order in which it is printed.
+/// A list of validation errors, in output order.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Faults(Vec<String>);
 
@@ -36,25 +36,23 @@ impl Faults {
         self.0.push(fault.into());
     }
 
-    /// Collects faults found elsewhere.
     pub fn from_lines(lines: Vec<String>) -> Self {
         Faults(lines)
     }
 
-    /// Nothing is wrong.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// One line for each fault.
+    /// One entry per error.
     pub fn lines(&self) -> &[String] {
         &self.0
     }
 }
 
 impl std::fmt::Display for Faults {
-    /// `N error(s) occurred:` and a starred line for each, as the original prints a list of errors; lists within lists
-    /// are not indented there either.
+    /// Nomad's format: `N error(s) occurred:` and a bulleted line per error. As in Nomad, nested lists are not
+    /// indented.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let noun = if self.0.len() == 1 { "error" } else { "errors" };
         writeln!(f, "{} {noun} occurred:", self.0.len())?;
@@ -69,12 +67,12 @@ impl std::fmt::Display for Faults {
 pub const PRIORITY_MAX: i64 = 100;
 
 impl Job {
-    /// Finds what is wrong with a canonical job.
+    /// Validates a canonical job with the default limits.
     pub fn validate(&self) -> Result<(), Faults> {
         self.validate_up_to(PRIORITY_MAX, JOB_MAX_COUNT)
     }
 
-    /// The same with another highest priority and sum of counts.
+    /// Like [`Job::validate`], with the given limits on priority and total count.
     pub fn validate_up_to(&self, priority_max: i64, count_max: i64) -> Result<(), Faults> {
         let mut faults = Faults::default();
         self.validate_mesh(&mut faults);
@@ -108,7 +106,7 @@ impl Job {
         if faults.is_empty() { Ok(()) } else { Err(faults) }
     }
 
-    /// Jobs that run everywhere prefer nothing.
+    /// Validates affinities and spreads, which system jobs may not have.
     fn validate_preferences(&self, faults: &mut Faults) {
         if self.kind == JobType::System {
             if !self.affinities.is_empty() {
@@ -123,7 +121,7 @@ impl Job {
         preference::spreads(&self.spreads, faults);
     }
 
-    /// What only jobs that launch others, and their children, may have.
+    /// Validates the fields of periodic and parameterized jobs and their children.
     fn validate_launching(&self, faults: &mut Faults) {
         let batch = matches!(self.kind, JobType::Batch | JobType::Sysbatch);
         if self.periodic.is_some() && !batch {
@@ -299,7 +297,7 @@ impl TaskGroup {
     }
 
     fn validate_tasks(&self, faults: &mut Faults) {
-        // A group that lives by what starts after its main tasks runs on Nomad, too.
+        // Nomad also accepts a group that has a poststart task instead of a main task.
         let lasting = |task: &Task| task.lifecycle.as_ref().is_none_or(|own| own.hook == "poststart");
         if !self.tasks.is_empty() && !self.tasks.iter().any(lasting) {
             faults.add(format!("Task group {} must have at least one main task", self.name));

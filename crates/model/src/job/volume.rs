@@ -1,9 +1,8 @@
-//! Volumes that a group asks for, and where its tasks see them.
+//! Volume requests and volume mounts.
 
 use crate::wire::{List, Ns, wire};
 
 wire! {
-    /// A volume of a group.
     VolumeRequest {
         "AccessMode" access_mode: String,
         "AttachmentMode" attachment_mode: String,
@@ -17,7 +16,6 @@ wire! {
     }
     /// How a CSI volume is mounted.
     MountOptions { "FSType" fs_type: String, "MountFlags" mount_flags: List<String> }
-    /// Where a task sees a volume.
     VolumeMount {
         "Destination" destination: String,
         "PropagationMode" propagation_mode: String,

@@ -1,12 +1,11 @@
-//! What a job asks of Consul. Servers have a catalogue of services of their own, so that most jobs run without Consul; the
-//! mesh and partitions exist only there.
+//! Finds the blocks that require Consul. Drover has its own service catalog, so only the mesh and partitions do.
 
 use super::identity::Consul;
 use super::implied::services;
 use super::{Job, Service, TaskGroup};
 
 impl Job {
-    /// The blocks that only a Consul cluster can provide, each with its place.
+    /// Describes each block that requires Consul, with its location.
     pub fn needs_consul(&self) -> Vec<String> {
         self.task_groups.iter().flat_map(TaskGroup::needs_consul).collect()
     }
@@ -35,7 +34,7 @@ impl TaskGroup {
 }
 
 impl Service {
-    /// The service's part in the mesh, as job files spell it.
+    /// The name of the service's Connect block in a job file.
     fn mesh_block(&self) -> Option<&'static str> {
         let connect = self.connect.as_ref()?;
         Some(match () {

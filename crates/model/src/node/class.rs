@@ -1,4 +1,4 @@
-//! The computed class: nodes of one class fit the same jobs as far as constraints go.
+//! The computed node class. Nodes of one class satisfy the same constraints.
 
 use sha2::{Digest, Sha256};
 
@@ -7,8 +7,8 @@ use super::Node;
 /// Prefix of attributes and metadata that belong to one node alone.
 pub const UNIQUE_PREFIX: &str = "unique.";
 
-/// Computes the class of a node from everything that constraints can look at, except what is unique to it.
-/// The form, `v1:<number>`, is the original's; the number is our own.
+/// Hashes everything that constraints can select, except unique attributes. The format `v1:<number>` is Nomad's, but
+/// the numbers differ.
 pub fn computed_class(node: &Node) -> String {
     let mut hash = Sha256::new();
     let mut part = |tag: &str, text: &str| {
@@ -46,7 +46,7 @@ pub fn computed_class(node: &Node) -> String {
     if node.max_allocs > 0 {
         part("max_allocs", "1");
     }
-    // The devices of a model, not the single ones: those come and go with what is placed.
+    // Hash device models, not instances, whose availability depends on placements.
     for device in &node.resources.devices {
         part("device", &device.vendor);
         part(&device.kind, &device.name);
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unique_attributes_do_not_make_a_class() {
+    fn unique_attributes_do_not_affect_the_class() {
         let mut node = Node { datacenter: "dc1".into(), ..Node::default() };
         let before = computed_class(&node);
         node.attributes.insert("unique.hostname".into(), "a".into());

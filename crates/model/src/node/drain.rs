@@ -1,4 +1,4 @@
-//! Emptying a node.
+//! Node drains.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,7 @@ use crate::eval::named;
 use crate::job::{Job, JobType};
 
 named!(
-    /// Where a drain stands.
     DrainStatus {
-        /// Under way.
         #[default]
         Draining = "draining",
         /// Nothing is left to move.
@@ -20,22 +18,21 @@ named!(
     }
 );
 
-/// How a node is to be emptied: `DrainStrategy` of the API.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct DrainStrategy {
-    /// How long allocations may take to move, ns; negative for not at all, 0 for as long as they need.
+    /// How long allocations may take to migrate. Negative stops them at once, and 0 means no deadline.
     pub deadline_ns: i64,
     /// Leave allocations of system jobs where they are.
     pub ignore_system_jobs: bool,
-    /// When what is left is stopped, ns since 1970; 0 for never.
+    /// When the remaining allocations are stopped, ns since 1970; 0 for never.
     pub force_deadline_ns: i64,
     /// When the drain began, ns since 1970.
     pub started_at_ns: i64,
 }
 
 impl DrainStrategy {
-    /// True when what is left has to go now, ns since 1970.
+    /// True if the remaining allocations must be stopped now.
     pub fn forced(&self, now_ns: i64) -> bool {
         self.deadline_ns < 0 || (self.force_deadline_ns > 0 && self.force_deadline_ns <= now_ns)
     }
@@ -46,18 +43,13 @@ impl DrainStrategy {
     }
 }
 
-/// What is remembered of a node's last drain.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct LastDrain {
-    /// When it began, ns since 1970.
     pub started_at_ns: i64,
-    /// When it last changed, ns since 1970.
     pub updated_at_ns: i64,
-    /// Where it stands.
     pub status: DrainStatus,
-    /// Accessor of the token that asked for it.
+    /// Accessor id of the token that requested the drain.
     pub accessor_id: String,
-    /// What its operator noted.
     pub meta: BTreeMap<String, String>,
 }

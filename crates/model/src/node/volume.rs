@@ -1,4 +1,4 @@
-//! Host volumes that operators make at run time, and the rules by which allocations get host volumes.
+//! Dynamic host volumes, and the rules for granting host volumes to allocations.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ const WRITER: &str = "single-node-writer";
 const SINGLE_WRITER: &str = "single-node-single-writer";
 const MULTI_WRITER: &str = "single-node-multi-writer";
 const FILE_SYSTEM: &str = "file-system";
-/// Size of one definition, bytes: every registration of a node carries all of its volumes.
+/// Maximum size of a definition. It is small because every node registration carries all the node's volumes.
 const BYTES_MAX: usize = 4 << 10;
 
 wire! {
@@ -39,17 +39,14 @@ wire! {
         "RequestedCapacityMinBytes" capacity_min_bytes: i64,
         "State" state: String,
     }
-    /// A way in which a volume may be used.
     VolumeCapability { "AccessMode" access_mode: String, "AttachmentMode" attachment_mode: String }
 }
 
-/// Allocations of one name return to the sticky volume that the first of them had.
+/// Binds an allocation name to a sticky volume, so that replacements return to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct VolumeClaim {
-    /// Namespace of the job.
     pub namespace: String,
-    /// Id of the job.
     pub job_id: String,
     /// A job that is purged and registered again has no claims.
     pub job_create_index: u64,
@@ -60,7 +57,7 @@ pub struct VolumeClaim {
 }
 
 impl DynamicVolume {
-    /// Gives one without capabilities Nomad's default.
+    /// Sets Nomad's default capability if there is none.
     pub fn fill(&mut self) {
         if self.capabilities.is_empty() {
             self.capabilities
@@ -68,7 +65,7 @@ impl DynamicVolume {
         }
     }
 
-    /// What is wrong with its definition.
+    /// The definition's validation errors.
     pub fn faults(&self) -> Vec<String> {
         let mut faults = Vec::new();
         if !self.id.is_empty() && uuid::Uuid::try_parse(&self.id).is_err() {
@@ -94,7 +91,7 @@ impl DynamicVolume {
         faults
     }
 
-    /// The access modes under which a request may have it; a mode that the request leaves out is any.
+    /// The access modes that satisfy a request. A mode that the request omits matches any.
     fn modes<'a>(&'a self, request: &'a VolumeRequest) -> impl Iterator<Item = &'a str> {
         let fits = |asked: &str, offered: &str| asked.is_empty() || asked == offered;
         let offered = self.capabilities.iter().filter(move |offered| {
@@ -133,14 +130,14 @@ impl Allocation {
         self.group().into_iter().flat_map(|group| group.host_volumes(self.index().unwrap_or(0)))
     }
 
-    /// True when it asks for the host volume of that name.
+    /// True if the allocation requests this host volume.
     pub fn mounts(&self, volume: &str) -> bool {
         self.host_volumes().any(|(name, _)| name == volume)
     }
 }
 
 impl Node {
-    /// True when a job of that namespace may have the volume of that name as it asks for it.
+    /// True if the node can grant the named volume to this request from a job in `namespace`.
     pub fn offers_volume(&self, namespace: &str, name: &str, request: &VolumeRequest) -> bool {
         let allowed =
             |volume: &DynamicVolume| volume.namespace == namespace && volume.modes(request).next().is_some();
@@ -148,7 +145,7 @@ impl Node {
             && self.dynamic_volumes.get(name).is_none_or(allowed)
     }
 
-    /// A volume in `wanted` that `held` writes to as well, where one of the two has to be its only writer.
+    /// Finds a volume that both `wanted` and `held` write to, where either requires a single writer.
     pub fn contested_volume<'a>(
         &self,
         wanted: &[(String, &VolumeRequest)],

@@ -1,4 +1,4 @@
-//! Which cores of a node a group's tasks have to themselves.
+//! Assigns reserved CPU cores to tasks.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use super::used::Used;
 use crate::job::TaskGroup;
 use crate::node::Node;
 
-/// Chooses cores for each task that asks for some: the lowest free ones, so that neighbours stay together.
+/// Gives each task the lowest free cores, which keeps its cores adjacent.
 pub fn assign(node: &Node, used: &Used, group: &TaskGroup) -> Result<BTreeMap<String, Vec<u16>>, Dimension> {
     let mut free = node.reservable_cores().filter(|core| used.cores.binary_search(core).is_err());
     let mut chosen = BTreeMap::new();

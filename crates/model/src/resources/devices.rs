@@ -1,9 +1,9 @@
-//! Devices by the names that jobs give them, and which instances of them are free.
+//! Matches device requests by name and finds free instances.
 
 use super::used::{Instance, Used};
 use crate::node::NodeDevice;
 
-/// True when a job that asks for `type`, `vendor/type` or `vendor/type/model` may have this device.
+/// True if the device matches `type`, `vendor/type` or `vendor/type/model`.
 pub fn named(device: &NodeDevice, wanted: &str) -> bool {
     // A model's own name may hold slashes.
     let parts: Vec<&str> = wanted.splitn(3, '/').collect();
@@ -15,7 +15,7 @@ pub fn named(device: &NodeDevice, wanted: &str) -> bool {
     }
 }
 
-/// Working instances of a device that nobody holds, in the order that the node names them.
+/// The healthy, unused instances of a device, in the node's order.
 pub fn free<'a>(device: &'a NodeDevice, used: &'a Used) -> impl Iterator<Item = Instance> + 'a {
     let working = device.instances.iter().filter(|instance| instance.healthy);
     let instance = |id: &String| Instance {

@@ -1,4 +1,4 @@
-//! Do these allocations fit that node? The one arithmetic that scheduler, plan check and apply share.
+//! Checks whether allocations fit a node. The scheduler, the plan check and `apply` all use this code.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -7,7 +7,7 @@ use super::used::{Instance, Used, cores, instances};
 use super::{AllocatedResources, Span};
 use crate::node::Node;
 
-/// What is used of, or free on, a node.
+/// An amount of CPU, memory and disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Room {
     /// CPU, MHz.
@@ -19,7 +19,7 @@ pub struct Room {
 }
 
 impl Room {
-    /// What a node has for tasks.
+    /// A node's resources minus its reserved ones.
     pub fn of_node(node: &Node) -> Self {
         Room {
             cpu: node.resources.cpu_shares - node.reserved.cpu_shares,
@@ -28,8 +28,7 @@ impl Room {
         }
     }
 
-    /// What an allocation takes: the most that its tasks need at one time, and all of the cores that they reserve, since
-    /// nobody else gets those meanwhile.
+    /// An allocation's peak demand. Reserved cores always count, because they stay exclusive for its whole life.
     pub fn of_alloc(resources: &AllocatedResources) -> Self {
         let [mut before, mut main, mut after] = [Room::default(); 3];
         let mut fixed = Room { disk_mb: resources.disk_mb, ..Room::default() };
@@ -51,7 +50,7 @@ impl Room {
         fixed.plus(before.max(main).max(after))
     }
 
-    /// The larger one, dimension by dimension.
+    /// The maximum in each dimension.
     fn max(self, other: Room) -> Room {
         Room {
             cpu: self.cpu.max(other.cpu),
@@ -60,7 +59,6 @@ impl Room {
         }
     }
 
-    /// Both together.
     pub fn plus(self, other: Room) -> Room {
         Room {
             cpu: self.cpu.saturating_add(other.cpu),
@@ -69,7 +67,6 @@ impl Room {
         }
     }
 
-    /// This without the other.
     pub fn minus(self, other: Room) -> Room {
         Room {
             cpu: self.cpu.saturating_sub(other.cpu),
@@ -78,7 +75,7 @@ impl Room {
         }
     }
 
-    /// The first dimension in which `wanted` exceeds this, in the order that the original names them.
+    /// The first dimension in which `wanted` exceeds this amount, in Nomad's order.
     pub fn lacking(self, wanted: Room) -> Option<Dimension> {
         if wanted.cpu > self.cpu {
             Some(Dimension::Cpu)
@@ -92,22 +89,19 @@ impl Room {
     }
 }
 
-/// What ran out, as `DimensionExhausted` counts it.
+/// An exhausted resource, as counted in `DimensionExhausted`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Dimension {
-    /// CPU.
     Cpu,
-    /// Memory.
     Memory,
-    /// Disk.
     Disk,
-    /// A port: the text says which.
+    /// Holds the detail, such as the colliding port.
     Network(String),
-    /// Cores that a task has to itself.
+    /// Reservable cores.
     Cores,
-    /// Instances of a device: the text says which.
+    /// Holds the detail of which device ran out.
     Devices(String),
-    /// The number of allocations that the node takes.
+    /// The node's limit on allocations.
     Allocs,
 }
 
@@ -125,7 +119,7 @@ impl fmt::Display for Dimension {
     }
 }
 
-/// Checks that all of these fit the node together; the first thing that ran out is the error.
+/// Checks that the allocations fit the node together. The error is the first exhausted resource.
 pub fn all_fit<'a>(
     node: &Node,
     allocs: impl Iterator<Item = &'a AllocatedResources>,
@@ -156,8 +150,8 @@ pub fn all_fit<'a>(
     Room::of_node(node).lacking(used).map_or(Ok(()), Err)
 }
 
-/// Checks that one allocation more fits beside what is used of the node, and counts it in: [`all_fit`] for those who
-/// keep count. A port that somebody shares is taken for one who does not.
+/// The incremental form of [`all_fit`]: checks that one more allocation fits and adds it to `used`. A shared port still
+/// blocks an exclusive request.
 pub fn admit(node: &Node, used: &mut Used, resources: &AllocatedResources) -> Result<(), Dimension> {
     if used.fills(node) {
         return Err(Dimension::Allocs);
@@ -204,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_that_never_meet_do_not_add_up() {
+    fn tasks_that_never_run_together_are_not_summed() {
         let task =
             |span, cpu_shares, memory_mb| TaskResources { span, cpu_shares, memory_mb, ..Default::default() };
         let tasks = [

@@ -1,4 +1,4 @@
-//! Which ports of a node a group gets.
+//! Assigns ports on a node.
 
 use std::sync::Arc;
 
@@ -8,15 +8,14 @@ use super::{AllocatedPort, AllocatedResources};
 use crate::job::{NetworkAsk, PortAsk, TaskGroup};
 use crate::node::{Node, NodeNetwork};
 
-/// Name of the host network that a port without one is opened on.
 pub const DEFAULT_HOST_NETWORK: &str = "default";
-/// Dynamic ports of a node that says nothing of them.
+/// The default dynamic port range.
 const DYNAMIC_PORTS: (u16, u16) = (20_000, 32_000);
 
 /// Ports that allocations hold on a node, by address.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct PortsInUse {
-    /// In the order of addresses; ports in ascending order, one that is held twice is there twice.
+    /// Sorted by address, then by port. A port held twice appears twice.
     by_ip: Vec<(Arc<str>, Vec<u16>)>,
 }
 
@@ -53,13 +52,13 @@ impl PortsInUse {
         self.by_ip.binary_search_by(|(other, _)| (**other).cmp(ip))
     }
 
-    /// True when allocations leave it free; what the node reserves is another question.
+    /// True if no allocation holds the port. The node's reserved ports are checked separately.
     pub fn free(&self, ip: &str, port: u16) -> bool {
         self.find(ip).map_or(true, |at| self.by_ip[at].1.binary_search(&port).is_err())
     }
 
-    /// Chooses ports for what a group and its tasks ask, or says what stands in the way. `seed` decides where the
-    /// search for dynamic ports starts, so that two plans made at once rarely choose the same ones.
+    /// Assigns the ports of a group and its tasks. `seed` sets where the search for dynamic ports starts, so that
+    /// concurrent plans rarely collide.
     pub fn assign(&self, node: &Node, group: &TaskGroup, seed: u64) -> Result<Vec<AllocatedPort>, Dimension> {
         bandwidth(node, group)?;
         let mut search = Search { used: self, node, chosen: Vec::new() };
@@ -76,7 +75,7 @@ impl PortsInUse {
     }
 }
 
-/// Old jobs ask for bandwidth in their tasks' networks; only a device that is too slow altogether stands in the way.
+/// Checks deprecated task-level bandwidth requests against the device's total speed, ignoring other allocations.
 fn bandwidth(node: &Node, group: &TaskGroup) -> Result<(), Dimension> {
     let asked: i64 =
         group.tasks.iter().flat_map(|task| &task.resources.networks).map(|network| network.mbits).sum();
@@ -136,7 +135,7 @@ impl Search<'_> {
     }
 }
 
-/// True when the node, or one of its named networks, keeps a port for itself.
+/// True if the node or one of its host networks reserves the port.
 fn reserved(node: &Node, network: &NodeNetwork, port: u16) -> bool {
     let named = network.aliases.iter().filter_map(|alias| node.host_networks.get(alias));
     node.reserved.ports.contains(&port)
@@ -235,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn reserved_ports_are_nobodys() {
+    fn reserved_ports_are_never_assigned() {
         let mut node = node();
         node.reserved.ports = [8500].into();
         let lan = crate::node::HostNetwork { reserved_ports: "22,9100-9102".into(), ..Default::default() };

@@ -1,19 +1,17 @@
-//! What the allocations on a node take of it together: kept up to date instead of counted again.
+//! The total resources used on a node, maintained incrementally.
 
 use super::fit::Room;
 use super::ports::PortsInUse;
 use super::{AllocatedDevice, AllocatedResources};
 
-/// What is taken of one node. Adding and removing are exact inverses, also while too much is placed.
+/// The usage of one node. `add` and `remove` are exact inverses, even when the node is overcommitted.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Used {
     /// CPU, memory and disk.
     pub room: Room,
-    /// How many allocations.
     pub allocs: u32,
-    /// Ports by address.
     pub ports: PortsInUse,
-    /// Cores, in ascending order; one that is taken twice is there twice.
+    /// Sorted. A core held twice appears twice.
     pub cores: Vec<u16>,
     /// Instances of devices, in ascending order.
     pub devices: Vec<Instance>,
@@ -22,18 +20,13 @@ pub struct Used {
 /// An instance of a device.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Instance {
-    /// Who made it.
     pub vendor: String,
-    /// What it is.
     pub kind: String,
-    /// Its model.
     pub name: String,
-    /// Which one.
     pub id: String,
 }
 
 impl Used {
-    /// Counts an allocation in.
     pub fn add(&mut self, resources: &AllocatedResources) {
         self.room = self.room.plus(Room::of_alloc(resources));
         self.ports.take(resources);
@@ -46,7 +39,7 @@ impl Used {
         }
     }
 
-    /// Counts an allocation out that was counted in.
+    /// Removes an allocation that was added before.
     pub fn remove(&mut self, resources: &AllocatedResources) {
         self.room = self.room.minus(Room::of_alloc(resources));
         self.ports.give_back(resources);
@@ -59,7 +52,7 @@ impl Used {
         }
     }
 
-    /// True when the node takes no further allocation, however small.
+    /// True if the node has reached its limit on allocations.
     pub fn fills(&self, node: &crate::Node) -> bool {
         node.max_allocs > 0 && self.allocs >= node.max_allocs
     }
@@ -70,13 +63,13 @@ impl Used {
     }
 }
 
-/// Puts one into a list in ascending order.
+/// Inserts into a sorted list.
 pub(super) fn put<T: Ord>(list: &mut Vec<T>, one: T) {
     let at = list.partition_point(|other| *other <= one);
     list.insert(at, one);
 }
 
-/// Takes one out of a list in ascending order.
+/// Removes one occurrence from a sorted list.
 pub(super) fn take<T: Ord>(list: &mut Vec<T>, one: &T) {
     if let Ok(at) = list.binary_search(one) {
         list.remove(at);
@@ -106,7 +99,7 @@ mod tests {
     use crate::resources::{AllocatedPort, TaskResources};
 
     #[test]
-    fn what_goes_in_comes_out() {
+    fn remove_undoes_add() {
         let device = AllocatedDevice { name: "x".into(), device_ids: vec!["1".into()], ..Default::default() };
         let task = TaskResources { cpu_shares: 5, memory_mb: 6, cores: vec![3, 1], ..Default::default() };
         let port = AllocatedPort { value: 80, host_ip: "::1".into(), ..AllocatedPort::default() };

@@ -1,4 +1,4 @@
-//! What client agents report of their allocations.
+//! Applies client agents' allocation updates and desired transitions.
 
 use model::alloc::{DeploymentHealth, DesiredTransition, StatusChange};
 use model::id::{AllocId, DeploymentId, NodeId};
@@ -33,7 +33,7 @@ impl Tx<'_> {
                 self.count_health(&alloc, healthy);
                 decisions.push(alloc.deployment_id);
             }
-            // The servers stopped it after the backup that they now hold, and want it to run again.
+            // The allocation was stopped after the restored backup was taken, so the restored state wants it running.
             let undone = old.modify_index < self.state.restored_index
                 && !old.terminal()
                 && alloc.client_status == ClientStatus::Complete;
@@ -41,7 +41,7 @@ impl Tx<'_> {
                 back.push(alloc.clone());
             }
             let newly_failed = alloc.client_status == ClientStatus::Failed && !old.client_status.terminal();
-            // Without a policy for it nothing is placed anew, as on system jobs.
+            // Without a reschedule policy, as in system jobs, there is no replacement to evaluate.
             let again = alloc.group().is_some_and(|group| group.reschedule_policy.is_some());
             if newly_failed && again && alloc.desired_status == DesiredStatus::Run {
                 failed.push(alloc.clone());
@@ -55,7 +55,7 @@ impl Tx<'_> {
         Outcome::Done
     }
 
-    /// Notes what was asked of allocations. What has ended keeps the note too: it says why.
+    /// Records desired transitions. Terminal allocations get them too, as a record of why they ended.
     pub(super) fn transition_allocs(
         &mut self,
         transitions: &[(AllocId, DesiredTransition)],
@@ -76,7 +76,7 @@ impl Tx<'_> {
         Outcome::Done
     }
 
-    /// A roll-out whose allocation turned out well goes on; one whose allocation did not is looked at.
+    /// Creates an evaluation for each active deployment in which an allocation's health was decided.
     fn evaluate_deployments(&mut self, mut ids: Vec<DeploymentId>, seed: Seed, number: &mut u64) {
         ids.sort_unstable();
         ids.dedup();
@@ -89,7 +89,7 @@ impl Tx<'_> {
         }
     }
 
-    /// One evaluation for each job that something happened to, made in the same command, so that none is forgotten.
+    /// Creates one evaluation per affected job, in the same command so that none can be lost.
     fn evaluate_jobs_of(&mut self, allocs: &[Allocation], why: Trigger, seed: Seed, number: &mut u64) {
         let mut jobs: Vec<_> = allocs.iter().map(Allocation::job_key).collect();
         jobs.sort();
@@ -116,8 +116,8 @@ impl Tx<'_> {
     }
 }
 
-/// The allocation as its client agent describes it. What was declared lost stays lost, unless it turns out to
-/// have ended: the agent knows better how, and the servers have replaced it either way.
+/// Applies an agent's update to an allocation. A lost allocation stays lost, and a terminal one never becomes
+/// non-terminal.
 fn reported(old: &Allocation, update: &AllocUpdate, index: u64) -> Allocation {
     let mut alloc = old.clone();
     let resurrection = old.client_status.terminal() && !update.client_status.terminal();
@@ -137,7 +137,7 @@ fn reported(old: &Allocation, update: &AllocUpdate, index: u64) -> Allocation {
         && update.deployment_id == old.deployment_id
     {
         let timestamp_ns = update.health_timestamp_ns;
-        // What fails while its roll-out goes on may be replaced: the deployment decides when it has seen enough.
+        // An unhealthy allocation may be replaced during the rollout; the deployment decides when to fail.
         if !healthy {
             alloc.desired_transition.reschedule = Some(true);
         }

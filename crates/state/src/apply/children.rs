@@ -1,4 +1,4 @@
-//! Jobs that others launched.
+//! Child jobs: periodic launches, dispatch idempotency and the parent's summary.
 
 use model::id::{EvalId, JobKey};
 use model::{EvalStatus, Evaluation, Job, JobStatus, PeriodicConfig, Trigger};
@@ -10,12 +10,12 @@ use crate::row::RowKey;
 use crate::table::jobs::PeriodicLaunch;
 
 impl Tx<'_> {
-    /// Keeps the count of a parent's children.
+    /// Updates the child counts in the parent's summary.
     pub(super) fn count_child(&mut self, parent: &JobKey, from: Option<JobStatus>, to: Option<JobStatus>) {
         self.change_summary(parent, |summary| summary.children.shift(from, to));
     }
 
-    /// Refuses a dispatch whose token an earlier one had, naming the child that came of it.
+    /// Refuses a dispatch whose idempotency token was already used, naming the existing child.
     pub(super) fn refuse_repeated_dispatch(&self, job: &Job) -> Option<Refusal> {
         if !job.dispatched || job.dispatch_idempotency_token.is_empty() {
             return None;
@@ -29,7 +29,7 @@ impl Tx<'_> {
         same.map(|(child, _)| Refusal::Dispatched { job: child.id.clone(), create_index: child.create_index })
     }
 
-    /// Sets or stops the clock of a job whose specification has just changed. What was due before does not matter then.
+    /// Restarts or stops a job's periodic schedule after its specification changed. Launches due earlier are dropped.
     pub(super) fn set_clock(&mut self, key: &JobKey) {
         match self.state.job(key) {
             Some(job) if job.is_clocked() => {
@@ -52,7 +52,7 @@ impl Tx<'_> {
         self.events.push(Event::Launched(key.clone()));
     }
 
-    /// A launch that somebody asks for happens even where children must not overlap.
+    /// Launches a child. A forced launch (`tenure` is `None`) ignores `prohibit_overlap`.
     pub(super) fn launch_periodic(
         &mut self,
         tenure: Option<u64>,
@@ -65,7 +65,7 @@ impl Tx<'_> {
         }
         let parent = self.state.job(key).cloned().ok_or(Refusal::UnknownJob)?;
         let last = self.state.periodic_launch(key).ok_or(Refusal::UnknownJob)?;
-        // A launch in the future was made by a wrong clock, and must not hold back the ones before it.
+        // A last launch in the future came from a wrong clock and must not block earlier ones.
         let rewinds = tenure.is_some() && last > self.now_ns && launch_ns < last;
         if tenure.is_some() && launch_ns <= last && !rewinds {
             return Ok(Outcome::Done);

@@ -1,4 +1,4 @@
-//! Removes what nobody needs any more. The leader names candidates; each is looked at again here.
+//! Garbage collection. The leader proposes candidates, and each is checked again here.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Progress and end of deployments. Times are absolute and come from the command (decision 17).
+//! Deployment progress and completion. Deadlines are absolute times, based on the command's timestamp.
 
 use model::{
     Allocation, ClientStatus, Deployment, DeploymentStatus, DeploymentStatusUpdate, DesiredStatus,
@@ -37,7 +37,7 @@ impl Tx<'_> {
         Outcome::Done
     }
 
-    /// Ends a deployment that came to nothing; its job goes back where a group that is not done asks for that.
+    /// Fails a deployment, and reverts the job if an unfinished group has `auto_revert`.
     fn give_up(&mut self, deployment: &Deployment, reason: &str) {
         let open = |group: &&GroupDeployment| group.healthy_allocs < group.desired_total;
         let revert = deployment.task_groups.values().filter(open).any(|group| group.auto_revert);
@@ -48,8 +48,8 @@ impl Tx<'_> {
         }
     }
 
-    /// What failed while its deployment went on was left to the deployment; now that it is over, its policy counts. And
-    /// a node that came meanwhile may still run the version before.
+    /// Creates an evaluation if an ended deployment leaves work: failed allocations, whose reschedule policy now
+    /// applies, or allocations of an older version on a node that joined meanwhile.
     fn look_after_rest(&mut self, deployment: &Deployment) {
         let waits = |alloc: &Allocation| {
             let failed = alloc.client_status == ClientStatus::Failed && alloc.next_allocation.is_nil();
@@ -64,7 +64,7 @@ impl Tx<'_> {
     }
 
     fn evaluate_ended(&mut self, deployment: &Deployment) {
-        // The deployment ends once, so its id and this index make an id that nothing else has.
+        // A deployment ends only once, so its id and this index give a unique evaluation id.
         let id = Seed(deployment.id.0).eval_id(self.index);
         self.evaluate_deployment(deployment, id);
     }
@@ -72,7 +72,7 @@ impl Tx<'_> {
     fn mark_stable(&mut self, deployment: &Deployment) {
         let key = deployment.job_key();
         let current = self.state.job(&key);
-        // A newer version has come meanwhile: then only the version row learns of it.
+        // If a newer version has been registered, only the old version's row is updated.
         if let Some(job) = current.filter(|job| job.version == deployment.job_version) {
             let job = Job { stable: true, modify_index: self.index, ..(**job).clone() };
             self.put_job(job);
@@ -127,7 +127,7 @@ impl Tx<'_> {
         });
     }
 
-    /// Moves an allocation whose health was decided before to the other side.
+    /// Moves an allocation between the healthy and unhealthy counts.
     pub(super) fn recount_health(&mut self, alloc: &Allocation, healthy: bool) {
         self.change_group(alloc, |group| {
             let step = if healthy { 1 } else { -1 };

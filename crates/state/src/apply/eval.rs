@@ -1,4 +1,4 @@
-//! What became of evaluations.
+//! Applies evaluation updates from the leader.
 
 use model::id::JobKey;
 use model::{EvalStatus, Evaluation};
@@ -6,8 +6,8 @@ use model::{EvalStatus, Evaluation};
 use super::Tx;
 use crate::outcome::Outcome;
 
-/// Terminal evaluations kept for each job; the oldest go first, so that a job that is registered over and over
-/// cannot fill the memory between two collections.
+/// Maximum number of terminal evaluations per job; the oldest are dropped. This keeps a frequently registered job from
+/// filling memory between garbage collections.
 const TERMINAL_EVALS_MAX: usize = 64;
 
 impl Tx<'_> {
@@ -22,16 +22,16 @@ impl Tx<'_> {
     }
 
     pub(super) fn update_eval(&mut self, mut eval: Evaluation) {
-        // What has ended stays ended: a late answer of a worker must not wake it.
+        // A worker's late update must not revive a terminal evaluation.
         let old = self.state.eval(eval.id).cloned();
         if old.as_ref().is_some_and(|old| old.terminal()) {
             return;
         }
-        // Nor may one who has read it before another wrote it: what he found out is no longer so.
+        // Ignore an update that is based on an outdated version.
         if old.as_ref().is_some_and(|old| eval.modify_index != 0 && eval.modify_index < old.modify_index) {
             return;
         }
-        // One that was made once and is not there any more was deleted: it does not come back.
+        // Do not recreate a deleted evaluation.
         if old.is_none() && eval.create_index != 0 {
             return;
         }
@@ -45,9 +45,9 @@ impl Tx<'_> {
         } else if eval.status == EvalStatus::Complete {
             self.take_queued(&key, &eval);
             if eval.blocked_eval.is_nil() {
-                // Everything found a place: nothing has to wait for room any more.
+                // Everything was placed, so blocked evaluations are obsolete.
                 let reason = format!("evaluation \"{}\" successful", eval.id);
-                // One that looked on behalf of a node says nothing about what waits for others.
+                // An evaluation for one node does not affect those blocked on other nodes.
                 let looked = |old: &Evaluation| !eval.waits_for_node() || same_wait(old, &eval);
                 self.cancel_blocked(&key, &reason, |old| old.previous_eval != eval.id && looked(old));
             }
@@ -57,8 +57,8 @@ impl Tx<'_> {
         }
     }
 
-    /// One blocked evaluation per job is enough, for system jobs one per job and node: the newest has seen the most, and
-    /// after a full placement none is.
+    /// Cancels the job's blocked evaluations that match `wanted`. Only the newest is needed per job (per job and node
+    /// for system jobs), and none after a full placement.
     fn cancel_blocked(&mut self, key: &JobKey, reason: &str, wanted: impl Fn(&Evaluation) -> bool) {
         let blocked = self.state.evals_of_job(key).filter(|eval| eval.status == EvalStatus::Blocked);
         let needless: Vec<_> = blocked.filter(|eval| wanted(eval)).cloned().collect();
@@ -92,7 +92,7 @@ impl Tx<'_> {
     }
 }
 
-/// True when both wait for the same room.
+/// True if both wait for the same node, or neither waits for a specific node.
 fn same_wait(one: &Evaluation, other: &Evaluation) -> bool {
     match (one.waits_for_node(), other.waits_for_node()) {
         (true, true) => one.node_id == other.node_id,

@@ -50,7 +50,7 @@ impl Tx<'_> {
         self.registered(job, eval, existing.as_deref(), preserve_counts, submission)
     }
 
-    /// A registration that nothing speaks against.
+    /// Applies a registration that has passed all checks.
     pub(super) fn registered(
         &mut self,
         job: Job,
@@ -81,7 +81,7 @@ impl Tx<'_> {
         Outcome::Job { job_modify_index, eval_id, eval_create_index: self.index }
     }
 
-    /// Answers the job's `job_modify_index` afterwards.
+    /// Writes the job and returns its resulting `job_modify_index`.
     pub(super) fn write_registration(
         &mut self,
         job: Job,
@@ -114,7 +114,7 @@ impl Tx<'_> {
         job.create_index = existing.create_index;
         job.status = existing.status;
         if job.same_specification(existing) {
-            // An unchanged specification makes no new version; it is only looked at again.
+            // An unchanged specification is re-evaluated without creating a version.
             return existing.job_modify_index;
         }
         job.version = existing.version + 1;
@@ -122,7 +122,7 @@ impl Tx<'_> {
         self.index
     }
 
-    /// Gives every group of a job a line in its summary.
+    /// Adds a summary entry for every group of the job.
     fn sync_summary_groups(&mut self, key: &JobKey) {
         let Some(job) = self.state.job(key).cloned() else {
             return;
@@ -135,7 +135,8 @@ impl Tx<'_> {
         });
     }
 
-    /// Forgets versions beyond the tracked ones, except the newest stable one and those that still run.
+    /// Removes versions beyond the tracked number, except tagged ones, the newest stable one and those with
+    /// allocations.
     pub(super) fn forget_old_versions(&mut self, key: &JobKey) {
         let Some(current) = self.state.job(key) else {
             return;
@@ -154,7 +155,7 @@ impl Tx<'_> {
         }
     }
 
-    /// Forgets one version unless an allocation still runs it.
+    /// Removes a version unless an allocation still refers to it.
     pub(super) fn forget_version(&mut self, key: &JobKey, incarnation: u64, version: u64) {
         let mut allocs = self.state.allocs_of_job(key);
         if allocs.any(|alloc| alloc.job_create_index == incarnation && alloc.job_version == version) {
@@ -169,7 +170,7 @@ impl Tx<'_> {
         }
     }
 
-    /// Keeps the text that the current version was made from; one that came without keeps the last one's.
+    /// Stores the source of the current version. Without one, the previous version's source is reused.
     pub(super) fn keep_submission(&mut self, key: &JobKey, given: Option<&JobSubmission>) {
         let Some(job) = self.state.job(key) else { return };
         let name = (key.clone(), job.create_index, job.version);
@@ -216,7 +217,7 @@ impl Tx<'_> {
         Outcome::Job { job_modify_index, eval_id, eval_create_index: self.index }
     }
 
-    /// Removes a job; versions that allocations still run go with the last of those.
+    /// Removes a job. A version that has allocations is removed with the last of them.
     pub(super) fn purge_job(&mut self, key: &JobKey, incarnation: u64) {
         self.cancel_waiting_evals(key);
         if let Some(job) = self.state.job(key)
@@ -284,7 +285,7 @@ fn launcher_changed(existing: &Job, job: &Job) -> Option<Refusal> {
     Some(Refusal::LauncherChanged { from, to })
 }
 
-/// Gives scaling policies their ids: those that were there keep theirs.
+/// Assigns ids to new scaling policies. Existing ones keep theirs.
 fn name_policies(job: &mut Job, existing: Option<&Job>, seed: Seed, index: u64) {
     let known: Vec<ScalingPolicy> =
         existing.map(|job| job.scaling_policies().cloned().collect()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Tags, stability and counts of jobs.
+//! Applies a `JobOperation`: version tags, stability and scaling.
 
 use model::Evaluation;
 use model::id::{EvalId, JobKey};
@@ -52,7 +52,7 @@ impl Tx<'_> {
             tagged_time_ns: self.now_ns,
         };
         let mut job = Job { version_tag: Some(tag), ..(**job).clone() };
-        // A version that was replaced does nothing any more: the original shows it as it was before it began.
+        // Nomad shows a superseded version as pending.
         if self.state.job(key).is_some_and(|current| current.version != version) {
             job.status = JobStatus::Pending;
         }
@@ -75,7 +75,7 @@ impl Tx<'_> {
         versions.find(named).map(|job| (**job).clone())
     }
 
-    /// Only marks the version: unlike the original's, it never becomes the current one by that.
+    /// Only sets the flag. Unlike in Nomad, this never makes the version the current one.
     fn set_stability(&mut self, key: &JobKey, version: u64, stable: bool) -> Result<Outcome, Refusal> {
         let unknown = || Refusal::UnknownVersion {
             job: key.id().to_owned(),
@@ -88,7 +88,7 @@ impl Tx<'_> {
         Ok(self.job_outcome(key, EvalId::NIL))
     }
 
-    /// Writes one version of a job again, and the job where that is its current one.
+    /// Rewrites a job version, and the current job if that is the same version.
     pub(super) fn put_version(&mut self, job: Job) {
         let job = Job { modify_index: self.index, ..job };
         let key = job.key();
@@ -160,7 +160,6 @@ impl Tx<'_> {
         Ok(self.job_outcome(key, eval_id))
     }
 
-    /// What a change of a job comes to.
     fn job_outcome(&self, key: &JobKey, eval_id: EvalId) -> Outcome {
         let job_modify_index = self.state.job(key).map_or(0, |job| job.job_modify_index);
         let eval_create_index = if eval_id.is_nil() { 0 } else { self.index };

@@ -1,4 +1,4 @@
-//! Nodes come, fall silent, come back and change.
+//! Node registration, status and eligibility.
 
 use std::collections::BTreeSet;
 
@@ -55,8 +55,7 @@ impl Tx<'_> {
         }
         let id = fresh.id;
         self.put_node(fresh);
-        // A node that was down may have been given up by allocations that it still runs, and jobs that run
-        // everywhere want to run on a new one.
+        // A node that was down may still run allocations that were marked lost, and a new node needs system jobs.
         self.evaluate_node(id, seed);
         Outcome::Done
     }
@@ -89,7 +88,7 @@ impl Tx<'_> {
         Outcome::Done
     }
 
-    /// A silent node is down, unless something on it may wait for it.
+    /// The status after a missed heartbeat: disconnected if an allocation on the node tolerates that, otherwise down.
     fn how_silent(&self, node: &Node) -> NodeStatus {
         let waits = |alloc: &Allocation| {
             let alive = matches!(alloc.client_status, ClientStatus::Running | ClientStatus::Unknown);
@@ -122,7 +121,7 @@ impl Tx<'_> {
             NodeEvent { message, subsystem: "Cluster".into(), ..NodeEvent::default() },
         );
         self.put_node(node);
-        // A node that takes nothing new changes nothing for what it has.
+        // Making a node ineligible does not affect its allocations.
         let eval_ids = match eligibility {
             Eligibility::Eligible => self.evaluate_node(id, seed),
             Eligibility::Ineligible => Vec::new(),
@@ -136,8 +135,8 @@ impl Tx<'_> {
         node.events.drain(..excess);
     }
 
-    /// One evaluation for each job with something on the node that is not over: made from the state at apply, so
-    /// that no allocation placed a moment before is missed.
+    /// Creates an evaluation for each job with a live allocation on the node and, if it is ready, for each system job.
+    /// Doing this in `apply` ensures that no recent placement is missed.
     pub(super) fn evaluate_node(&mut self, id: NodeId, seed: Seed) -> Vec<EvalId> {
         let open = |status: ClientStatus| !status.terminal();
         let allocs = self.state.allocs_of_node(id).filter(|alloc| open(alloc.client_status));
@@ -173,7 +172,7 @@ impl Tx<'_> {
     }
 }
 
-/// A node that registers again without news changes no row.
+/// True if a repeated registration differs only in timestamps, so that no write is needed.
 fn unchanged(old: &Node, fresh: &Node) -> bool {
     let plain = |node: &Node| Node {
         status_updated_at: 0,

@@ -1,4 +1,4 @@
-//! What operators and other clients change beside jobs.
+//! Dispatches an `Operation` to its implementation.
 
 mod deployment;
 mod drain;
@@ -62,5 +62,4 @@ impl Tx<'_> {
     }
 }
 
-/// Nothing to tell but that it is done.
 const DONE: Answer = Answer::Done;

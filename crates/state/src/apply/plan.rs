@@ -1,7 +1,7 @@
-//! Plans are decided here, node by node, on the newest state (decision 14).
+//! Applies a plan, rechecking each node against the newest state.
 //!
-//! The scheduler worked on an older snapshot and `plan_check` only guessed; what does not fit any more is left
-//! out, and the outcome names the nodes, so that the worker looks again.
+//! The scheduler used an older snapshot, and `plan_check` is only a pre-check. Placements that no longer fit are
+//! dropped, and the outcome names their nodes so that the worker retries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,8 +16,7 @@ use super::Tx;
 use crate::outcome::Outcome;
 use crate::table::Table;
 
-/// Failures remembered with an allocation: more than any interval of a policy asks for, and no week of failing
-/// tasks makes a row grow.
+/// Maximum reschedule history per allocation. It is more than a policy interval needs, and bounds the row size.
 const RESCHEDULE_EVENTS_MAX: usize = 64;
 
 impl Tx<'_> {
@@ -44,7 +43,7 @@ impl Tx<'_> {
         for stop in &plan.stops {
             self.stop_alloc(stop);
         }
-        // Marks name evaluations that come with the plan: without these they would point at nothing.
+        // Marks refer to evaluations in this command, so apply them only if those are written too.
         for mark in plan.marks.iter().filter(|_| result.trimmed.is_empty() && !evals.is_empty()) {
             self.mark_alloc(mark);
         }
@@ -65,7 +64,7 @@ impl Tx<'_> {
                 }
             }
         }
-        // The original counts every plan as a change of allocations; clients wait on that index.
+        // Nomad advances the allocations index for every plan, and clients block on it.
         self.touch_table(Table::Allocs);
         if result.trimmed.is_empty() {
             for eval in evals {
@@ -75,7 +74,7 @@ impl Tx<'_> {
         Outcome::Plan(result)
     }
 
-    /// Nodes that everything planned for them still fits on; the others are named in the result.
+    /// Returns the nodes on which all placements still fit, and adds the others to `result.trimmed`.
     fn fitting_nodes(&self, plan: &Plan, result: &mut PlanResult) -> BTreeSet<NodeId> {
         let preempted = plan.placements.iter().flat_map(|placement| &placement.preempted);
         let stopped: BTreeSet<AllocId> =
@@ -138,7 +137,7 @@ impl Tx<'_> {
         self.put_alloc(alloc, true);
     }
 
-    /// A status that the servers give an allocation themselves, with the time where clients are told it.
+    /// Sets a client status on the servers' authority, recording changes to or from `unknown`.
     fn note_status(&self, alloc: &mut Allocation, status: ClientStatus) {
         if alloc.client_status == status {
             return;
@@ -162,7 +161,7 @@ impl Tx<'_> {
         }
         alloc.follow_up_eval = mark.follow_up_eval;
         alloc.modify_time_ns = self.now_ns;
-        // An agent that lost sight of the servers learns by this that it has to say again how its allocation is.
+        // Notifying the node makes a reconnecting agent report the allocation's real status.
         self.put_alloc(alloc, mark.client_status.is_some());
     }
 
@@ -178,7 +177,7 @@ impl Tx<'_> {
         alloc.modify_time_ns = self.now_ns;
         let other = alloc.deployment_id != update.deployment_id;
         if other {
-            // Another roll-out has to see for itself that it is well.
+            // A new deployment determines health from scratch.
             alloc.deployment_id = update.deployment_id;
             alloc.deployment_status = None;
         }
@@ -242,8 +241,8 @@ impl Tx<'_> {
         self.put_alloc(alloc, true);
     }
 
-    /// What the allocation's ancestors went through, and what it has gone through itself. A replacement that is no
-    /// reschedule, such as a move off a draining node, hands the history on.
+    /// The reschedule history of a new allocation. A replacement that is not a reschedule, such as a migration,
+    /// inherits it unchanged.
     fn reschedule_events(&self, placement: &Placement) -> Vec<RescheduleEvent> {
         let Some(previous) = self.state.alloc(placement.previous) else {
             return Vec::new();

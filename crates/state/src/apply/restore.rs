@@ -1,4 +1,4 @@
-//! A saved snapshot takes the place of everything.
+//! Replaces the state with a saved snapshot.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use crate::row::RowKey;
 use crate::state::State;
 use crate::table::Table;
 
-/// How far the clients' index leaps beyond the highest that is known here. The cluster that the snapshot is of may have
-/// gone on after it was saved, and nobody here knows how far: no index that it gave out may come back.
+/// How far the index jumps past the highest known one. The source cluster may have advanced after the snapshot was
+/// saved, and none of its indexes may be reused.
 const LEAP: u64 = 1_000_000_000;
 
 impl Tx<'_> {
@@ -40,7 +40,7 @@ impl Tx<'_> {
         }
     }
 
-    /// Part 0 is there from the beginning: it says which restore is under way.
+    /// True if `id` is the restore in progress. `Begin` writes part 0 to record it.
     fn restoring(&self, id: Seed) -> bool {
         self.state.restore.get(&0).is_some_and(|part| part.id == Some(id))
     }
@@ -78,7 +78,7 @@ impl Tx<'_> {
         restored.restored_index = index;
         restored.table_index = [index; Table::ALL.len()];
         restored.epoch = Some(id);
-        // Commands of this tenure were made of what is no more.
+        // Fence off pending commands, which are based on the replaced state.
         restored.tenure = self.state.tenure.max(restored.tenure).saturating_add(1);
         restored.restore.clear();
         Arc::make_mut(&mut restored.former_clusters).extend(self.state.former_clusters.iter().cloned());
@@ -92,8 +92,8 @@ impl Tx<'_> {
         Ok(())
     }
 
-    /// The servers hold the secrets of the keys that they had; those of the snapshot's keys perhaps not. So none is
-    /// forgotten, and the active one stays the active one.
+    /// Keeps the cluster's existing keys and its active key, because the servers may lack the secrets of the snapshot's
+    /// keys.
     fn keep_root_keys(&mut self, own: Vec<Arc<RootKey>>) {
         if own.iter().any(|key| key.active) {
             let saved: Vec<Arc<RootKey>> = self.state.root_keys().cloned().collect();
@@ -111,7 +111,7 @@ impl Tx<'_> {
     }
 }
 
-/// The state that the parts make; the error says why they make none.
+/// Verifies the uploaded parts and builds a state from them.
 fn restored_state(now: &State, parts: u64, digest: &[u8]) -> Result<State, String> {
     let all_there = now.restore.keys().copied().eq(0..parts);
     if !all_there {

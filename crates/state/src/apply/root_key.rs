@@ -10,7 +10,7 @@ use crate::outcome::Outcome;
 use crate::row::RowKey;
 use crate::table::Table;
 
-/// Keys that stay published; the oldest inactive ones go first.
+/// Maximum number of published keys. The oldest inactive ones are removed first.
 const KEYS_MAX: usize = 16;
 
 impl Tx<'_> {
@@ -33,7 +33,7 @@ impl Tx<'_> {
         let excess = (keys.len() + 1).saturating_sub(KEYS_MAX);
         let variables = self.state.variables_with_prefix(None, "");
         let used: BTreeSet<String> = variables.iter().map(|variable| variable.key_id.clone()).collect();
-        // What is encrypted with a key keeps it.
+        // Keep a key that variables are still encrypted with.
         for old in keys.iter().take(excess).filter(|old| !used.contains(&old.id)) {
             self.state.root_keys.by_id.remove(&old.id);
             self.dirty.push(RowKey::root_key(&old.id));

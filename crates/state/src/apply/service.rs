@@ -1,4 +1,4 @@
-//! Registrations of services: what client agents say their allocations stand for.
+//! Applies the service registrations that client agents report.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,12 +12,11 @@ use crate::outcome::Refusal;
 use crate::row::RowKey;
 use crate::table::{Table, services};
 
-/// Registrations of one allocation; an agent that names more is not heard out.
+/// Maximum number of registrations per allocation. Further ones are ignored.
 const SERVICES_MAX: usize = 1000;
 
 impl Tx<'_> {
-    /// Makes an allocation's registrations those that its agent names. What it may not say is the servers' affair:
-    /// whose they are and where.
+    /// Replaces an allocation's registrations. Owner and location come from the allocation, not from the agent.
     pub(super) fn set_services(&mut self, alloc: &Allocation, wanted: &[ServiceRegistration]) {
         let datacenter =
             self.state.node(alloc.node_id).map(|node| node.datacenter.clone()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! A new leader takes over.
+//! Begins a leader's tenure.
 
 use super::Tx;
 use crate::event::Event;
@@ -10,7 +10,7 @@ impl Tx<'_> {
             return Outcome::Refused(Refusal::StaleTenure);
         }
         self.state.tenure = tenure;
-        // Whoever was restoring a snapshot leads no more.
+        // A restore in progress belongs to the previous tenure.
         self.forget_restore();
         self.ensure_built_ins();
         self.events.push(Event::Tenure(tenure));

@@ -1,4 +1,4 @@
-//! What a plan means for dynamic host volumes.
+//! Checks and claims dynamic host volumes for a plan.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use model::{Allocation, JobType, Node};
 use super::Tx;
 
 impl Tx<'_> {
-    /// True when another plan has meanwhile taken a volume that only one may write to.
+    /// True if another plan has taken a single-writer volume in the meantime.
     pub(super) fn volume_is_taken(
         &self,
         node: &Node,
@@ -32,7 +32,7 @@ impl Tx<'_> {
         .is_some()
     }
 
-    /// Notes the sticky volumes of a new allocation on its node. Those of system jobs stay on their nodes anyway.
+    /// Records a new allocation's sticky volume claims on its node. System jobs need none, because they never move.
     pub(super) fn claim_volumes(&mut self, alloc: &Allocation, sticky: impl Iterator<Item = String>) {
         for volume in sticky.filter(|_| !matches!(alloc.job.kind, JobType::System | JobType::Sysbatch)) {
             let claim = VolumeClaim {

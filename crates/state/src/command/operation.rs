@@ -1,4 +1,7 @@
-//! What operators and other clients change beside jobs. Variants and fields are frozen once shipped.
+//! Commands that change anything other than a job. Most new commands belong here, with their implementation under
+//! `apply/operation/`. Changes to one job go into `job_operation.rs`; [`crate::command`] has the full rule.
+//!
+//! Variants and fields are frozen once released.
 
 use std::collections::BTreeMap;
 
@@ -8,175 +11,94 @@ use serde::{Deserialize, Serialize};
 
 use super::Seed;
 
-/// One change.
+/// If `cas` is set, the object's `modify_index` must equal it. Each `seed` provides the ids of the evaluations that the
+/// operation creates.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Operation {
-    /// Makes a namespace, or replaces all of one.
-    PutNamespace {
-        /// As it is to be.
-        namespace: Box<Namespace>,
-    },
-    /// Removes a namespace that nothing is in.
-    DeleteNamespace {
-        /// Which.
-        name: String,
-    },
-    /// Makes a node pool, or replaces all of one.
-    PutNodePool {
-        /// As it is to be.
-        pool: Box<NodePool>,
-    },
-    /// Removes a node pool that nothing is in.
-    DeleteNodePool {
-        /// Which.
-        name: String,
-    },
-    /// Replaces the scheduler's configuration.
-    SetSchedulerConfiguration {
-        /// As it is to be.
-        config: Box<SchedulerConfiguration>,
-        /// Only if its `modify_index` is this.
-        cas: Option<u64>,
-    },
-    /// Replaces the autopilot's configuration.
-    SetAutopilotConfiguration {
-        /// As it is to be.
-        config: Box<AutopilotConfiguration>,
-        /// Only if its `modify_index` is this.
-        cas: Option<u64>,
-    },
-    /// Begins, changes or ends the drain of a node.
+    /// Creates or replaces a namespace.
+    PutNamespace { namespace: Box<Namespace> },
+    /// Deletes an empty namespace.
+    DeleteNamespace { name: String },
+    /// Creates or replaces a node pool.
+    PutNodePool { pool: Box<NodePool> },
+    /// Deletes an empty node pool.
+    DeleteNodePool { name: String },
+    /// Replaces the scheduler configuration.
+    SetSchedulerConfiguration { config: Box<SchedulerConfiguration>, cas: Option<u64> },
+    /// Replaces the autopilot configuration.
+    SetAutopilotConfiguration { config: Box<AutopilotConfiguration>, cas: Option<u64> },
+    /// Starts, changes or ends a node's drain.
     DrainNode {
-        /// Which.
         node_id: NodeId,
-        /// How; `None` ends it.
+        /// `None` ends the drain.
         drain: Option<DrainStrategy>,
-        /// Let a node whose drain ends take new work again.
+        /// Make the node eligible when ending the drain.
         mark_eligible: bool,
-        /// What the operator noted.
         meta: BTreeMap<String, String>,
-        /// Accessor of the operator's token.
+        /// Accessor id of the operator's token.
         accessor_id: String,
-        /// Seed of the ids of evaluations that follow.
         seed: Seed,
     },
-    /// Looks at every job of a node again.
-    EvaluateNode {
-        /// Which.
-        node_id: NodeId,
-        /// Seed of the ids of evaluations that follow.
-        seed: Seed,
-    },
-    /// Removes a node, whatever state it is in.
-    PurgeNode {
-        /// Which.
-        node_id: NodeId,
-        /// Seed of the ids of evaluations that follow.
-        seed: Seed,
-    },
-    /// Removes evaluations while none is processed.
-    DeleteEvals {
-        /// Which.
-        ids: Vec<EvalId>,
-    },
-    /// Changes a deployment that has not ended.
+    /// Creates an evaluation for every job on a node.
+    EvaluateNode { node_id: NodeId, seed: Seed },
+    /// Removes a node regardless of its status.
+    PurgeNode { node_id: NodeId, seed: Seed },
+    /// Deletes evaluations. The broker must be paused.
+    DeleteEvals { ids: Vec<EvalId> },
+    /// Changes an active deployment.
     ChangeDeployment {
-        /// Which.
         id: DeploymentId,
-        /// How.
         action: DeploymentAction,
-        /// Id of the evaluation that follows, where one does.
+        /// Used if the action creates an evaluation.
         eval_id: EvalId,
     },
-    /// Writes a variable, or takes its lock.
+    /// Writes a variable or acquires its lock.
     PutVariable {
-        /// As it is to be; its data is ciphertext. Empty data with `acquire` keeps what is there.
+        /// Its data is ciphertext. With `acquire`, empty data keeps the stored items.
         variable: Box<Variable>,
-        /// Only if its `modify_index` is this, 0 for "does not exist yet".
+        /// 0 requires that the variable does not exist yet.
         cas: Option<u64>,
-        /// Take the lock that the variable names.
+        /// Acquire the lock given in `variable`.
         acquire: bool,
     },
-    /// Removes a variable.
-    DeleteVariable {
-        /// Its namespace.
-        namespace: String,
-        /// Its path.
-        path: String,
-        /// Only if its `modify_index` is this.
-        cas: Option<u64>,
-    },
-    /// Gives the lock of a variable back.
-    ReleaseLock {
-        /// Its namespace.
-        namespace: String,
-        /// Its path.
-        path: String,
-        /// Whose.
-        id: LockId,
-    },
-    /// Ends a lock that nobody renewed. Leader only.
-    ExpireLock {
-        /// The tenure of the leader.
-        tenure: u64,
-        /// Its namespace.
-        namespace: String,
-        /// Its path.
-        path: String,
-        /// Whose.
-        id: LockId,
-    },
-    /// Counts the allocations of every job anew.
+    /// Deletes a variable.
+    DeleteVariable { namespace: String, path: String, cas: Option<u64> },
+    /// Releases a variable's lock.
+    ReleaseLock { namespace: String, path: String, id: LockId },
+    /// Expires a lock that was not renewed. Leader only.
+    ExpireLock { tenure: u64, namespace: String, path: String, id: LockId },
+    /// Recounts the allocations of every job.
     ReconcileSummaries,
-    /// Removes the registration of a service.
-    DeleteService {
-        /// Its namespace.
-        namespace: String,
-        /// Name of the service.
-        service: String,
-        /// Its id.
-        id: String,
-    },
-    /// Forgets a root key that is not the active one.
-    RemoveRootKey {
-        /// Its id.
-        id: String,
-    },
-    /// Moves allocations off nodes that are being drained, with an evaluation for each of their jobs, and ends drains.
-    /// Apply looks at each again. Leader only.
+    /// Deletes a service registration.
+    DeleteService { namespace: String, service: String, id: String },
+    /// Removes an inactive root key.
+    RemoveRootKey { id: String },
+    /// Migrates allocations off draining nodes, creates evaluations for their jobs and completes drains. `apply` checks
+    /// each again. Leader only.
     AdvanceDrains {
-        /// The tenure of the leader.
         tenure: u64,
-        /// Allocations that leave now.
+        /// Allocations to migrate now.
         allocs: Vec<AllocId>,
-        /// Nodes whose drain is over.
+        /// Nodes whose drain is complete.
         nodes: Vec<NodeId>,
-        /// Seed of the ids of evaluations that follow.
         seed: Seed,
     },
 }
 
-/// A change of a deployment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeploymentAction {
-    /// Gives it up, and goes back to the newest stable version where the groups ask for that.
+    /// Fails the deployment, and reverts to the newest stable version if a group has `auto_revert`.
     Fail,
-    /// Holds it.
     Pause,
-    /// Goes on with it.
     Resume,
-    /// Promotes canaries.
+    /// Promotes the canaries of all groups or of the listed ones.
     Promote {
-        /// Of every group.
         all: bool,
-        /// Of these groups.
         groups: Vec<String>,
     },
-    /// Sets the health of allocations; one unhealthy one fails the deployment.
+    /// Sets the health of allocations. Any unhealthy one fails the deployment.
     SetHealth {
-        /// Healthy ones.
         healthy: Vec<AllocId>,
-        /// Unhealthy ones.
         unhealthy: Vec<AllocId>,
     },
 }

@@ -1,5 +1,7 @@
-//! How a saved snapshot comes back: its rows in parts, each a command of its own, and one command that puts them in
-//! place of everything. Until then nothing but the parts has changed. Variants and fields are frozen once shipped.
+//! The steps of a snapshot restore; no other command belongs here. Rows are uploaded in parts, one command each, and a
+//! final command replaces the state. Until then, nothing else changes.
+//!
+//! Variants and fields are frozen once released.
 
 use model::codec::{digest, encode};
 use serde::{Deserialize, Serialize};
@@ -7,38 +9,32 @@ use serde::{Deserialize, Serialize};
 use super::Seed;
 use crate::row::RowKey;
 
-/// One step.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum RestoreStep {
-    /// Forgets parts of whatever restore came before.
+    /// Starts a restore and discards the parts of any earlier one.
     Begin {
-        /// Tells this restore from others, and is the cluster's epoch after it.
+        /// Identifies the restore in all steps, and becomes the cluster's epoch.
         id: Seed,
     },
-    /// Keeps a part.
+    /// Stores one part.
     Part {
-        /// The restore.
         id: Seed,
-        /// Counts them, from 0.
+        /// Counted from 0.
         number: u64,
-        /// Rows, in any order.
+        /// In any order.
         rows: Vec<RestoredRow>,
     },
-    /// Puts what the parts hold in place of the state, if they are all there.
+    /// Replaces the state, if all parts are present.
     Commit {
-        /// The restore.
         id: Seed,
-        /// How many there are.
+        /// Number of parts.
         parts: u64,
-        /// [`chain`] over all of them.
+        /// [`chain`] over all parts.
         #[serde(with = "serde_bytes")]
         digest: Vec<u8>,
     },
-    /// Forgets the parts: the restore has failed.
-    Abandon {
-        /// The restore.
-        id: Seed,
-    },
+    /// Discards the parts of a failed restore.
+    Abandon { id: Seed },
 }
 
 /// A row of a snapshot.
@@ -51,22 +47,21 @@ pub struct RestoredRow {
     value: Vec<u8>,
 }
 
-/// A part as it is kept.
+/// A stored part.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct RestorePart {
-    /// The restore that it is of.
+    /// The restore that the part belongs to.
     pub(crate) id: Option<Seed>,
     pub(crate) rows: Vec<RestoredRow>,
 }
 
 impl RestoredRow {
-    /// A row as a snapshot has it.
     pub fn new(key: &RowKey, value: Vec<u8>) -> Self {
         RestoredRow { key: key.as_bytes().to_vec(), value }
     }
 
-    /// How large it is, bytes.
+    /// Size in bytes.
     pub fn size(&self) -> usize {
         self.key.len() + self.value.len()
     }
@@ -80,7 +75,7 @@ impl RestoredRow {
     }
 }
 
-/// The digest of all parts up to one, from the digest of those before it: empty before the first.
+/// Extends the running digest by one part. `before` is empty for the first part.
 pub fn chain(before: &[u8], rows: &[RestoredRow]) -> Vec<u8> {
     digest(&[before, &encode(&rows)].concat()).to_vec()
 }

@@ -1,34 +1,30 @@
-//! What the proposer of an operation is told.
+//! The results of operations.
 
 use model::Variable;
 use model::id::EvalId;
 use serde::{Deserialize, Serialize};
 
-/// What came of an operation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
-    /// Done; there is nothing to tell.
     Done,
-    /// Whether a check-and-set fitted.
+    /// Whether a check-and-set succeeded.
     Updated(bool),
-    /// A node was changed, removed or looked at.
+    /// A node was changed, removed or evaluated.
     Node {
-        /// Evaluations that follow.
         eval_ids: Vec<EvalId>,
-        /// Index of the node's last change.
         node_modify_index: u64,
     },
-    /// How many things were removed.
+    /// The number of deleted objects.
     Deleted(u64),
     /// A deployment was changed.
     Deployment {
-        /// The evaluation that follows; nil without one.
+        /// Nil if no evaluation was created.
         eval_id: EvalId,
-        /// The version that the job went back to.
+        /// The version that the job was reverted to.
         reverted: Option<u64>,
     },
     /// The variable as it is now.
     Variable(Box<Variable>),
-    /// The variable that stood in the way, as far as the asker may know it; index 0 for one that is not there.
+    /// The conflicting variable, redacted as needed. Its index is 0 if it does not exist.
     Conflict(Box<Variable>),
 }

@@ -1,4 +1,4 @@
-//! Rows that are told apart by a text. The text is the key after the tag, as it is.
+//! Rows keyed by a name, which follows the tag verbatim.
 
 use std::sync::Arc;
 

@@ -1,9 +1,7 @@
-//! How a state is built from its rows. Each is decoded by itself, which any thread may do ([`DecodedRow`]); what was
-//! decoded is put into the tables in one go.
+//! Builds a state from rows. Rows are decoded independently, on any thread ([`DecodedRow`]), and then inserted in bulk.
 //!
-//! Every table is filled from its low end to its high end, where the next place is always at hand, and the name of a
-//! job is one text that all tables share. Putting rows in as they come, with a search in every index for each of them,
-//! took as long as decoding them.
+//! Each table is filled in key order, and all tables share one copy of a job's key. Inserting rows as they arrive, with
+//! a search in every index, would take as long as decoding them.
 
 mod jobs;
 
@@ -39,7 +37,7 @@ enum Decoded {
     Node(Arc<Node>),
     Alloc(Box<Allocation>),
     RootKey(Arc<RootKey>),
-    /// Of a table that is never large.
+    /// A row of a small table, decoded later.
     Other(RowKey, Vec<u8>),
 }
 
@@ -47,7 +45,7 @@ impl DecodedRow {
     /// Decodes a row.
     ///
     /// # Errors
-    /// A key or value that no table has.
+    /// The key or value is malformed.
     pub fn decode(key: RowKey, value: &[u8]) -> Result<DecodedRow, RowError> {
         let unknown = || RowError::UnknownKey(key.clone());
         Ok(DecodedRow(match key.tag() {
@@ -67,7 +65,7 @@ impl DecodedRow {
     }
 }
 
-/// Rows by table, as they came.
+/// Decoded rows by table, unsorted.
 #[derive(Default)]
 struct Rows {
     versions: Vec<(VersionKey, Arc<Job>)>,
@@ -118,7 +116,7 @@ impl State {
         state.load_allocs(rows.allocs, &names, &mut tallies)?;
         state.capacity =
             Capacity::of(state.nodes().map(|node| &**node), state.allocs().map(|alloc| &**alloc));
-        // Those of names of which nothing else is left are there already, and few.
+        // The few purged jobs without versions were already tallied while loading.
         for (number, tally) in tallies.into_iter().enumerate() {
             state.jobs.change(names.key(number), |record| record.tally = tally);
         }
@@ -144,7 +142,7 @@ impl State {
         let mut of_jobs = Vec::with_capacity(evals.len());
         for eval in &evals {
             let Some(number) = names.number(&eval.namespace, &eval.job_id) else {
-                // Nothing else is left of its job.
+                // The job was purged and has no versions left.
                 self.jobs.note_eval(&eval.job_key(), None, Some(eval));
                 continue;
             };
@@ -183,7 +181,7 @@ impl State {
         let mut of_jobs = Vec::with_capacity(all.len());
         let mut allocs = Vec::with_capacity(all.len());
         for mut alloc in all {
-            // Whatever has a version has a name.
+            // Every job with a version is in `names`.
             let number = names.number(&alloc.namespace, &alloc.job_id);
             let version = |number: usize| {
                 self.jobs.version(names.key(number), alloc.job_create_index, alloc.job_version)
@@ -211,7 +209,7 @@ impl State {
     }
 }
 
-/// Hands out the names of a job's rows of one kind, job by job: its number, ids and create indexes.
+/// Groups (job number, id, create index) by job and calls `take` for each job.
 fn by_job<I: Ord + Copy>(mut rows: Vec<(usize, I, u64)>, mut take: impl FnMut(usize, LiteMap<I, u64>)) {
     rows.sort_unstable();
     for mine in rows.chunk_by(|(one, ..), (other, ..)| one == other) {
@@ -219,7 +217,7 @@ fn by_job<I: Ord + Copy>(mut rows: Vec<(usize, I, u64)>, mut take: impl FnMut(us
     }
 }
 
-/// Puts entries into a set in their order.
+/// Sorts entries, then inserts them.
 fn extend_sorted<T: Ord + Clone>(set: &mut OrdSet<T>, entries: impl Iterator<Item = T>) {
     let mut entries: Vec<T> = entries.collect();
     entries.sort_unstable();

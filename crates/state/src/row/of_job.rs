@@ -1,4 +1,4 @@
-//! Rows that belong to a job or to one of its versions, beside the job itself.
+//! Auxiliary rows of a job: sources, scaling events and periodic launches.
 
 use std::sync::Arc;
 

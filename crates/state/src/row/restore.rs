@@ -1,4 +1,4 @@
-//! Parts of a snapshot on their way back: see [`crate::command::restore`].
+//! Rows that hold the parts of a restore in progress: see [`crate::command::restore`].
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What can be asked of the room on nodes, and the only ways to write nodes and allocations, which keep it.
+//! Queries of node capacity, and the node and allocation writes that keep it up to date.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,17 +14,17 @@ use super::State;
 use crate::table::capacity::Class;
 
 impl State {
-    /// What allocations take of a node; `None` while they take nothing.
+    /// The resources used on a node; `None` if it is idle.
     pub fn used_of_node(&self, node: NodeId) -> Option<&Used> {
         self.capacity.used.get(&node).map(|used| &**used)
     }
 
-    /// Classes of nodes that may be given work, by name.
+    /// The classes of ready nodes, by name.
     pub fn ready_classes(&self) -> impl Iterator<Item = (&str, &Class)> {
         self.capacity.classes.iter().map(|(name, class)| (&**name, class))
     }
 
-    /// Checks that a node takes all of `new` together once those of `leaving` that are on it have left.
+    /// Checks that all of `new` fit on a node once the allocations in `leaving` are gone.
     pub fn node_takes<'a>(
         &self,
         node: &Node,
@@ -60,7 +60,7 @@ impl State {
         self.nodes().flat_map(|node| node.dynamic_volumes.values().map(move |volume| (node, volume)))
     }
 
-    /// Writes an allocation; answers the one that was there before.
+    /// Writes an allocation and returns its previous value.
     pub(crate) fn store_alloc(&mut self, alloc: Arc<Allocation>) -> Option<Arc<Allocation>> {
         let old = self.allocs.put(alloc.clone());
         let node = self.nodes.by_id.get(&alloc.node_id);
@@ -75,7 +75,6 @@ impl State {
         Some(old)
     }
 
-    /// Writes a node.
     pub(crate) fn store_node(&mut self, node: Arc<Node>) {
         let old = self.nodes.by_id.insert(node.id, node.clone());
         self.capacity.change_node(old.as_deref(), Some(&node));

@@ -1,4 +1,4 @@
-//! Parts of the large tables in each order that lists have, found without a look at what comes before them.
+//! Range scans over the large tables in each list order, so that a page costs nothing for the rows before it.
 
 use std::ops::{Bound, RangeInclusive};
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::table::jobs::JobSummary;
 /// Rows, to be read from either end.
 pub type Rows<'a, T> = Box<dyn DoubleEndedIterator<Item = &'a Arc<T>> + 'a>;
 
-/// Which rows, and in which order.
+/// A range of rows and their order.
 #[derive(Debug, Clone)]
 pub enum Seek {
     /// By id.
@@ -22,28 +22,25 @@ pub enum Seek {
     Created(RangeInclusive<u64>),
 }
 
-/// The keys of a table by id.
+/// Converts a UUID range to a range of typed ids.
 pub(crate) fn ids<I>(range: &RangeInclusive<Uuid>, id: fn(Uuid) -> I) -> RangeInclusive<I> {
     id(*range.start())..=id(*range.end())
 }
 
-/// The keys of a table by create index and id.
+/// Converts an index range to a range of (create index, id) keys.
 pub(crate) fn created<I>(range: &RangeInclusive<u64>, id: fn(Uuid) -> I) -> RangeInclusive<(u64, I)> {
     (*range.start(), id(Uuid::nil()))..=(*range.end(), id(Uuid::max()))
 }
 
 impl State {
-    /// Some of the evaluations.
     pub fn seek_evals(&self, seek: &Seek) -> Rows<'_, Evaluation> {
         self.evals.seek(seek, EvalId)
     }
 
-    /// Some of the deployments.
     pub fn seek_deployments(&self, seek: &Seek) -> Rows<'_, Deployment> {
         self.deployments.seek(seek, DeploymentId)
     }
 
-    /// Some of the allocations.
     pub fn seek_allocs(&self, seek: &Seek) -> Rows<'_, Allocation> {
         match seek {
             Seek::Ids(range) => {
@@ -55,12 +52,11 @@ impl State {
         }
     }
 
-    /// Some of the nodes, by id.
     pub fn seek_nodes(&self, range: &RangeInclusive<Uuid>) -> Rows<'_, Node> {
         Box::new(self.nodes.by_id.range(ids(range, NodeId)).map(|(_, node)| node))
     }
 
-    /// The jobs between two names, both included.
+    /// The jobs in an inclusive key range.
     pub fn seek_jobs(
         &self,
         range: RangeInclusive<JobKey>,
@@ -69,7 +65,7 @@ impl State {
         entries.map(|entry| (&entry.job, &entry.summary))
     }
 
-    /// The jobs whose last change has one of these indexes, by that index.
+    /// The jobs whose modify index is in the range, in that order.
     pub fn seek_jobs_by_change(&self, range: &RangeInclusive<u64>) -> Rows<'_, Job> {
         let before = |index| (index, JobKey::default());
         let end = range.end().checked_add(1).map_or(Bound::Unbounded, |next| Bound::Excluded(before(next)));

@@ -6,7 +6,6 @@ use imbl::{OrdMap, OrdSet};
 use model::Allocation;
 use model::id::{AllocId, EvalId, JobKey, NodeId};
 
-/// All allocations.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Allocs {
     pub(crate) by_id: OrdMap<AllocId, Arc<Allocation>>,
@@ -20,7 +19,7 @@ const FIRST: AllocId = AllocId::NIL;
 const LAST: AllocId = AllocId(uuid::Uuid::max());
 
 impl Allocs {
-    /// Answers the allocation that was there before.
+    /// Returns the previous value.
     pub(crate) fn put(&mut self, alloc: Arc<Allocation>) -> Option<Arc<Allocation>> {
         let old = self.by_id.insert(alloc.id, alloc.clone());
         match &old {
@@ -30,7 +29,7 @@ impl Allocs {
                 self.by_node.insert((alloc.node_id, alloc.id));
                 self.by_eval.insert((alloc.eval_id, alloc.id));
             }
-            // An allocation that is updated in place is of another evaluation from then on.
+            // An in-place update moves an allocation to another evaluation.
             Some(old) if old.eval_id != alloc.eval_id => {
                 self.by_eval.remove(&(old.eval_id, alloc.id));
                 self.by_eval.insert((alloc.eval_id, alloc.id));

@@ -1,8 +1,8 @@
-//! Rows of which many are made and most soon changed: evaluations and deployments, by creation and by id. Those of a job
-//! are named in its record.
+//! The table type for evaluations and deployments, which are created often and changed soon after. A job's record lists
+//! its own.
 //!
-//! They lie in the order in which they were made, not in that of their ids, which are random: what is made, and soon after
-//! changed, together lies together, and the nodes of the tree on the way to it are copied once for many.
+//! Rows are ordered by creation, not by their random ids. Rows that change together are then adjacent, so one copied
+//! path of the persistent tree serves many writes.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 use crate::state::seek::{self, Rows, Seek};
 
-/// What such a table can hold.
+/// A row with an id and a create index.
 pub(crate) trait Created {
     type Id: Ord + Copy + 'static;
     fn id(&self) -> Self::Id;
@@ -40,12 +40,11 @@ impl Created for Deployment {
     }
 }
 
-/// All rows of one kind.
 #[derive(Debug, Clone)]
 pub(crate) struct ByCreation<T: Created> {
     /// By create index and id.
     rows: OrdMap<(u64, T::Id), Arc<T>>,
-    /// Create indexes.
+    /// The create index of each id.
     by_id: OrdMap<T::Id, u64>,
 }
 
@@ -60,12 +59,12 @@ impl<T: Created> ByCreation<T> {
         self.at(*self.by_id.get(&id)?, id)
     }
 
-    /// The same where the create index is known.
+    /// Like `get`, but faster when the create index is known.
     pub(crate) fn at(&self, create_index: u64, id: T::Id) -> Option<&Arc<T>> {
         self.rows.get(&(create_index, id))
     }
 
-    /// Those that are named by id and create index.
+    /// Looks up rows by (id, create index).
     pub(crate) fn named<'a>(
         &'a self,
         names: impl IntoIterator<Item = (&'a T::Id, &'a u64)>,
@@ -73,7 +72,7 @@ impl<T: Created> ByCreation<T> {
         names.into_iter().filter_map(|(id, create_index)| self.at(*create_index, *id))
     }
 
-    /// By creation.
+    /// All rows in creation order.
     pub(crate) fn all(&self) -> impl Iterator<Item = &Arc<T>> {
         self.rows.values()
     }
@@ -91,14 +90,14 @@ impl<T: Created> ByCreation<T> {
         }
     }
 
-    /// Answers the row that was there before.
+    /// Returns the previous value.
     pub(crate) fn put(&mut self, row: Arc<T>) -> Option<Arc<T>> {
         let (id, create_index) = (row.id(), row.create_index());
         let old = self.rows.insert((create_index, id), row);
         if old.is_some() {
             return old;
         }
-        // One that is made again takes the place of the first.
+        // A row recreated with the same id replaces the old one.
         let before = self.by_id.insert(id, create_index)?;
         self.rows.remove(&(before, id))
     }

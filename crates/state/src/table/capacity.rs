@@ -1,6 +1,5 @@
-//! What is taken of each node, and the nodes that may be given work, by class: kept with every change of a node or an
-//! allocation, so that nobody who looks for a place has to walk over all of them. Nothing of it is stored; it is made
-//! again from the rows.
+//! An index of each node's usage and of the ready nodes by class, so that the scheduler need not scan all nodes and
+//! allocations. It is updated on every write and rebuilt on load, never stored.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,44 +10,40 @@ use model::resources::fit::Room;
 use model::resources::used::Used;
 use model::{Allocation, Node};
 
-/// What the scheduler has to know of every node of a class before it looks at one of them.
+/// The figures that the scheduler needs to shortlist a node without reading it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Slot {
-    /// What the node has for tasks.
+    /// The node's total capacity for tasks.
     pub room: Room,
-    /// What is taken of that.
     pub used: Room,
 }
 
-/// Nodes that may be given work and that are alike as far as constraints go.
+/// The ready nodes of one computed class.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Class {
     nodes: OrdMap<NodeId, Slot>,
 }
 
 impl Class {
-    /// Its nodes, by id.
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &Slot)> {
         self.nodes.iter().map(|(id, slot)| (*id, slot))
     }
 
-    /// How many there are.
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// True without any; a state keeps no such class.
+    /// Always false for a class in the state.
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
 
-    /// One of them, to ask what they have in common.
+    /// A representative node, for checking what the class has in common.
     pub fn first(&self) -> Option<NodeId> {
         self.nodes.get_min().map(|(id, _)| *id)
     }
 }
 
-/// See the head of this file.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Capacity {
     pub(crate) used: OrdMap<NodeId, Arc<Used>>,
@@ -56,7 +51,7 @@ pub(crate) struct Capacity {
 }
 
 impl Capacity {
-    /// What all of these come to.
+    /// Builds the index from scratch.
     pub(crate) fn of<'a>(
         nodes: impl Iterator<Item = &'a Node>,
         allocs: impl Iterator<Item = &'a Allocation>,
@@ -74,7 +69,7 @@ impl Capacity {
         capacity
     }
 
-    /// Takes note of an allocation that was written over an older one, or removed.
+    /// Updates the index after an allocation was written or removed.
     pub(crate) fn change_alloc(
         &mut self,
         node: Option<&Node>,
@@ -108,7 +103,7 @@ impl Capacity {
         };
     }
 
-    /// Takes note of a node that was written over an older one, or removed.
+    /// Updates the index after a node was written or removed.
     pub(crate) fn change_node(&mut self, old: Option<&Node>, new: Option<&Node>) {
         let (old, new) = (old.filter(|node| node.ready()), new.filter(|node| node.ready()));
         if let Some(old) = old

@@ -1,4 +1,4 @@
-//! What operators keep: namespaces, node pools and the configurations of the whole cluster.
+//! The tables of namespaces, node pools and cluster-wide configurations.
 
 use std::sync::Arc;
 
@@ -6,7 +6,6 @@ use model::{AutopilotConfiguration, Namespace, NodePool, SchedulerConfiguration}
 
 use super::named::Named;
 
-/// All of it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Cluster {
     pub(crate) namespaces: Named<Namespace>,

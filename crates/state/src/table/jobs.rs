@@ -1,7 +1,8 @@
-//! Jobs, and what is kept under their names: versions, summaries, tallies, evaluations.
+//! The jobs table, with each job's versions, summary, tallies and evaluation ids.
 //!
-//! Whatever changes with a job lies in one record. A table is a persistent tree, in which a change copies the nodes on its
-//! way and counts up every entry of them; five tables by the same name cost five such ways for each registration.
+//! Everything that changes with a job is in one record. A write to a persistent tree copies the nodes on its path and
+//! increments the reference count of each of their entries, so five separate tables would cost five times as much per
+//! registration.
 
 use std::sync::Arc;
 
@@ -14,17 +15,17 @@ use serde::{Deserialize, Serialize};
 
 use super::by_creation::Created;
 
-/// Untagged versions kept of a job: `job_tracked_versions` of the original.
+/// Default for `job_tracked_versions`: the number of untagged versions kept per job.
 pub const TRACKED_VERSIONS: usize = 6;
 
-/// A job with what is counted of it.
+/// A job's current version and its summary.
 #[derive(Debug, Clone)]
 pub(crate) struct JobEntry {
     pub(crate) job: Arc<Job>,
     pub(crate) summary: Arc<JobSummary>,
 }
 
-/// What exists of a job, dead or alive; kept for purged jobs too, as long as something of them is left.
+/// Counts of a job's objects. They are kept for a purged job until its last object is gone.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Tally {
     pub(crate) allocs: u64,
@@ -38,13 +39,9 @@ pub(crate) struct Tally {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JobSummary {
-    /// By group.
     pub groups: ByGroup<GroupSummary>,
-    /// Jobs that it launched.
     pub children: ChildrenSummary,
-    /// Index of the job's creation.
     pub create_index: u64,
-    /// Index of the last change.
     pub modify_index: u64,
 }
 
@@ -52,21 +49,18 @@ pub struct JobSummary {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ChildrenSummary {
-    /// Nothing of them is placed yet.
     pub pending: i64,
-    /// Something of them runs.
     pub running: i64,
-    /// Ended or stopped.
     pub dead: i64,
 }
 
 impl ChildrenSummary {
-    /// True while one of them is not dead.
+    /// True if any child is pending or running.
     pub fn alive(&self) -> bool {
         self.pending + self.running > 0
     }
 
-    /// Moves one child from one status to another; `None` is "was not there", or "is there no more".
+    /// Moves one child between statuses. `from` is `None` for a new child, and `to` for a purged one.
     pub(crate) fn shift(&mut self, from: Option<JobStatus>, to: Option<JobStatus>) {
         for (status, step) in [(from, -1), (to, 1)] {
             let count = match status {
@@ -84,19 +78,16 @@ impl ChildrenSummary {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GroupSummary {
-    /// Wanted, but not placed.
+    /// Not yet placed.
     pub queued: i64,
-    /// Ended well.
     pub complete: i64,
-    /// Ended badly.
     pub failed: i64,
-    /// Running.
     pub running: i64,
     /// Placed, not yet running.
     pub starting: i64,
     /// On a node that is down.
     pub lost: i64,
-    /// On a node that is silent.
+    /// On a disconnected node.
     pub unknown: i64,
 }
 
@@ -112,7 +103,7 @@ impl GroupSummary {
         }
     }
 
-    /// Moves one allocation from one status to another; `None` is "was not there".
+    /// Moves one allocation between statuses. `from` is `None` for a new allocation.
     pub(crate) fn shift(&mut self, from: Option<ClientStatus>, to: ClientStatus) {
         if let Some(from) = from {
             let count = self.count(from);
@@ -124,33 +115,34 @@ impl GroupSummary {
     }
 }
 
-/// How far the clock of a periodic job has come.
+/// The progress of a periodic job's schedule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PeriodicLaunch {
-    /// The last launch, or when the clock was set, ns since 1970. What was to be launched until then has been.
+    /// The last launch, or the start of the schedule, ns since 1970. No earlier launch is pending.
     pub(crate) launch_ns: i64,
 }
 
-/// Name of one version: the incarnation keeps purged and registered-again jobs apart.
+/// Job key, incarnation (create index) and version. The incarnation separates a purged job from a new one of the same
+/// id.
 pub(crate) type VersionKey = (JobKey, u64, u64);
 
-/// What is kept under one name.
+/// Everything stored under one job key.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Record {
     /// The current job; none once it is purged.
     pub(crate) entry: Option<JobEntry>,
     pub(crate) tally: Tally,
-    /// By incarnation and version. Few: older ones are forgotten.
+    /// Sorted by incarnation and version. Short, because old versions are removed.
     versions: Vec<Arc<Job>>,
-    /// Evaluations with their create indexes. Mostly few: a job has one or two, and old ones are forgotten.
+    /// Evaluation ids with their create indexes; usually one or two.
     pub(crate) evals: LiteMap<EvalId, u64>,
-    /// The same of deployments.
+    /// Deployment ids with their create indexes.
     pub(crate) deployments: LiteMap<DeploymentId, u64>,
 }
 
 impl Record {
-    /// One with versions in their order, that nothing else is known of yet.
+    /// A record with no tallies yet. `versions` must be sorted.
     pub(crate) fn of(entry: Option<JobEntry>, versions: Vec<Arc<Job>>) -> Self {
         Record { entry, versions, ..Record::default() }
     }
@@ -179,27 +171,25 @@ impl Record {
     }
 }
 
-/// All jobs.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Jobs {
-    /// None is empty.
+    /// Empty records are removed.
     pub(crate) records: OrdMap<JobKey, Arc<Record>>,
-    /// How many of them have a current job.
+    /// Number of records with a current job.
     pub(crate) count: usize,
     pub(crate) submissions: OrdMap<VersionKey, Arc<JobSubmission>>,
     pub(crate) scaling_events: OrdMap<JobKey, Arc<ScalingEvents>>,
-    /// Jobs that run on every node: a node that comes concerns all of them.
+    /// System and sysbatch jobs, which are evaluated when a node becomes ready.
     pub(crate) on_every_node: OrdSet<JobKey>,
     /// Jobs with scaling policies.
     pub(crate) scaled: OrdSet<JobKey>,
     /// Current jobs by the index of their last change.
     pub(crate) by_change: OrdSet<(u64, JobKey)>,
-    /// Of periodic jobs whose clock runs.
+    /// Only periodic jobs with an active schedule.
     pub(crate) launches: OrdMap<JobKey, PeriodicLaunch>,
 }
 
 impl Jobs {
-    /// The current job of a name.
     pub(crate) fn current(&self, key: &JobKey) -> Option<&JobEntry> {
         self.records.get(key)?.entry.as_ref()
     }
@@ -209,7 +199,7 @@ impl Jobs {
         self.records.iter().filter_map(|(key, record)| Some((key, record.entry.as_ref()?)))
     }
 
-    /// Makes a job the current one of its name, and keeps it as a version.
+    /// Stores a job as the current one and as a version.
     pub(crate) fn put(&mut self, key: &JobKey, job: Arc<Job>) {
         if matches!(job.kind, JobType::System | JobType::Sysbatch) {
             self.on_every_node.insert(key.clone());
@@ -236,7 +226,6 @@ impl Jobs {
         }
     }
 
-    /// Gives the current job of a name another summary.
     pub(crate) fn put_summary(&mut self, key: &JobKey, summary: Arc<JobSummary>) {
         self.change(key, |record| {
             if let Some(entry) = &mut record.entry {
@@ -245,7 +234,7 @@ impl Jobs {
         });
     }
 
-    /// Forgets the current job of a name; its versions stay.
+    /// Removes the current job but keeps its versions.
     pub(crate) fn remove(&mut self, key: &JobKey) {
         self.on_every_node.remove(key);
         self.scaled.remove(key);
@@ -255,7 +244,7 @@ impl Jobs {
         }
     }
 
-    /// Changes what is kept under a name.
+    /// Modifies a record, creating it if it is missing and removing it if it becomes empty.
     pub(crate) fn change<T>(&mut self, key: &JobKey, change: impl FnOnce(&mut Record) -> T) -> T {
         let Some(record) = self.records.get_mut(key) else {
             let mut record = Record::default();
@@ -285,7 +274,7 @@ impl Jobs {
         });
     }
 
-    /// Notes what became of an evaluation.
+    /// Updates a job's record after an evaluation was written or removed.
     pub(crate) fn note_eval(&mut self, key: &JobKey, old: Option<&Evaluation>, new: Option<&Evaluation>) {
         let live = |eval: Option<&Evaluation>| u64::from(eval.is_some_and(|eval| !eval.terminal()));
         self.change(key, |Record { tally, evals, .. }| {
@@ -295,7 +284,7 @@ impl Jobs {
         });
     }
 
-    /// The same of a deployment.
+    /// Updates a job's record after a deployment was written or removed.
     pub(crate) fn note_deployment(
         &mut self,
         key: &JobKey,
@@ -337,7 +326,7 @@ impl Jobs {
     }
 }
 
-/// Keeps the names of a job's rows of one kind.
+/// Updates a record's list of evaluation or deployment ids.
 fn name<T: Created>(names: &mut LiteMap<T::Id, u64>, old: Option<&T>, new: Option<&T>) {
     match (old, new) {
         (Some(old), Some(new)) if old.create_index() == new.create_index() => {}

@@ -1,4 +1,4 @@
-//! Tables whose rows are told apart by a text: namespaces, node pools, variables and the like.
+//! A table keyed by a string, used for namespaces, node pools, variables and services.
 
 use std::sync::Arc;
 
@@ -33,7 +33,7 @@ impl<T> Named<T> {
         self.rows.keys()
     }
 
-    /// Rows whose name begins so, by name.
+    /// Rows whose name has this prefix, by name.
     pub(crate) fn starting_with<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Arc<T>> + use<'a, T> {
         let prefix = prefix.to_owned();
         let rows = self.rows.range(prefix.clone()..);

@@ -1,11 +1,10 @@
-//! Signing keys, by id: the public halves only.
+//! The public parts of root keys, by id.
 
 use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::RootKey;
 
-/// All signing keys.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RootKeys {
     pub(crate) by_id: OrdMap<String, Arc<RootKey>>,

@@ -1,4 +1,4 @@
-//! Registrations of services, by namespace, name and id, and those of each allocation.
+//! Service registrations, indexed by (namespace, name, id) and by allocation.
 
 use std::sync::Arc;
 
@@ -8,19 +8,18 @@ use model::id::AllocId;
 
 use super::named::Named;
 
-/// All registrations.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Services {
     rows: Named<ServiceRegistration>,
     by_alloc: OrdSet<(AllocId, String)>,
 }
 
-/// What registrations of a service begin with; neither namespaces nor names of services have a NUL.
+/// The key prefix of a service's registrations. Namespaces and service names cannot contain NUL.
 pub(crate) fn prefix(namespace: &str, service: &str) -> String {
     format!("{namespace}\0{service}\0")
 }
 
-/// Namespace, name and id as one name.
+/// The key of a registration.
 pub(crate) fn name(registration: &ServiceRegistration) -> String {
     prefix(&registration.namespace, &registration.service_name) + &registration.id
 }

@@ -7,14 +7,13 @@ use model::Variable;
 
 use super::named::Named;
 
-/// All variables.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Variables {
     rows: Named<Variable>,
     locked: OrdSet<String>,
 }
 
-/// Namespace and path as one name; no namespace has a NUL.
+/// The key of a variable. A namespace cannot contain NUL.
 pub(crate) fn name(namespace: &str, path: &str) -> String {
     format!("{namespace}\0{path}")
 }

@@ -1,4 +1,4 @@
-//! Carries a request to the agent of a node: over its session here, or by the server that holds it.
+//! Routes a request to a node's agent, over a local session or through the server that holds the session.
 
 use std::io;
 use std::sync::Arc;
@@ -15,7 +15,6 @@ use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 use crate::sessions::Question;
 
-/// Has a node's agent answer: through its session here, or through the server that holds it.
 pub(super) async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     if app.sessions.holds(node) {
         return ask_here(app, request, node).await;
@@ -50,7 +49,7 @@ async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
         }
         while !end {
             let frame = tokio::select! {
-                // A reader that went away ends the question; dropping the answer tells the agent.
+                // The reader disconnected. Dropping `answer` cancels the request on the agent.
                 () = body_sender.closed() => return,
                 frame = answer.frames.recv() => frame,
             };

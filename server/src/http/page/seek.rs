@@ -1,4 +1,5 @@
-//! Where in its table a page begins. A token that cannot be read narrows nothing: `take` still compares each item with it.
+//! Computes the key range in which a page starts. An invalid token does not narrow the range; `take` still compares
+//! each item with it.
 
 use std::ops::RangeInclusive;
 
@@ -9,7 +10,7 @@ use uuid::Uuid;
 
 use crate::http::lookup;
 
-/// Items in the direction that was asked for.
+/// Iterates forwards, or backwards if `reverse` is set.
 pub(in crate::http) fn directed<T>(
     mut items: impl DoubleEndedIterator<Item = T>,
     options: &ReadOptions,
@@ -17,12 +18,12 @@ pub(in crate::http) fn directed<T>(
     std::iter::from_fn(move || if options.reverse { items.next_back() } else { items.next() })
 }
 
-/// For a list in the order of [`super::created`].
+/// The range for a list ordered by [`super::created`].
 pub(in crate::http) fn created(options: &ReadOptions) -> Seek {
     if options.prefix.is_empty() { Seek::Created(indexes(options)) } else { Seek::Ids(ids(options)) }
 }
 
-/// For a list whose tokens begin with an index.
+/// The range for a list whose tokens start with an index.
 pub(in crate::http) fn indexes(options: &ReadOptions) -> RangeInclusive<u64> {
     from_token(
         0..=u64::MAX,
@@ -31,12 +32,12 @@ pub(in crate::http) fn indexes(options: &ReadOptions) -> RangeInclusive<u64> {
     )
 }
 
-/// For a list by id.
+/// The range for a list ordered by id.
 pub(in crate::http) fn ids(options: &ReadOptions) -> RangeInclusive<Uuid> {
     from_token(lookup::ids_with(&options.prefix), options.next_token.parse().ok(), options)
 }
 
-/// For the jobs of a namespace or of all. In all namespaces the prefix narrows nothing.
+/// The range for the jobs of one namespace or all. Across namespaces, the prefix cannot narrow it.
 pub(in crate::http) fn jobs(namespace: &str, options: &ReadOptions) -> RangeInclusive<JobKey> {
     let after = |text: &str| format!("{text}{0}{0}", char::MAX);
     let all = match namespace {

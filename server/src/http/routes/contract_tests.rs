@@ -1,10 +1,10 @@
-//! The table has every route of the contract, and none besides.
+//! Compares the route table with Nomad's routes in `tests/contract/routes.txt`.
 
 use super::*;
 
 const CONTRACT: &str = include_str!("../../../../tests/contract/routes.txt");
 
-/// Routes of the contract that are not there yet, by how they begin, with the reason.
+/// Prefixes of Nomad's routes that are not served yet, with the reason.
 const LACKING: &[(&str, &str)] = &[
     ("PUT /v1/acl/bootstrap", "access control is off"),
     ("GET /v1/acl/policies", "access control is off"),
@@ -59,7 +59,7 @@ fn named(row: &Row) -> String {
     format!("{} {}", format!("{:?}", row.verb).to_uppercase(), row.path)
 }
 
-/// The row that serves a route of the contract; rows that refuse a whole family serve none of it.
+/// The row that serves one of Nomad's routes. Catch-all rows that only reject requests do not count.
 fn row_of(line: &str) -> Option<&'static Row> {
     let (method, path) = line.split_once(' ').expect("a method and a path");
     let method = Method::from_bytes(method.as_bytes()).expect("a method");
@@ -89,7 +89,7 @@ fn the_table_has_every_route_of_the_contract() {
 }
 
 #[test]
-fn the_table_has_no_route_that_is_not_of_the_contract() {
+fn routes_beyond_the_contract_are_listed() {
     let served: Vec<String> = contract().filter_map(row_of).map(named).collect();
     let ours: Vec<&str> = OURS.iter().map(|(row, _)| *row).collect();
     for row in table::all().filter(|row| row.verb != Verb::Other) {

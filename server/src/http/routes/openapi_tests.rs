@@ -1,4 +1,4 @@
-//! The document that describes what is served, held against recorded answers.
+//! Checks that the OpenAPI document is complete and agrees with Nomad's recorded responses.
 
 use std::collections::BTreeSet;
 
@@ -6,14 +6,13 @@ use serde_json::Value;
 
 use super::openapi_document;
 
-/// Recorded answers of those routes.
 const RECORDINGS: [&str; 3] = [
     include_str!("../../../../tests/contract/recordings/jobs.tags.json"),
     include_str!("../../../../tests/contract/recordings/jobs.register.new_and_read.json"),
     include_str!("../../../../tests/contract/recordings/jobs.versions.diffs.json"),
 ];
 
-/// Where a value is not what a schema says.
+/// Collects the places where a value violates a schema.
 fn faults(document: &Value, schema: &Value, value: &Value, place: &str, found: &mut Vec<String>) {
     if let Some(reference) = schema["$ref"].as_str() {
         let target = document.pointer(reference.trim_start_matches('#')).expect("a schema");
@@ -25,7 +24,7 @@ fn faults(document: &Value, schema: &Value, value: &Value, place: &str, found: &
             faults(document, one, value, place, &mut inner);
             inner
         });
-        // The schema itself stands first; `null` is the other one.
+        // The first alternative is the schema itself, the second is `null`.
         let first = tries.next().unwrap_or_default();
         if !first.is_empty() && !tries.any(|inner| inner.is_empty()) {
             found.extend(first);
@@ -70,7 +69,7 @@ fn schema_of<'a>(document: &'a Value, path: &str, method: &str) -> Option<&'a Va
 }
 
 #[test]
-fn recorded_answers_are_as_described() {
+fn recorded_responses_match_their_schemas() {
     let document = openapi_document();
     let (mut seen, mut found) = (0, Vec::new());
     for text in RECORDINGS {
@@ -89,7 +88,7 @@ fn recorded_answers_are_as_described() {
 }
 
 #[test]
-fn every_reference_leads_somewhere() {
+fn every_reference_resolves() {
     fn walk(document: &Value, value: &Value) {
         if let Some(reference) = value["$ref"].as_str() {
             assert!(document.pointer(reference.trim_start_matches('#')).is_some(), "{reference}");
@@ -103,7 +102,7 @@ fn every_reference_leads_somewhere() {
 }
 
 #[test]
-fn what_is_free_of_form_is_listed_with_a_reason() {
+fn free_form_values_are_listed_with_a_reason() {
     let found = api::openapi::free_form(&openapi_document());
     let listed: Vec<String> = api::openapi::FREE.iter().map(|(place, _)| (*place).to_owned()).collect();
     let unlisted: Vec<_> = found.iter().filter(|place| !listed.contains(place)).collect();

@@ -1,17 +1,17 @@
-//! Patterns of paths.
+//! Matches paths against route patterns.
 
-/// What a path names, by the name that its pattern gives it.
+/// Path parameters by name.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(in crate::http) struct Args(Vec<(&'static str, String)>);
 
 impl Args {
-    /// The part of the path that was given this name; empty where the pattern has none.
+    /// The value of a path parameter, or "" if the pattern has none of that name.
     pub(in crate::http) fn get(&self, name: &str) -> &str {
         self.0.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)
     }
 }
 
-/// What a decoded path names, if the pattern fits it.
+/// Matches a decoded path against a pattern and returns its parameters.
 pub(super) fn fit(pattern: &'static str, path: &str) -> Option<Args> {
     let mut args = Args::default();
     let Some((before, after)) = pattern.split_once('*') else {
@@ -19,7 +19,7 @@ pub(super) fn fit(pattern: &'static str, path: &str) -> Option<Args> {
     };
     let (name, suffix) = after.split_once('/').map_or((after, ""), |(name, _)| (name, &after[name.len()..]));
     let rest = path.strip_prefix(before)?;
-    // As many segments as the suffix has are cut off from behind; whatever is left is the name.
+    // Remove as many trailing segments as the suffix has. The rest is the wildcard's value.
     let cut = match suffix.matches('/').count() {
         0 => rest.len(),
         count => rest.rmatch_indices('/').nth(count - 1)?.0,

@@ -26,7 +26,7 @@ const SECTIONS: &[&[Row]] = &[
     enterprise::ROWS,
 ];
 
-/// Documented paths that are not built yet: they answer 501, which says so.
+/// Documented paths that are not implemented yet. They answer 501.
 pub(super) const NOT_IMPLEMENTED: &[&str] =
     &["/v1/agent/reload", "/v1/operator/upgrade-check/*rest", "/v1/client/*rest", "/v1/volume/*rest"];
 

@@ -1,4 +1,4 @@
-//! The table is consistent, and paths find their rows.
+//! Tests of route matching and of the order of rows.
 
 use super::*;
 
@@ -23,7 +23,7 @@ fn job_ids_may_contain_slashes() {
 }
 
 #[test]
-fn what_is_not_there_is_told_apart() {
+fn unknown_paths_wrong_methods_and_unimplemented_routes_differ() {
     assert_eq!(refused(&Method::GET, "/v1/jobs/nope/nope"), ApiError::NoRoute);
     assert_eq!(refused(&Method::DELETE, "/v1/jobs"), ApiError::MethodNotAllowed);
     assert!(matches!(
@@ -33,7 +33,7 @@ fn what_is_not_there_is_told_apart() {
 }
 
 #[test]
-fn rows_of_one_path_stand_together_and_no_row_hides_another() {
+fn rows_of_one_path_are_adjacent_and_no_row_shadows_another() {
     let mut seen: Vec<(&str, Verb)> = Vec::new();
     for row in table::all() {
         assert!(!seen.contains(&(row.path, row.verb)), "{:?} {} stands twice", row.verb, row.path);

@@ -1,4 +1,4 @@
-//! Has a node create, register or delete a host volume, and waits until its registration shows that.
+//! Asks a node to create, register or delete a host volume, and waits until the node's registration shows the change.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use crate::error::ApiError;
 use crate::http::client;
 use crate::message::{Request, Response};
 
-/// How long a node may take to register what it has done.
+/// How long to wait for the node to re-register.
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
 
 pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {

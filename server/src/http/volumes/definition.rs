@@ -1,4 +1,4 @@
-//! Checks the definition of a host volume and chooses its node. Errors are in Nomad's words where it has some.
+//! Validates a host volume definition and chooses its node. Errors use Nomad's messages where they exist.
 
 use model::Node;
 use model::job::canonicalize::ALL_NODE_POOL;
@@ -9,7 +9,7 @@ use state::State;
 
 use super::{find, users};
 
-/// The definition with its node, and with what an earlier one of its id has fixed.
+/// Completes a definition with its node and with the fixed fields of an existing volume of the same id.
 pub(super) fn complete(state: &State, mut volume: DynamicVolume) -> Result<DynamicVolume, String> {
     volume.fill();
     let mut faults = volume.faults();
@@ -46,7 +46,7 @@ fn update(state: &State, volume: DynamicVolume) -> Result<DynamicVolume, String>
     Ok(DynamicVolume { node_id, node_pool, create_index, create_time_ns, ..volume })
 }
 
-/// The node that the definition names, or of those that fit the one with the fewest volumes.
+/// The node that the definition names, or else the feasible node with the fewest volumes.
 fn place<'a>(state: &'a State, volume: &DynamicVolume) -> Result<&'a Node, String> {
     if !volume.node_id.is_empty() {
         let node = volume.node_id.parse().ok().and_then(|id| state.node(id));

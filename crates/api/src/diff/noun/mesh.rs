@@ -1,4 +1,4 @@
-//! A service's part in the Consul mesh.
+//! How Consul Connect blocks are diffed.
 
 use super::{Child, EMPTY, How, LOGS, Noun, RESOURCES};
 

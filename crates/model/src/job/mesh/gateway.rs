@@ -1,4 +1,4 @@
-//! Gateways of the mesh: the task that each one brings along, and what its proxy listens on.
+//! Generates the task and the proxy bind addresses of Consul Connect gateways.
 
 use super::{SidecarTask, add_port, apply, envoy};
 use crate::job::TaskGroup;
@@ -60,7 +60,7 @@ impl Gateway {
                 listen(&service.name, listener.port);
             }
         }
-        // -1 is the port that the scheduler chooses.
+        // -1 stands for a dynamic port.
         if self.terminating.is_some() {
             listen("default", -1);
         }

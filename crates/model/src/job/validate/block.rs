@@ -1,4 +1,4 @@
-//! Blocks of a task: templates, artifacts, actions, secrets, identities, mounts; and the volumes of its group.
+//! Validates a task's templates, artifacts, actions, secrets, identities and mounts, and its group's volumes.
 
 use std::collections::BTreeSet;
 
@@ -10,25 +10,25 @@ use crate::job::{
 };
 
 const NAME_MAX: usize = 128;
-/// How a volume of the host may be mounted.
+/// The access modes of host volumes.
 const HOST_ACCESS: [&str; 4] = [
     "single-node-reader-only",
     "single-node-writer",
     "single-node-single-writer",
     "single-node-multi-writer",
 ];
-/// Checksums of artifacts, and how many bytes one has.
+/// Artifact checksum types and their lengths in bytes.
 const CHECKSUMS: [(&str, usize); 4] = [("md5", 16), ("sha1", 20), ("sha256", 32), ("sha512", 64)];
 
-/// Letters, digits and, where allowed, more; 1 to 128 of them.
+/// True for 1 to 128 characters that are letters, digits or in `more`.
 fn is_name(name: &str, more: &[char]) -> bool {
     (1..=NAME_MAX).contains(&name.len())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(&c))
 }
 
-/// True for a path of a task that leads out of its allocation.
+/// True if a task's path escapes the allocation directory.
 fn escapes(path: &str) -> bool {
-    // Relative to the task's directory, which lies one below the allocation's.
+    // Paths start in the task directory, one level below the allocation directory.
     let mut depth = 1_i64;
     for part in path.split('/') {
         match part {
@@ -43,7 +43,7 @@ fn escapes(path: &str) -> bool {
     false
 }
 
-/// Adds `what` with its own list, where that says anything.
+/// Adds `inner` as a nested list under `what`, unless it is empty.
 fn within(what: &str, inner: Faults, faults: &mut Faults) {
     if !inner.is_empty() {
         faults.add(format!("{what}: {inner}"));
@@ -51,7 +51,6 @@ fn within(what: &str, inner: Faults, faults: &mut Faults) {
 }
 
 impl Task {
-    /// Faults of the task's smaller blocks.
     pub(super) fn validate_blocks(&self, group: &TaskGroup, faults: &mut Faults) {
         for (number, artifact) in self.artifacts.iter().enumerate() {
             within(&format!("Artifact {} validation failed", number + 1), artifact.faults(), faults);
@@ -173,7 +172,7 @@ impl Artifact {
     }
 }
 
-/// What is wrong with `type:hex digits`, unless it is known only on the node.
+/// Validates a `type:hex` checksum, unless it is interpolated on the node.
 fn checksum_fault(sum: &str) -> Option<String> {
     if sum.is_empty() {
         return Some("checksum value cannot be empty".to_owned());
@@ -280,7 +279,7 @@ impl Secret {
 }
 
 impl TaskGroup {
-    /// Faults of the group's volumes; `everywhere` is true for jobs that run on every node.
+    /// `everywhere` is true for jobs that run on every node.
     pub(super) fn validate_volumes(&self, everywhere: bool, faults: &mut Faults) {
         let canaries = self.update.as_ref().is_some_and(|update| update.canary > 0);
         for (name, volume) in self.volumes.iter() {

@@ -1,20 +1,18 @@
-//! Constraints: operands, targets, and the texts that are read as patterns and versions.
+//! Validates constraints: operands, targets, regular expressions and versions.
 
 use super::{Faults, version};
 use crate::job::{Constraint, Operand};
 
-/// Where a list of constraints stands: each place allows a little less.
+/// Where constraints are declared. Each level allows less than the one before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Place {
     /// A job or a group.
     Wide,
-    /// A task.
     Task,
-    /// A device of a task.
     Device,
 }
 
-/// One line for every constraint that has faults.
+/// Adds one entry per invalid constraint.
 pub(super) fn collect(constraints: &[Constraint], place: Place, faults: &mut Faults) {
     for (number, constraint) in constraints.iter().enumerate() {
         let (number, operand) = (number + 1, &constraint.operand);
@@ -67,7 +65,7 @@ fn of_constraint(constraint: &Constraint, place: Place) -> Faults {
     faults
 }
 
-/// A right target that is read as something has to be readable.
+/// Checks that the right target parses as the operand requires.
 pub(super) fn text_fault(operand: Operand, right: &str, block: &str) -> Option<String> {
     match operand {
         Operand::Regexp => {
@@ -84,7 +82,7 @@ pub(super) fn text_fault(operand: Operand, right: &str, block: &str) -> Option<S
     }
 }
 
-/// The left target names something that nodes have.
+/// Checks that the left target is a valid node attribute.
 fn attribute_fault(target: &str) -> Option<String> {
     if target.is_empty() {
         return Some("no attribute provided but is required by operator".to_owned());
@@ -98,7 +96,7 @@ fn attribute_fault(target: &str) -> Option<String> {
     (!known).then(|| format!("unsupported attribute \"{target}\""))
 }
 
-/// How many allocations may share a property: a number from 1, or nothing for 1.
+/// Checks the limit of `distinct_property`: a positive number, or empty for 1.
 fn allowed_count_fault(text: &str) -> Option<String> {
     match text.parse::<u64>() {
         Ok(0) => Some("Distinct Property must have an allowed count of 1 or greater: 0 < 1".to_owned()),

@@ -1,5 +1,4 @@
-//! What only a licensed edition of the original does, and clusters of Consul and Vault that are not there. The texts are
-//! the free edition's.
+//! Rejects Nomad Enterprise features and unknown Consul or Vault clusters, with Nomad Community Edition's messages.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +15,7 @@ impl Job {
         self.task_groups.iter().flat_map(|group| &group.tasks)
     }
 
-    /// Clusters of Vault and Consul that the job names.
+    /// Validates the Vault and Consul clusters that the job names.
     pub(super) fn validate_clusters(&self, faults: &mut Faults) {
         let vaults = || self.tasks().filter_map(|task| Some((task, task.vault.as_ref()?)));
         let namespaces: BTreeSet<_> = vaults()
@@ -58,7 +57,7 @@ impl Job {
         }
     }
 
-    /// Blocks that ask for a licence.
+    /// Rejects blocks that need an Enterprise licence.
     pub(super) fn validate_licence(&self, faults: &mut Faults) {
         let near = |task: &Task| task.resources.numa.as_ref().is_some_and(|numa| numa.affinity != "none");
         if self.tasks().any(near) {

@@ -1,4 +1,4 @@
-//! Services in the Consul mesh: sidecars, gateways and exposed checks.
+//! Validates Consul Connect sidecars, gateways and exposed checks.
 
 use super::Faults;
 use crate::job::connect::{Connect, TransparentProxy};
@@ -6,12 +6,11 @@ use crate::job::gateway::{Gateway, Ingress, IngressService, Listener, Terminatin
 use crate::job::{Job, Service, Task, TaskGroup};
 
 const PROTOCOLS: [&str; 4] = ["tcp", "http", "http2", "grpc"];
-/// Begins the kind of a sidecar's task.
+/// Prefix of a sidecar task's kind.
 const PROXY_KIND: &str = "connect-proxy:";
 
 impl Job {
-    /// Why the servers cannot complete this job, before anything else is looked at: a service is native to the mesh in a
-    /// task that is not there.
+    /// Returns an error if a Connect-native service has no task. This check precedes all other validation.
     pub fn incomplete(&self) -> Option<String> {
         self.task_groups.iter().find_map(|group| {
             let mut natives = group.services.iter().filter(|service| service.is_native());
@@ -28,7 +27,7 @@ impl Job {
         })
     }
 
-    /// What sidecars and exposed checks need of their group.
+    /// Checks that each group provides what its sidecars and exposed checks need.
     pub(super) fn validate_mesh(&self, faults: &mut Faults) {
         for group in &self.task_groups {
             group.mesh_faults(faults);
@@ -52,7 +51,7 @@ impl Service {
         self.connect.as_ref().is_some_and(|connect| connect.native)
     }
 
-    /// What is wrong with the service's part in the mesh.
+    /// Validates the service's `connect` block.
     pub(super) fn mesh_faults(&self, faults: &mut Faults) {
         let Some(connect) = &self.connect else { return };
         connect.collect(faults);
@@ -93,7 +92,7 @@ impl TaskGroup {
 }
 
 impl Task {
-    /// A sidecar's task belongs to a service in the mesh.
+    /// Checks that a sidecar task belongs to a Connect service.
     pub(super) fn validate_kind(&self, group: &TaskGroup, faults: &mut Faults) {
         let Some(service) = self.kind.strip_prefix(PROXY_KIND) else { return };
         let meshed: Vec<_> = group.services.iter().filter(|own| own.connect.is_some()).collect();

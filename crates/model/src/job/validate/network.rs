@@ -1,14 +1,13 @@
-//! Ports of a group and of its tasks.
+//! Validates the ports of a group and its tasks.
 
 use std::collections::BTreeMap;
 
 use super::Faults;
 use crate::job::{NetworkAsk, PortAsk, TaskGroup};
 
-/// Largest port.
 const MAX_PORT: i64 = 65_535;
 
-/// Static ports that are taken, by host network and number, with who took them.
+/// The owner of each static port, by host network and number.
 type Taken<'a> = BTreeMap<(&'a str, i64), String>;
 
 impl TaskGroup {
@@ -47,7 +46,7 @@ fn label_fault(labels: &[&str], port: &PortAsk, faults: &mut Faults) {
 }
 
 impl PortAsk {
-    /// Takes its number for `owner`, unless somebody has it.
+    /// Claims the static port for `owner`, or reports a collision.
     fn take<'a>(&'a self, owner: &str, taken: &mut Taken<'a>, faults: &mut Faults) {
         if self.value <= 0 {
             return;

@@ -1,4 +1,4 @@
-//! Policies of a group: restarts, rescheduling, updates, migration, disconnection, scaling.
+//! Validates restart, reschedule, update, migrate, disconnect and scaling policies.
 
 use super::Faults;
 use crate::cron::{Cron, Zone};
@@ -10,7 +10,7 @@ use crate::job::{
 };
 
 const MINIMUM_INTERVAL_NS: i64 = 15_000_000_000;
-/// Attempts that are reckoned with: no interval holds more.
+/// Upper bound on the attempts that are simulated. No interval fits more.
 const ATTEMPTS_LOOKED_AT: i64 = 100_000;
 const MINIMUM_NS: i64 = 5 * SECOND_NS;
 const HEALTH_CHECKS: [&str; 3] = ["checks", "task_states", "manual"];
@@ -86,7 +86,7 @@ impl ReschedulePolicy {
         }
     }
 
-    /// The attempts of an interval have to fit into it.
+    /// Checks that all attempts fit into the interval.
     fn collect_attempts(&self, faults: &mut Faults) {
         let (possible, needed_ns) = self.possible_attempts();
         if possible >= self.attempts {
@@ -108,8 +108,8 @@ impl ReschedulePolicy {
         ));
     }
 
-    /// How many attempts fit into the interval, and how long one has to be for all of them. The original reckons with
-    /// the last delay alone until the ceiling is reached, and with the sum from there on.
+    /// Returns how many attempts fit into the interval, and the interval needed for all. Nomad uses only the last delay
+    /// until the ceiling is reached, and the sum after that.
     fn possible_attempts(&self) -> (i64, i64) {
         if self.delay_function == "constant" {
             let needed = self.attempts.saturating_mul(self.delay_ns);
@@ -135,8 +135,8 @@ impl ReschedulePolicy {
         (possible, last)
     }
 
-    /// The same where every delay is twice the one before. The original lets the nanoseconds overflow, and clients see
-    /// the intervals that follow from that.
+    /// The exponential case of `possible_attempts`. Nomad lets the nanoseconds overflow, and the result shows in its
+    /// messages.
     fn possible_doublings(&self) -> (i64, i64) {
         let (mut possible, mut needed) = (0, 0_i64);
         for number in 0..self.attempts.min(ATTEMPTS_LOOKED_AT) {
@@ -214,7 +214,7 @@ impl MigrateStrategy {
 }
 
 impl PeriodicConfig {
-    /// What is switched off may say anything.
+    /// A disabled block is not validated.
     pub(super) fn collect(&self, faults: &mut Faults) {
         if !self.is_enabled() {
             return;
@@ -262,7 +262,7 @@ impl Disconnect {
 }
 
 impl ScalingPolicy {
-    /// What is wrong with a group's policy.
+    /// Validates the policy against its group.
     pub(super) fn faults_for(&self, group: &TaskGroup) -> Faults {
         let mut faults = Faults::default();
         let mut add = |text: String| faults.add(format!("Scaling policy invalid: {text}"));

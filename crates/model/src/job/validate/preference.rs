@@ -1,11 +1,11 @@
-//! Affinities and spreads.
+//! Validates affinities and spreads.
 
 use std::collections::BTreeSet;
 
 use super::{Faults, constraint};
 use crate::job::{Affinity, Operand, Spread};
 
-/// Faults of a list of affinities, one line for each that has any.
+/// Adds one entry per invalid affinity.
 pub(super) fn affinities(affinities: &[Affinity], faults: &mut Faults) {
     for (number, affinity) in affinities.iter().enumerate() {
         let inner = affinity.faults();
@@ -15,7 +15,7 @@ pub(super) fn affinities(affinities: &[Affinity], faults: &mut Faults) {
     }
 }
 
-/// Faults of a list of spreads, one line for each that has any.
+/// Adds one entry per invalid spread.
 pub(super) fn spreads(spreads: &[Spread], faults: &mut Faults) {
     for (number, spread) in spreads.iter().enumerate() {
         let inner = spread.faults();

@@ -1,4 +1,4 @@
-//! What a task asks of its node.
+//! Validates a task's resources.
 
 use super::constraint::{self, Place};
 use super::task::nested;

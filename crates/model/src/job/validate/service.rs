@@ -1,4 +1,4 @@
-//! Services of a group or task, and their checks.
+//! Validates services and their checks.
 
 use std::collections::BTreeSet;
 
@@ -8,13 +8,13 @@ use crate::job::canonicalize::SECOND_NS;
 use crate::job::implied::services;
 use crate::job::{CheckRestart, Service, ServiceCheck, TaskGroup};
 
-/// Longest name of a service, and shortest interval of a check.
+/// Maximum length of a service name.
 const NAME_MAX: usize = 63;
 const NOTES_MAX: usize = 255;
 const ON_UPDATE: [&str; 3] = ["require_healthy", "ignore_warnings", "ignore"];
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "CONNECT", "OPTIONS", "TRACE"];
 
-/// What is wrong with a group's services and their checks, each in one line of the group's.
+/// Validates a group's services and their checks, adding one entry for each of the two.
 pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     let mut inner = Faults::default();
     let mut seen = BTreeSet::new();
@@ -83,7 +83,7 @@ fn is_host_label(name: &str) -> bool {
 impl Service {
     pub(super) fn faults(&self) -> Faults {
         let mut faults = Faults::default();
-        // What is interpolated is known only on the node.
+        // Interpolated names can be checked only on the node.
         if !self.name.contains("${") && !is_host_label(&self.name) {
             faults.add(format!(
                 "Service name must be valid per RFC 1123 and can contain only alphanumeric characters or dashes and \
@@ -144,7 +144,7 @@ impl ServiceCheck {
         ["grpc", "http", "tcp"].contains(&self.kind.to_lowercase().as_str())
     }
 
-    /// The first thing that is wrong with a check.
+    /// The check's first validation error.
     fn fault(&self, native: bool) -> Option<String> {
         self.fault_of_kind(native)
             .or_else(|| self.fault_of_times())
@@ -170,7 +170,7 @@ impl ServiceCheck {
         }
     }
 
-    /// What a check of the provider `nomad` cannot do.
+    /// Rejects options that the `nomad` provider does not support.
     fn fault_without_consul(&self) -> Option<String> {
         if self.check_restart.as_ref().is_some_and(|restart| restart.ignore_warnings) {
             return Some(

@@ -1,4 +1,4 @@
-//! Tasks: names, delays, log files.
+//! Validates a task's name, delays and log settings.
 
 use super::constraint::{self, Place};
 use super::{Faults, preference};
@@ -6,13 +6,13 @@ use crate::go_duration::format as go;
 use crate::job::{EphemeralDisk, JobType, LogConfig, Task, TaskGroup, UpdateStrategy};
 
 impl Task {
-    /// What is wrong with a task of that group, in a job of that type.
+    /// Validates the task in the context of its group and job type.
     pub(super) fn faults(&self, group: &TaskGroup, kind: &JobType) -> Faults {
         let mut faults = Faults::default();
         if self.name.is_empty() {
             faults.add("Missing task name");
         }
-        // Its directory would be the one that the tasks of an allocation share.
+        // The task directory would collide with the shared `alloc` directory.
         if self.name == "alloc" {
             faults.add("Task cannot be named \"alloc\"");
         }
@@ -69,7 +69,7 @@ impl Task {
             update.filter(|update| update.max_parallel > 0 && update.progress_deadline_ns > 0)
             && update.progress_deadline_ns < self.kill_timeout_ns
         {
-            // The original misspells it, and clients may look for it.
+            // The misspelling is Nomad's, and clients may match on it.
             faults.add(format!(
                 "KillTimout ({}) longer than the group's ProgressDeadline ({})",
                 go(self.kill_timeout_ns),
@@ -82,7 +82,7 @@ impl Task {
     }
 }
 
-/// A list of its own within the list, where it says anything.
+/// Adds `inner` as a nested list, unless it is empty.
 pub(super) fn nested(inner: Faults, faults: &mut Faults) {
     if !inner.is_empty() {
         faults.add(inner.to_string());

@@ -1,4 +1,4 @@
-//! Services of a task: each is there once, and names ports that the task has.
+//! Validates that a task's services are unique and refer to existing ports.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,6 @@ use gotext::quote;
 use super::Faults;
 use crate::job::{Service, Task, TaskGroup};
 
-/// What is wrong with a task's own services.
 pub(super) fn faults(task: &Task, group: &TaskGroup) -> Faults {
     let mut faults = Faults::default();
     let mut seen = BTreeSet::new();
@@ -37,7 +36,7 @@ pub(super) fn faults(task: &Task, group: &TaskGroup) -> Faults {
     for port in networks.flat_map(|network| network.reserved_ports.iter().chain(&network.dynamic_ports)) {
         users.remove(port.label.as_str());
     }
-    // What is interpolated is known only on the node.
+    // Interpolated labels can be checked only on the node.
     for (label, services) in users.into_iter().filter(|(label, _)| !label.is_empty() && !label.contains("${"))
     {
         let services = Vec::from_iter(services).join(", ");
@@ -46,7 +45,7 @@ pub(super) fn faults(task: &Task, group: &TaskGroup) -> Faults {
     faults
 }
 
-/// The labels that a service and its checks name. A number is a port only at the address that the driver gives.
+/// The port labels that a service and its checks use. A numeric port is allowed only with the driver's address.
 fn port_labels<'a>(service: &'a Service, faults: &mut Faults) -> Vec<&'a str> {
     let numeric = |port: &str| port.parse::<u16>().is_ok();
     let (mut labels, mut seen) = (Vec::new(), BTreeSet::new());

@@ -1,6 +1,6 @@
-//! Lists of versions in constraints: what is wrong with one, in the words of the libraries that clients know.
+//! Validates version constraints, with the messages of the Go libraries that Nomad uses.
 
-/// What is wrong with a list of versions in the loose form.
+/// Validates the value of a `version` constraint.
 pub(super) fn version_fault(text: &str) -> Option<String> {
     text.split(',').find_map(|one| {
         let malformed = || Some(format!("malformed constraint: {one}"));
@@ -13,7 +13,7 @@ pub(super) fn version_fault(text: &str) -> Option<String> {
     })
 }
 
-/// What is wrong with a list of versions in the strict form, which has no `~>`.
+/// Validates the value of a `semver` constraint, which is stricter and has no `~>`.
 pub(super) fn semver_fault(text: &str) -> Option<String> {
     text.split(',').find_map(|one| {
         let trimmed = one.trim();
@@ -26,7 +26,7 @@ pub(super) fn semver_fault(text: &str) -> Option<String> {
 /// Operators of versions, longer ones first.
 const OPERATORS: [&str; 7] = ["~>", ">=", "<=", "!=", ">", "<", "="];
 
-/// The numbers of a version whose form is right: `v1.2.3-beta+meta`. In the loose form the hyphen may be missing.
+/// The numeric part of a well-formed version such as `v1.2.3-beta+meta`. With `loose`, the hyphen is optional.
 fn numbers_of(version: &str, loose: bool) -> Option<&str> {
     let version = version.strip_prefix('v').unwrap_or(version);
     let end = version.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(version.len());

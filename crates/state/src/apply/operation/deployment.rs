@@ -1,4 +1,4 @@
-//! What operators do with deployments that have not ended.
+//! Operator actions on active deployments.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -58,14 +58,14 @@ impl Tx<'_> {
 
     fn hold_deployment(&mut self, deployment: &Deployment, status: DeploymentStatus, description: &str) {
         let mut held = Deployment { status, status_description: description.into(), ..deployment.clone() };
-        // What was waited for while it was held does not count as lack of progress.
+        // Time spent paused does not count against the progress deadline.
         for (_, group) in held.task_groups.iter_mut().filter(|(_, group)| group.progress_deadline_ns > 0) {
             group.require_progress_by_ns = self.now_ns.saturating_add(group.progress_deadline_ns);
         }
         self.put_deployment(held);
     }
 
-    /// Gives a deployment up. Answers the version that the job went back to.
+    /// Fails a deployment. Returns the version that the job was reverted to, if any.
     pub(in crate::apply) fn fail_deployment(
         &mut self,
         deployment: &Deployment,
@@ -94,7 +94,7 @@ impl Tx<'_> {
         Some(job.version)
     }
 
-    /// The newest stable version, and whether it asks for something else than the current one.
+    /// The newest stable version, and whether its specification differs from the current one.
     fn revert_target(&self, deployment: &Deployment) -> Option<(Arc<Job>, bool)> {
         let key = deployment.job_key();
         let current = self.state.job(&key)?;
@@ -211,7 +211,7 @@ impl Tx<'_> {
     }
 }
 
-/// What cannot be done with a deployment that has ended, as its error words it.
+/// The action's name in the error for a terminal deployment.
 fn what(action: &DeploymentAction) -> &'static str {
     match action {
         DeploymentAction::Fail => "fail",

@@ -1,4 +1,4 @@
-//! Nodes that operators drain, look at again or remove.
+//! Drains, evaluates and purges nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,6 @@ use crate::outcome::answer::Answer;
 use crate::row::RowKey;
 use crate::table::Table;
 
-/// A drain as an operator asks for it.
 pub(super) struct Asked<'a> {
     pub(super) drain: Option<&'a DrainStrategy>,
     pub(super) mark_eligible: bool,
@@ -51,7 +50,7 @@ impl Tx<'_> {
         self.note_node_event(&mut node, event);
         self.put_node(node);
         let awake = back && old.eligibility == Eligibility::Ineligible;
-        // Whoever moves allocations off the node is woken by the change of the node itself.
+        // The node's change event wakes the drainer, so starting a drain needs no evaluation.
         let eval_ids = if awake { self.evaluate_node(id, seed) } else { Vec::new() };
         Ok(Answer::Node { eval_ids, node_modify_index: self.index })
     }
@@ -79,7 +78,7 @@ impl Tx<'_> {
         node.last_drain = Some(last);
     }
 
-    /// An operator may have ended a drain since the leader looked: then nothing of it happens.
+    /// Applies the drainer's decisions, skipping nodes whose drain was cancelled in the meantime.
     pub(super) fn advance_drains(&mut self, allocs: &[AllocId], nodes: &[NodeId], seed: Seed) {
         let mut jobs = BTreeSet::new();
         for id in allocs {
@@ -116,7 +115,7 @@ impl Tx<'_> {
         }
     }
 
-    /// The node stays ineligible: whoever drained it says when it may take work again.
+    /// Ends a drain. The node stays ineligible until an operator changes that.
     fn complete_drain(&mut self, id: NodeId) {
         let Some(old) = self.state.node(id).cloned() else { return };
         let Some(drain) = &old.drain else { return };

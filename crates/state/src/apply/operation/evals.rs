@@ -1,4 +1,4 @@
-//! Evaluations that operators remove, and summaries that they have counted anew.
+//! Deletes evaluations and reconciles job summaries.
 
 use model::id::EvalId;
 
@@ -23,7 +23,7 @@ impl Tx<'_> {
         Ok(Answer::Deleted(ids.len() as u64))
     }
 
-    /// Counts what every job has. What is wanted and not placed stays as the last evaluation left it.
+    /// Recounts every job's allocations. Queued counts keep the values of the last evaluation.
     pub(super) fn recount_summaries(&mut self) {
         let keys: Vec<_> = self.state.jobs().map(|(key, ..)| key.clone()).collect();
         for key in keys {

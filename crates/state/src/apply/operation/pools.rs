@@ -83,17 +83,17 @@ impl Tx<'_> {
         Ok(DONE)
     }
 
-    /// A pool that only its first node names comes to be with that node.
+    /// Creates a pool implicitly when a node first names it.
     pub(in crate::apply) fn ensure_node_pool(&mut self, name: &str) {
         if !name.is_empty() && self.state.node_pool(name).is_none() {
             self.write_node_pool(&NodePool::of_nodes(name));
         }
     }
 
-    /// What every cluster has from its first leader on.
+    /// Creates the built-in objects, such as the default namespace, if they are missing.
     pub(in crate::apply) fn ensure_built_ins(&mut self) {
         if self.state.namespace(DEFAULT_NAMESPACE).is_none() {
-            // A namespace that is not there yet cannot be refused.
+            // Creating a missing namespace cannot fail.
             let _ = self.put_namespace(&Namespace::built_in());
         }
         for pool in NodePool::built_in() {

@@ -1,4 +1,4 @@
-//! The configurations of the whole cluster, and root keys that have had their day.
+//! Writes cluster-wide configurations and removes unused root keys.
 
 use std::sync::Arc;
 

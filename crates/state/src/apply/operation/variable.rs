@@ -1,4 +1,4 @@
-//! Variables and their locks. What a variable holds is ciphertext here.
+//! Variables and their locks. Items are always ciphertext here.
 
 use std::sync::Arc;
 
@@ -48,7 +48,7 @@ impl Tx<'_> {
             }
         }
         if !acquire && old.is_none_or(|old| old.lock.is_none()) {
-            // A lock is only ever taken by asking for it.
+            // Only an explicit acquire takes a lock.
             fresh.lock = None;
         }
         self.write_variable(fresh.clone());
@@ -97,7 +97,7 @@ impl Tx<'_> {
         Ok(Answer::Variable(Box::new(free)))
     }
 
-    /// Ends a lock that nobody renewed; for a while nobody gets it.
+    /// Expires a lock that was not renewed, and starts its lock delay.
     pub(super) fn expire_lock(&mut self, namespace: &str, path: &str, id: LockId) -> Result<Answer, Refusal> {
         let old = self.state.variable(namespace, path).cloned();
         let held = old.as_ref().and_then(|old| old.lock.as_ref()).filter(|lock| lock.id == id);
@@ -130,7 +130,7 @@ fn held_by_other(variable: Option<&Variable>, given: Option<LockId>) -> bool {
     held.is_some_and(|lock| Some(lock.id) != given)
 }
 
-/// Whoever does not hold the lock learns nothing of the variable.
+/// A conflict response that reveals only the variable's name, for a caller without the lock.
 fn hidden(variable: &Variable) -> Answer {
     let (namespace, path) = (variable.namespace.clone(), variable.path.clone());
     Answer::Conflict(Box::new(Variable { namespace, path, ..Variable::default() }))

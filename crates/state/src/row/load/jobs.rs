@@ -1,4 +1,4 @@
-//! Jobs, their versions and summaries put together, and what finds a job by its name while the rest is.
+//! Loads jobs with their versions and summaries, and indexes job keys for loading the other tables.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ impl State {
         mut current: Vec<(JobKey, CurrentJob)>,
         mut summaries: Vec<(JobKey, Arc<JobSummary>)>,
     ) -> Result<(), RowError> {
-        // They come sorted from wherever rows are kept; then this costs one look at each.
+        // Rows from storage are already sorted, so this takes linear time.
         versions.sort_by(|(one, _), (other, _)| one.cmp(other));
         current.sort_by(|(one, _), (other, _)| one.cmp(other));
         summaries.sort_by(|(one, _), (other, _)| one.cmp(other));
@@ -69,7 +69,7 @@ impl State {
     }
 }
 
-/// Versions of one job share its name.
+/// Makes all versions of a job share one copy of its key.
 fn share_names(versions: &mut [(VersionKey, Arc<Job>)]) {
     let mut last = JobKey::default();
     for ((key, _, _), _) in versions {
@@ -80,7 +80,7 @@ fn share_names(versions: &mut [(VersionKey, Arc<Job>)]) {
     }
 }
 
-/// The names of all jobs, purged ones with them, in their order, found by a hash. It is a fixed one, and no order comes from it.
+/// The sorted keys of all jobs, including purged ones, with a hash index. The hash is unseeded and never affects order.
 pub(super) struct Names {
     keys: Vec<JobKey>,
     by_hash: Vec<(u64, u32)>,
@@ -103,7 +103,7 @@ impl Names {
         &self.keys[number]
     }
 
-    /// The place of a job among all; `None` for one that is gone.
+    /// A job's position in `keys`; `None` if it has no record.
     pub(super) fn number(&self, namespace: &str, id: &str) -> Option<usize> {
         let hash = hash(namespace, id);
         let first = self.by_hash.partition_point(|(other, _)| *other < hash);
