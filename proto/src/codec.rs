@@ -10,9 +10,9 @@ use tonic::codec::{self, BufferSettings};
 use tonic_prost::{ProstCodec, ProstDecoder, ProstEncoder};
 
 /// Initial buffer size in bytes. Buffers grow for larger messages.
-const BEGIN: usize = 512;
+const INITIAL_BUFFER_BYTES: usize = 512;
 /// Ready messages are sent in batches of up to this many bytes.
-const TOGETHER: usize = 32 << 10;
+const BATCH_BYTES: usize = 32 << 10;
 
 /// The codec of the generated services: encodes `T` and decodes `U`.
 #[derive(Debug, Default)]
@@ -29,10 +29,10 @@ where
     type Decoder = ProstDecoder<U>;
 
     fn encoder(&mut self) -> ProstEncoder<T> {
-        ProstCodec::<T, U>::raw_encoder(BufferSettings::new(BEGIN, TOGETHER))
+        ProstCodec::<T, U>::raw_encoder(BufferSettings::new(INITIAL_BUFFER_BYTES, BATCH_BYTES))
     }
 
     fn decoder(&mut self) -> ProstDecoder<U> {
-        ProstCodec::<T, U>::raw_decoder(BufferSettings::new(BEGIN, TOGETHER))
+        ProstCodec::<T, U>::raw_decoder(BufferSettings::new(INITIAL_BUFFER_BYTES, BATCH_BYTES))
     }
 }

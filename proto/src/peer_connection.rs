@@ -22,13 +22,13 @@ use tonic::{Code, Status};
 
 pub use self::accept::{Acceptor, incoming};
 pub use self::serve::serve;
-use self::wire::{Failure, Lines};
+use self::wire::{ConnectError, Duplex};
 use crate::v1::{Question, Reply, Subject};
 
 /// Maximum number of requests waiting to be sent.
-const QUEUE: usize = 1_024;
+const QUEUE_MAX: usize = 1_024;
 /// Maximum number of cached connections. When it is reached, the cache is cleared.
-const TALKS: usize = 256;
+const CONNECTIONS_MAX: usize = 256;
 
 /// The purpose of a connection. Each topic has its own, so one cannot delay the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,40 +52,40 @@ type Answer = Result<Bytes, Unanswered>;
 
 /// The client side of a connection.
 pub struct PeerConnection {
-    open: Arc<Open>,
+    open: Arc<Shared>,
     numbers: mpsc::Sender<u64>,
     next: AtomicU64,
 }
 
 /// State shared between callers and the connection's task.
 #[derive(Default)]
-struct Open {
-    questions: Mutex<BTreeMap<u64, Waiting>>,
+struct Shared {
+    questions: Mutex<BTreeMap<u64, PendingRequest>>,
     /// The connection is closed.
     ended: AtomicBool,
     /// The peer supports only gRPC.
     unknown: AtomicBool,
 }
 
-struct Waiting {
+struct PendingRequest {
     /// `None` once the request has been sent.
     question: Option<Question>,
     answer: oneshot::Sender<Answer>,
 }
 
-impl Open {
-    fn questions(&self) -> MutexGuard<'_, BTreeMap<u64, Waiting>> {
+impl Shared {
+    fn questions(&self) -> MutexGuard<'_, BTreeMap<u64, PendingRequest>> {
         self.questions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// The stream of requests to send.
-struct Questions {
-    open: Arc<Open>,
+struct Outgoing {
+    open: Arc<Shared>,
     numbers: mpsc::Receiver<u64>,
 }
 
-impl Stream for Questions {
+impl Stream for Outgoing {
     type Item = Question;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Question>> {
@@ -101,9 +101,9 @@ impl Stream for Questions {
 }
 
 /// Removes a pending request when its caller stops waiting.
-struct Asked<'a>(&'a Open, u64);
+struct PendingGuard<'a>(&'a Shared, u64);
 
-impl Drop for Asked<'_> {
+impl Drop for PendingGuard<'_> {
     fn drop(&mut self) {
         self.0.questions().remove(&self.1);
     }
@@ -112,9 +112,9 @@ impl Drop for Asked<'_> {
 impl PeerConnection {
     /// Connects to `address` (`ip:port`) in the background. Requests queue until the connection is up.
     pub fn open(address: String, topic: Topic) -> PeerConnection {
-        let open = Arc::new(Open::default());
-        let (numbers, queue) = mpsc::channel(QUEUE);
-        tokio::spawn(run(address, topic, Questions { open: Arc::clone(&open), numbers: queue }));
+        let open = Arc::new(Shared::default());
+        let (numbers, queue) = mpsc::channel(QUEUE_MAX);
+        tokio::spawn(run(address, topic, Outgoing { open: Arc::clone(&open), numbers: queue }));
         PeerConnection { open, numbers, next: AtomicU64::new(1) }
     }
 
@@ -136,21 +136,21 @@ impl PeerConnection {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let question = Question { number, subject: subject.into(), body };
         let (answer, answered) = oneshot::channel();
-        self.open.questions().insert(number, Waiting { question: Some(question), answer });
-        let _asked = Asked(&self.open, number);
+        self.open.questions().insert(number, PendingRequest { question: Some(question), answer });
+        let _guard = PendingGuard(&self.open, number);
         let unsent = |status| Unanswered { status, sent: false };
         if self.ended() {
-            return Err(unsent(lost()));
+            return Err(unsent(closed_status()));
         }
         self.numbers.try_send(number).map_err(|error| {
             unsent(match error {
                 mpsc::error::TrySendError::Full(_) => {
-                    Status::unavailable("too many questions wait for this peer")
+                    Status::unavailable("too many requests are queued for this peer")
                 }
-                mpsc::error::TrySendError::Closed(_) => lost(),
+                mpsc::error::TrySendError::Closed(_) => closed_status(),
             })
         })?;
-        answered.await.unwrap_or_else(|_closed| Err(Unanswered { status: lost(), sent: true }))
+        answered.await.unwrap_or_else(|_closed| Err(Unanswered { status: closed_status(), sent: true }))
     }
 }
 
@@ -167,34 +167,34 @@ impl PeerConnections {
 
     /// Returns the connection to `address`, opening it if needed. `None` if the peer supports only gRPC.
     pub fn get(&self, address: &str) -> Option<Arc<PeerConnection>> {
-        let mut talks = self.talks();
-        if let Some(talk) = talks.get(address)
-            && (!talk.ended() || talk.unknown())
+        let mut connections = self.connections();
+        if let Some(connection) = connections.get(address)
+            && (!connection.ended() || connection.unknown())
         {
-            return (!talk.unknown()).then(|| Arc::clone(talk));
+            return (!connection.unknown()).then(|| Arc::clone(connection));
         }
-        let talk = Arc::new(PeerConnection::open(address.to_owned(), self.topic));
-        if talks.len() >= TALKS {
-            talks.clear();
+        let connection = Arc::new(PeerConnection::open(address.to_owned(), self.topic));
+        if connections.len() >= CONNECTIONS_MAX {
+            connections.clear();
         }
-        talks.insert(address.to_owned(), Arc::clone(&talk));
-        Some(talk)
+        connections.insert(address.to_owned(), Arc::clone(&connection));
+        Some(connection)
     }
 
     /// Forgets that a peer supports only gRPC. An unreachable peer may restart with another version.
     pub fn forget_unknown(&self, address: &str) {
-        let mut talks = self.talks();
-        if talks.get(address).is_some_and(|talk| talk.unknown()) {
-            talks.remove(address);
+        let mut connections = self.connections();
+        if connections.get(address).is_some_and(|connection| connection.unknown()) {
+            connections.remove(address);
         }
     }
 
-    fn talks(&self) -> MutexGuard<'_, BTreeMap<String, Arc<PeerConnection>>> {
+    fn connections(&self) -> MutexGuard<'_, BTreeMap<String, Arc<PeerConnection>>> {
         self.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-fn lost() -> Status {
+fn closed_status() -> Status {
     Status::unavailable("the connection to this peer has ended")
 }
 
@@ -202,15 +202,15 @@ fn broken(error: &io::Error) -> Status {
     Status::unavailable(format!("the connection to this peer broke: {error}"))
 }
 
-async fn run(address: String, topic: Topic, questions: Questions) {
+async fn run(address: String, topic: Topic, questions: Outgoing) {
     let open = Arc::clone(&questions.open);
     let why = match wire::connect(&address, topic).await {
-        Ok(lines) => exchange(lines, questions, &open).await,
-        Err(Failure::Unknown) => {
+        Ok(duplex) => exchange(duplex, questions, &open).await,
+        Err(ConnectError::Unknown) => {
             open.unknown.store(true, Ordering::Release);
-            Status::unimplemented("the peer is of a version that is only called")
+            Status::unimplemented("the peer supports only gRPC")
         }
-        Err(Failure::Io(error)) => Status::unavailable(format!("{address}: {error}")),
+        Err(ConnectError::Io(error)) => Status::unavailable(format!("{address}: {error}")),
     };
     // Set before draining the pending requests, so that a later caller sees it and does not wait forever.
     open.ended.store(true, Ordering::Release);
@@ -222,25 +222,25 @@ async fn run(address: String, topic: Topic, questions: Questions) {
 }
 
 /// Sends requests and delivers replies until either direction ends. Returns the reason.
-async fn exchange(lines: Lines<Reply, Question>, questions: Questions, open: &Open) -> Status {
-    let Lines { mut input, output } = lines;
+async fn exchange(duplex: Duplex<Reply, Question>, questions: Outgoing, open: &Shared) -> Status {
+    let Duplex { mut input, output } = duplex;
     let sending = questions.map(Ok).forward(output);
-    let hearing = async {
+    let receiving = async {
         loop {
             match input.next().await {
-                Some(Ok(reply)) => hand_out(reply, open),
+                Some(Ok(reply)) => deliver_reply(reply, open),
                 Some(Err(error)) => return broken(&error),
-                None => return lost(),
+                None => return closed_status(),
             }
         }
     };
     tokio::select! {
-        sent = sending => sent.map_or_else(|error| broken(&error), |()| lost()),
-        why = hearing => why,
+        sent = sending => sent.map_or_else(|error| broken(&error), |()| closed_status()),
+        why = receiving => why,
     }
 }
 
-fn hand_out(reply: Reply, open: &Open) {
+fn deliver_reply(reply: Reply, open: &Shared) {
     let Some(waiting) = open.questions().remove(&reply.number) else { return };
     let answer = match Code::from_i32(reply.code) {
         Code::Ok => Ok(reply.body),

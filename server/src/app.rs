@@ -140,10 +140,7 @@ impl App {
             nothing_happened => CommandError::Refused(nothing_happened.to_string()),
         })?;
         if committed.outcome == Outcome::Internal {
-            tracing::error!(
-                index = committed.index,
-                "a command broke a rule of the state machine and changed nothing"
-            );
+            tracing::error!(index = committed.index, "command skipped: applying it panicked");
             return Err(CommandError::Refused("internal error: the command changed nothing".to_owned()));
         }
         Ok(committed)

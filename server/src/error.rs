@@ -17,9 +17,9 @@ pub(crate) enum ApiError {
     NoRoute,
     MethodNotAllowed,
     /// A documented feature that is not implemented yet. Holds its name.
-    NotBuilt(String),
+    NotImplemented(String),
     /// A feature that does not apply to Drover. Holds the explanation.
-    NotOffered(&'static str),
+    Unsupported(&'static str),
     /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
     Server(String),
     /// An unexpected failure in the server.
@@ -44,8 +44,10 @@ impl ApiError {
             ApiError::NotFound(text) => (StatusCode::NOT_FOUND, text),
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
             ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),
-            ApiError::NotBuilt(what) => (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet")),
-            ApiError::NotOffered(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
+            ApiError::NotImplemented(what) => {
+                (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
+            }
+            ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
             ApiError::Server(text) | ApiError::Internal(text) => (StatusCode::INTERNAL_SERVER_ERROR, text),
             ApiError::NoLeader | ApiError::NotLeader => {
                 (StatusCode::INTERNAL_SERVER_ERROR, "No cluster leader".to_owned())

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 const KEPT_MAX: usize = 1_024;
 
 /// The events of one command.
-pub(crate) struct Happened {
+pub(crate) struct CommandEvents {
     /// Sequence number, counted from this server's start.
     pub(crate) number: u64,
     /// Index of the command.
@@ -24,7 +24,7 @@ pub(crate) struct Happened {
     pub(crate) events: Vec<Event>,
 }
 
-impl Happened {
+impl CommandEvents {
     /// A job in these events as it was right after the command. `None` if it was purged.
     pub(crate) fn job(&self, name: &JobKey) -> Option<&Job> {
         self.events.iter().rev().find_map(|event| match event {
@@ -35,7 +35,7 @@ impl Happened {
 }
 
 pub(crate) struct Events {
-    kept: Mutex<VecDeque<Arc<Happened>>>,
+    kept: Mutex<VecDeque<Arc<CommandEvents>>>,
     newest: watch::Sender<u64>,
     /// Streams that wait for a lower sequence number are closed.
     first: AtomicU64,
@@ -66,7 +66,7 @@ impl Events {
     fn push(&self, index: u64, events: Vec<Event>) {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let number = *self.newest.borrow() + 1;
-        kept.push_back(Arc::new(Happened { number, index, events }));
+        kept.push_back(Arc::new(CommandEvents { number, index, events }));
         drop(kept);
         self.newest.send_replace(number);
     }
@@ -86,13 +86,13 @@ impl Events {
         let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         let before = if index == 0 { kept.len().saturating_sub(self.buffer) } else { 0 };
         let mut from = kept.iter().skip(before);
-        let found = from.find(|happened| happened.index >= index).map(|happened| happened.number);
+        let found = from.find(|command| command.index >= index).map(|command| command.number);
         found.unwrap_or(*self.newest.borrow() + 1)
     }
 
     /// Waits for the command with this sequence number. `None` closes the stream, also when the command has been
     /// evicted, so that a subscriber never misses events silently.
-    pub(crate) async fn next(&self, number: u64) -> Option<Arc<Happened>> {
+    pub(crate) async fn next(&self, number: u64) -> Option<Arc<CommandEvents>> {
         let mut newest = self.newest.subscribe();
         loop {
             if number > 0 && number < self.first.load(Ordering::Acquire) {

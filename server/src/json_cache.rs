@@ -14,15 +14,15 @@ use crate::error::ApiError;
 use crate::job_summary::summary_of;
 
 /// Capacity of each of the two generations, in bytes.
-const KEPT: usize = 16 << 20;
+const GENERATION_BYTES: usize = 16 << 20;
 /// Stale entries are not pruned until the young generation holds this many bytes.
-const WEEDED: usize = 1 << 20;
+const PRUNE_MIN_BYTES: usize = 1 << 20;
 /// The size of an entry, not counting its JSON.
-const FRAME: usize = size_of::<(Address, Fragment)>();
+const ENTRY_OVERHEAD: usize = size_of::<(CacheKey, Fragment)>();
 
 /// Which form of a job an entry holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum What {
+enum Form {
     Job,
     Stub { meta: bool },
 }
@@ -38,11 +38,11 @@ struct Fragment {
 
 impl Fragment {
     fn size(&self) -> usize {
-        self.text.len() + FRAME
+        self.text.len() + ENTRY_OVERHEAD
     }
 
     /// False once the job or summary has been dropped, since the entry can then never be hit.
-    fn is_of_use(&self) -> bool {
+    fn is_live(&self) -> bool {
         self.job.strong_count() > 0 && self.summary.as_ref().is_none_or(|summary| summary.strong_count() > 0)
     }
 }
@@ -54,29 +54,29 @@ pub(crate) struct JsonCache(Mutex<Generations>);
 
 #[derive(Default)]
 struct Generations {
-    young: HashMap<Address, Fragment>,
-    old: HashMap<Address, Fragment>,
+    young: HashMap<CacheKey, Fragment>,
+    old: HashMap<CacheKey, Fragment>,
     /// Size of the young generation.
     bytes: usize,
     /// The value of `bytes` after the last pruning.
-    weeded: usize,
+    pruned_bytes: usize,
 }
 
 /// The cache key: the form, and the addresses of the job and its summary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-struct Address(What, usize, usize);
+struct CacheKey(Form, usize, usize);
 
-impl Address {
-    fn of(what: What, job: &Arc<model::Job>, summary: Option<&Arc<JobSummary>>) -> Self {
-        Address(what, Arc::as_ptr(job).addr(), summary.map_or(0, |summary| Arc::as_ptr(summary).addr()))
+impl CacheKey {
+    fn of(form: Form, job: &Arc<model::Job>, summary: Option<&Arc<JobSummary>>) -> Self {
+        CacheKey(form, Arc::as_ptr(job).addr(), summary.map_or(0, |summary| Arc::as_ptr(summary).addr()))
     }
 }
 
 impl JsonCache {
     /// A job as `GET /v1/job/:id` shows it.
     pub(crate) fn job(&self, job: &Arc<model::Job>) -> Result<Bytes, ApiError> {
-        let address = Address::of(What::Job, job, None);
-        self.get(address, || {
+        let key = CacheKey::of(Form::Job, job, None);
+        self.get(key, || {
             let text = encoded(&Job::from(&**job))?;
             Ok(Fragment { job: Arc::downgrade(job), summary: None, text })
         })
@@ -89,8 +89,8 @@ impl JsonCache {
         summary: &Arc<JobSummary>,
         meta: bool,
     ) -> Result<Bytes, ApiError> {
-        let address = Address::of(What::Stub { meta }, job, Some(summary));
-        self.get(address, || {
+        let key = CacheKey::of(Form::Stub { meta }, job, Some(summary));
+        self.get(key, || {
             let text = encoded(&JobStub::new(job, summary_of(job, summary), meta))?;
             Ok(Fragment { job: Arc::downgrade(job), summary: Some(Arc::downgrade(summary)), text })
         })
@@ -98,16 +98,16 @@ impl JsonCache {
 
     fn get(
         &self,
-        address: Address,
+        key: CacheKey,
         make: impl FnOnce() -> Result<Fragment, ApiError>,
     ) -> Result<Bytes, ApiError> {
-        if let Some(text) = self.lock().find(address) {
+        if let Some(text) = self.lock().find(key) {
             return Ok(text);
         }
         // Encode outside the lock. Concurrent callers produce the same bytes.
         let made = make()?;
         let text = made.text.clone();
-        self.lock().keep(address, made);
+        self.lock().keep(key, made);
         Ok(text)
     }
 
@@ -117,29 +117,29 @@ impl JsonCache {
 }
 
 impl Generations {
-    fn find(&mut self, address: Address) -> Option<Bytes> {
-        if let Some(found) = self.young.get(&address) {
+    fn find(&mut self, key: CacheKey) -> Option<Bytes> {
+        if let Some(found) = self.young.get(&key) {
             return Some(found.text.clone());
         }
-        let found = self.old.remove(&address)?;
+        let found = self.old.remove(&key)?;
         let text = found.text.clone();
-        self.keep(address, found);
+        self.keep(key, found);
         Some(text)
     }
 
-    fn keep(&mut self, address: Address, fragment: Fragment) {
-        if self.bytes > WEEDED.max(2 * self.weeded) {
-            self.young.retain(|_, fragment| fragment.is_of_use());
+    fn keep(&mut self, key: CacheKey, fragment: Fragment) {
+        if self.bytes > PRUNE_MIN_BYTES.max(2 * self.pruned_bytes) {
+            self.young.retain(|_, fragment| fragment.is_live());
             self.bytes = self.young.values().map(Fragment::size).sum();
-            self.weeded = self.bytes;
+            self.pruned_bytes = self.bytes;
         }
-        if self.bytes > KEPT {
+        if self.bytes > GENERATION_BYTES {
             self.old = std::mem::take(&mut self.young);
-            self.old.retain(|_, fragment| fragment.is_of_use());
-            (self.bytes, self.weeded) = (0, 0);
+            self.old.retain(|_, fragment| fragment.is_live());
+            (self.bytes, self.pruned_bytes) = (0, 0);
         }
         self.bytes += fragment.size();
-        self.young.insert(address, fragment);
+        self.young.insert(key, fragment);
     }
 }
 
@@ -185,7 +185,7 @@ mod tests {
         assert_eq!(
             (Arc::strong_count(&job), Arc::strong_count(&summary)),
             (1, 1),
-            "what changes is not let go"
+            "the cache holds a strong reference"
         );
         let changed = Arc::new(model::Job { priority: 7, ..(*job).clone() });
         assert_ne!(fragments.job(&changed).unwrap(), text);
@@ -196,12 +196,12 @@ mod tests {
     #[test]
     fn the_cache_holds_at_most_two_generations() {
         let fragments = JsonCache::default();
-        let text = Bytes::from(vec![b'x'; KEPT / 8]);
+        let text = Bytes::from(vec![b'x'; GENERATION_BYTES / 8]);
         let jobs: Vec<_> = (0..100).map(|number| job(&number.to_string())).collect();
         for job in &jobs {
             let fragment = Fragment { job: Arc::downgrade(job), summary: None, text: text.clone() };
-            let address = Address::of(What::Job, job, None);
-            fragments.get(address, || Ok(fragment)).unwrap();
+            let key = CacheKey::of(Form::Job, job, None);
+            fragments.get(key, || Ok(fragment)).unwrap();
         }
         let kept = fragments.lock();
         assert!(kept.young.len() + kept.old.len() <= 20, "{} and {}", kept.young.len(), kept.old.len());
@@ -218,6 +218,6 @@ mod tests {
         }
         assert_eq!(fragments.job(&lasting).unwrap().as_ptr(), text.as_ptr());
         let kept = fragments.lock();
-        assert!(kept.bytes <= 2 * WEEDED && kept.old.is_empty(), "{} bytes", kept.bytes);
+        assert!(kept.bytes <= 2 * PRUNE_MIN_BYTES && kept.old.is_empty(), "{} bytes", kept.bytes);
     }
 }

@@ -80,7 +80,7 @@ impl Keystore {
 
     /// Generates a key and writes its file. Takes about a second of CPU time.
     pub(crate) fn make(&self, mint: &Mint) -> io::Result<Arc<Secrets>> {
-        let signing_key = RsaPrivateKey::new(&mut Dice(mint), RSA_BITS).map_err(io::Error::other)?;
+        let signing_key = RsaPrivateKey::new(&mut MintRng(mint), RSA_BITS).map_err(io::Error::other)?;
         let mut data_key = [0u8; 32];
         mint.fill(&mut data_key);
         let document = signing_key.to_pkcs8_der().map_err(io::Error::other)?;
@@ -114,7 +114,7 @@ impl Keystore {
     fn keep(&self, secrets: Secrets) -> io::Result<Arc<Secrets>> {
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
         let path = self.path(&secrets.id);
-        let path = path.ok_or_else(|| io::Error::other("a key's id is no file name"))?;
+        let path = path.ok_or_else(|| io::Error::other("invalid root key id"))?;
         write_private(&path, &secrets.file)?;
         let secrets = Arc::new(secrets);
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
@@ -133,7 +133,8 @@ impl Secrets {
     fn read(file: Vec<u8>) -> io::Result<Self> {
         let content: KeyFile = serde_json::from_slice(&file).map_err(io::Error::other)?;
         let data_key = STANDARD.decode(&content.data_key).map_err(io::Error::other)?;
-        let data_key = data_key.try_into().map_err(|_| io::Error::other("a data key has 32 bytes"))?;
+        let data_key =
+            data_key.try_into().map_err(|_| io::Error::other("the data key must be 32 bytes long"))?;
         let document = STANDARD.decode(&content.signing_key).map_err(io::Error::other)?;
         let signing_key = RsaPrivateKey::from_pkcs8_der(&document).map_err(io::Error::other)?;
         Ok(Secrets { id: content.id, data_key, signing_key, file })
@@ -201,9 +202,9 @@ fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
 }
 
 /// Adapts the mint to the random number interface of the RSA crate.
-struct Dice<'a>(&'a Mint);
+struct MintRng<'a>(&'a Mint);
 
-impl rand_core::RngCore for Dice<'_> {
+impl rand_core::RngCore for MintRng<'_> {
     fn next_u32(&mut self) -> u32 {
         rand_core::impls::next_u32_via_fill(self)
     }
@@ -222,7 +223,7 @@ impl rand_core::RngCore for Dice<'_> {
     }
 }
 
-impl rand_core::CryptoRng for Dice<'_> {}
+impl rand_core::CryptoRng for MintRng<'_> {}
 
 #[cfg(test)]
 mod tests {

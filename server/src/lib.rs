@@ -99,7 +99,7 @@ impl Server {
         self.app.raft.shutdown().await;
         self.cancel.cancel();
         if tokio::time::timeout(std::time::Duration::from_secs(10), self.tasks.wait()).await.is_err() {
-            tracing::warn!("answers were still under way after ten seconds");
+            tracing::warn!("shutdown timed out after ten seconds with requests in flight");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 mod agent;
 mod peer;
-mod questions;
+mod template_data;
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::app::App;
 /// Serves gRPC and peer connections on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
     let peers = peer::PeerService::new(app.clone(), cancel.clone());
-    let incoming = peer_connection::incoming(listener, door(Arc::clone(&app), peers.clone()));
+    let incoming = peer_connection::incoming(listener, acceptor(Arc::clone(&app), peers.clone()));
     let peers = ServerServer::new(peers);
     let agents = NodeAgentServer::new(agent::AgentService::new(app.clone(), cancel.clone()));
     let served = raft::tune(tonic::transport::Server::builder())
@@ -28,17 +28,17 @@ pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: Cancella
         .serve_with_incoming_shutdown(incoming, cancel.cancelled_owned())
         .await;
     if let Err(error) = served {
-        tracing::error!(%error, "gRPC ended");
+        tracing::error!(%error, "gRPC server failed");
     }
 }
 
 /// Dispatches peer connections by topic.
-fn door(app: Arc<App>, peers: peer::PeerService) -> Acceptor {
+fn acceptor(app: Arc<App>, peers: peer::PeerService) -> Acceptor {
     Arc::new(move |topic, stream| match topic {
         Topic::Raft => {
             app.raft.converse(stream);
             Box::pin(std::future::ready(()))
         }
-        Topic::Relay => Box::pin(peers.clone().converse(stream)),
+        Topic::Relay => Box::pin(peers.clone().serve_connection(stream)),
     })
 }

@@ -18,7 +18,7 @@ use crate::app::App;
 /// Interval between heartbeat reports to the leader.
 const ALIVE_INTERVAL: Duration = Duration::from_millis(250);
 /// A server that cannot report to the leader for this long closes idle sessions, so that agents try another server.
-const CUT_OFF: Duration = Duration::from_secs(10);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Frames of one response buffered for a slow reader before the agent gets backpressure.
 const FRAMES: usize = 64;
 
@@ -33,19 +33,19 @@ pub(crate) struct Sessions {
 struct Inner {
     by_node: BTreeMap<NodeId, Session>,
     /// The next report to the leader.
-    signs: BTreeMap<NodeId, Sign>,
-    answers: BTreeMap<u64, Asked>,
+    unreported: BTreeMap<NodeId, SessionEvent>,
+    answers: BTreeMap<u64, PendingRequest>,
 }
 
 /// The latest event on a node's session.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sign {
-    Heard,
+enum SessionEvent {
+    Heartbeat,
     Ended,
 }
 
 /// A request that an agent is answering.
-struct Asked {
+struct PendingRequest {
     node: NodeId,
     frames: mpsc::Sender<HttpChunkFrame>,
     /// Flow control: how many more exec input messages may be sent.
@@ -84,13 +84,13 @@ impl Sessions {
         let ended = CancellationToken::new();
         let session = Session { number, wake: wake.clone(), ended: ended.clone(), to_agent };
         inner.by_node.insert(node, session);
-        inner.signs.insert(node, Sign::Heard);
+        inner.unreported.insert(node, SessionEvent::Heartbeat);
         SessionGuard { app: app.clone(), node, number, wake, ended }
     }
 
     /// Records a heartbeat.
     pub(crate) fn heard(&self, node: NodeId) {
-        self.lock().signs.insert(node, Sign::Heard);
+        self.lock().unreported.insert(node, SessionEvent::Heartbeat);
     }
 
     pub(crate) fn wake(&self, node: NodeId) {
@@ -115,7 +115,7 @@ impl Sessions {
     /// Closes sessions without pending requests. Their agents reconnect, to another server if this one refuses them.
     fn end_idle(&self) {
         let inner = self.lock();
-        let busy: BTreeSet<NodeId> = inner.answers.values().map(|asked| asked.node).collect();
+        let busy: BTreeSet<NodeId> = inner.answers.values().map(|pending| pending.node).collect();
         for (_, session) in inner.by_node.iter().filter(|(node, _)| !busy.contains(*node)) {
             session.ended.cancel();
         }
@@ -131,25 +131,29 @@ impl Sessions {
     }
 
     /// Sends an HTTP request to a node's agent. The response arrives in frames.
-    pub(crate) async fn ask(&self, node: NodeId, question: Question<'_>) -> Option<Answer<'_>> {
+    pub(crate) async fn ask(
+        &self,
+        node: NodeId,
+        agent_request: AgentRequest<'_>,
+    ) -> Option<AgentResponse<'_>> {
         let request = self.next.fetch_add(1, Ordering::Relaxed);
         let (sender, frames) = mpsc::channel(FRAMES);
         let window = Arc::new(Semaphore::new(proto::INPUT_WINDOW));
         let to_agent = {
             let mut inner = self.lock();
             let to_agent = inner.by_node.get(&node)?.to_agent.clone();
-            inner.answers.insert(request, Asked { node, frames: sender, window: window.clone() });
+            inner.answers.insert(request, PendingRequest { node, frames: sender, window: window.clone() });
             to_agent
         };
         let frame = HttpRequestFrame {
             request,
-            method: question.method.to_owned(),
-            target: question.target.to_owned(),
-            body: question.body,
+            method: agent_request.method.to_owned(),
+            target: agent_request.target.to_owned(),
+            body: agent_request.body,
             cancel: false,
-            conversation: question.conversation,
+            conversation: agent_request.conversation,
         };
-        let answer = Answer { sessions: self, request, frames, window, to_agent: to_agent.clone() };
+        let answer = AgentResponse { sessions: self, request, frames, window, to_agent: to_agent.clone() };
         to_agent.send(message(server_message::Body::Http(frame))).await.ok()?;
         Some(answer)
     }
@@ -157,9 +161,9 @@ impl Sessions {
     /// Reopens the input window of an exec stream by the number of frames that the agent acknowledged.
     pub(crate) fn acknowledged(&self, node: NodeId, ack: &HttpInputAck) {
         let inner = self.lock();
-        if let Some(asked) = inner.answers.get(&ack.request).filter(|asked| asked.node == node) {
-            let room = proto::INPUT_WINDOW.saturating_sub(asked.window.available_permits());
-            asked.window.add_permits(room.min(ack.frames as usize));
+        if let Some(pending) = inner.answers.get(&ack.request).filter(|pending| pending.node == node) {
+            let outstanding = proto::INPUT_WINDOW.saturating_sub(pending.window.available_permits());
+            pending.window.add_permits(outstanding.min(ack.frames as usize));
         }
     }
 
@@ -167,8 +171,8 @@ impl Sessions {
     pub(crate) async fn frame(&self, node: NodeId, frame: HttpChunkFrame) {
         let sender = {
             let mut inner = self.lock();
-            let found = inner.answers.get(&frame.request).filter(|asked| asked.node == node);
-            let sender = found.map(|asked| asked.frames.clone());
+            let found = inner.answers.get(&frame.request).filter(|pending| pending.node == node);
+            let sender = found.map(|pending| pending.frames.clone());
             if frame.end {
                 inner.answers.remove(&frame.request);
             }
@@ -182,7 +186,7 @@ impl Sessions {
 }
 
 /// An HTTP request to an agent.
-pub(crate) struct Question<'a> {
+pub(crate) struct AgentRequest<'a> {
     pub(crate) method: &'a str,
     /// Path and query.
     pub(crate) target: &'a str,
@@ -196,7 +200,7 @@ fn message(body: server_message::Body) -> ServerMessage {
 }
 
 /// An agent's streaming response. Dropping it cancels the request.
-pub(crate) struct Answer<'a> {
+pub(crate) struct AgentResponse<'a> {
     sessions: &'a Sessions,
     request: u64,
     pub(crate) frames: mpsc::Receiver<HttpChunkFrame>,
@@ -204,8 +208,8 @@ pub(crate) struct Answer<'a> {
     to_agent: mpsc::Sender<ServerMessage>,
 }
 
-impl Answer<'_> {
-    pub(crate) fn voice(&self) -> ExecInput {
+impl AgentResponse<'_> {
+    pub(crate) fn exec_input(&self) -> ExecInput {
         ExecInput { request: self.request, window: self.window.clone(), to_agent: self.to_agent.clone() }
     }
 }
@@ -219,16 +223,16 @@ pub(crate) struct ExecInput {
 
 impl ExecInput {
     /// Sends a message once the flow control window allows. Returns false if the agent is gone.
-    pub(crate) async fn say(&self, body: bytes::Bytes) -> bool {
-        let Ok(place) = self.window.acquire().await else { return false };
+    pub(crate) async fn send(&self, body: bytes::Bytes) -> bool {
+        let Ok(permit) = self.window.acquire().await else { return false };
         // The agent's acknowledgement returns the permit.
-        place.forget();
+        permit.forget();
         let frame = HttpInputFrame { request: self.request, body };
         self.to_agent.send(message(server_message::Body::Input(frame))).await.is_ok()
     }
 }
 
-impl Drop for Answer<'_> {
+impl Drop for AgentResponse<'_> {
     fn drop(&mut self) {
         let open = self.sessions.lock().answers.remove(&self.request).is_some();
         if open {
@@ -245,9 +249,9 @@ impl Drop for SessionGuard {
         let mut inner = self.app.sessions.lock();
         if inner.by_node.get(&self.node).is_some_and(|session| session.number == self.number) {
             inner.by_node.remove(&self.node);
-            inner.signs.insert(self.node, Sign::Ended);
+            inner.unreported.insert(self.node, SessionEvent::Ended);
         }
-        inner.answers.retain(|_, asked| asked.node != self.node);
+        inner.answers.retain(|_, pending| pending.node != self.node);
     }
 }
 
@@ -255,44 +259,50 @@ impl Drop for SessionGuard {
 pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
     let mut interval = tokio::time::interval(ALIVE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
-    let mut last_told = Instant::now();
+    let mut last_report = Instant::now();
     loop {
         tokio::select! {
             () = cancel.cancelled() => return,
             _ = interval.tick() => {}
         }
-        let signs = std::mem::take(&mut app.sessions.lock().signs);
+        let unreported = std::mem::take(&mut app.sessions.lock().unreported);
         // Report even without changes: the leader presumes a silent server and its sessions dead.
-        if (signs.is_empty() && app.sessions.count() == 0) || told(&app, &signs).await {
-            last_told = Instant::now();
+        if (unreported.is_empty() && app.sessions.count() == 0) || report_to_leader(&app, &unreported).await {
+            last_report = Instant::now();
             continue;
         }
         let mut inner = app.sessions.lock();
-        for (node, sign) in signs {
+        for (node, event) in unreported {
             // Keep any event recorded since, because it is newer.
-            inner.signs.entry(node).or_insert(sign);
+            inner.unreported.entry(node).or_insert(event);
         }
         drop(inner);
-        if last_told.elapsed() >= CUT_OFF {
-            tracing::warn!("no leader takes word of the client agents here: they are sent to other servers");
+        if last_report.elapsed() >= REPORT_TIMEOUT {
+            tracing::warn!("cannot report heartbeats to a leader; closing idle agent sessions");
             app.sessions.end_idle();
-            last_told = Instant::now();
+            last_report = Instant::now();
         }
     }
 }
 
-async fn told(app: &App, signs: &BTreeMap<NodeId, Sign>) -> bool {
-    let of = |wanted: Sign| signs.iter().filter(move |(_, sign)| **sign == wanted).map(|(node, _)| *node);
+async fn report_to_leader(app: &App, unreported: &BTreeMap<NodeId, SessionEvent>) -> bool {
+    let of = |wanted: SessionEvent| {
+        unreported.iter().filter(move |(_, event)| **event == wanted).map(|(node, _)| *node)
+    };
     let server_id = app.raft.server_id();
     if app.leads() {
-        app.liveness.note(server_id, of(Sign::Heard), of(Sign::Ended), app.now_ms());
+        app.liveness.note(server_id, of(SessionEvent::Heartbeat), of(SessionEvent::Ended), app.now_ms());
         return true;
     }
     let Some(mut leader) = app.leader_client() else {
         return false;
     };
-    let texts = |wanted: Sign| of(wanted).map(|node| node.to_string()).collect();
-    let batch = AliveBatch { server_id, node_ids: texts(Sign::Heard), reset_node_ids: texts(Sign::Ended) };
+    let texts = |wanted: SessionEvent| of(wanted).map(|node| node.to_string()).collect();
+    let batch = AliveBatch {
+        server_id,
+        node_ids: texts(SessionEvent::Heartbeat),
+        reset_node_ids: texts(SessionEvent::Ended),
+    };
     match tokio::time::timeout(ALIVE_INTERVAL * 4, leader.alive(batch)).await {
         Ok(Ok(reply)) => reply.into_inner().accepted,
         _ => false,

@@ -19,9 +19,9 @@ pub(crate) const SNAPSHOT: &str = "/v1/operator/snapshot";
 /// Maximum size of an upload.
 const UPLOAD_BYTES: u64 = 4 << 30;
 /// Timeout for a whole upload.
-const UPLOAD_LIMIT: Duration = Duration::from_secs(600);
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 /// Timeout for each part of an upload.
-const SILENCE_LIMIT: Duration = Duration::from_secs(60);
+const PART_TIMEOUT: Duration = Duration::from_secs(60);
 /// Chunk size for forwarding an upload, in bytes.
 const PART: usize = 1 << 20;
 
@@ -43,8 +43,8 @@ impl Upload {
         body: impl Stream<Item = Result<Bytes, E>>,
         dir: &Path,
     ) -> Result<Upload, ApiError> {
-        let kept = tokio::time::timeout(UPLOAD_LIMIT, keep(body, dir, UPLOAD_BYTES)).await;
-        kept.unwrap_or_else(|_elapsed| Err(late()))
+        let kept = tokio::time::timeout(UPLOAD_TIMEOUT, spool(body, dir, UPLOAD_BYTES)).await;
+        kept.unwrap_or_else(|_elapsed| Err(timed_out()))
     }
 
     /// Size in bytes.
@@ -78,18 +78,18 @@ impl Upload {
     }
 }
 
-async fn keep<E>(
+async fn spool<E>(
     body: impl Stream<Item = Result<Bytes, E>>,
     dir: &Path,
     limit: u64,
 ) -> Result<Upload, ApiError> {
-    let failed = |error: io::Error| ApiError::Internal(format!("the body could not be kept: {error}"));
+    let failed = |error: io::Error| ApiError::Internal(format!("failed to store request body: {error}"));
     let file = tempfile::tempfile_in(dir).map_err(failed)?;
     let mut writer = tokio::fs::File::from_std(file.try_clone().map_err(failed)?);
     let mut body = std::pin::pin!(body);
     let mut size = 0;
     loop {
-        let next = tokio::time::timeout(SILENCE_LIMIT, body.next()).await.map_err(|_elapsed| late())?;
+        let next = tokio::time::timeout(PART_TIMEOUT, body.next()).await.map_err(|_elapsed| timed_out())?;
         let Some(part) = next else { break };
         let part =
             part.map_err(|_broken| ApiError::BadRequest("the request body was cut short".to_owned()))?;
@@ -103,7 +103,7 @@ async fn keep<E>(
     Ok(Upload { file: Arc::new(file), size })
 }
 
-fn late() -> ApiError {
+fn timed_out() -> ApiError {
     ApiError::BadRequest("the request body did not arrive in time".to_owned())
 }
 
@@ -122,9 +122,9 @@ mod tests {
             assert_eq!(parts.concat(), [vec![1; 700_000], vec![2; 700_000], vec![3; 700_000]].concat());
             assert!(parts.iter().all(|part| part.len() <= PART));
         }
-        let refused = keep(body(), &std::env::temp_dir(), 1_000_000).await.unwrap_err();
+        let refused = spool(body(), &std::env::temp_dir(), 1_000_000).await.unwrap_err();
         assert_eq!(refused, ApiError::TooLarge);
         let broken = futures::stream::iter([part(1), Err(io::Error::other("reset"))]);
-        assert!(matches!(keep(broken, &std::env::temp_dir(), 1 << 20).await, Err(ApiError::BadRequest(_))));
+        assert!(matches!(spool(broken, &std::env::temp_dir(), 1 << 20).await, Err(ApiError::BadRequest(_))));
     }
 }

@@ -1,17 +1,17 @@
 //! Structural diffs between two job versions, in Nomad's order and wording.
 //!
-//! The JSON of two canonical jobs is compared according to the tables in `diff/noun.rs`. They list each block's fields
+//! The JSON of two canonical jobs is compared according to the tables in `diff/block.rs`. They list each block's fields
 //! and nested objects, and how list elements are matched.
 
+mod block;
 mod list;
-mod noun;
 mod text;
 
 use serde_json::Value;
 
 use crate::job::Job;
 use crate::shape::shape;
-use noun::{GROUP, How, JOB, Noun, TASK};
+use block::{Block, Comparison, GROUP, JOB, TASK};
 use text::Texts;
 
 pub const NONE: &str = "None";
@@ -106,48 +106,48 @@ fn task(name: String, old: Option<&Value>, new: Option<&Value>) -> TaskDiff {
 }
 
 /// Compares the members that mark a block as edited but are not shown.
-fn unlisted_equal(noun: &Noun, old: Option<&Value>, new: Option<&Value>) -> bool {
-    noun.silent.iter().all(|member| part(old, member) == part(new, member))
+fn unlisted_equal(block: &Block, old: Option<&Value>, new: Option<&Value>) -> bool {
+    block.silent.iter().all(|member| part(old, member) == part(new, member))
 }
 
 /// Diffs the fields and nested objects of a block. `context` includes unchanged fields.
 fn parts(
-    noun: &Noun,
+    block: &Block,
     old: Option<&Value>,
     new: Option<&Value>,
     context: bool,
 ) -> (Vec<FieldDiff>, Vec<ObjectDiff>) {
-    let fields = fields(&Texts::of(noun, old), &Texts::of(noun, new), context);
+    let fields = fields(&Texts::of(block, old), &Texts::of(block, new), context);
     let mut objects = Vec::new();
-    for child in noun.objects {
+    for child in block.objects {
         let (old, new) = (part(old, child.member), part(new, child.member));
-        match child.how {
-            How::One(noun) => objects.extend(object(child.name, noun, old, new, true)),
-            How::Changes(noun) => objects.extend(object(child.name, noun, old, new, false)),
-            How::Filled(noun) => {
-                let found = object(child.name, noun, old, new, false);
+        match child.comparison {
+            Comparison::One(block) => objects.extend(object(child.name, block, old, new, true)),
+            Comparison::Changes(block) => objects.extend(object(child.name, block, old, new, false)),
+            Comparison::Filled(block) => {
+                let found = object(child.name, block, old, new, false);
                 objects.extend(found.filter(|found| found.fields.is_some() || found.objects.is_some()));
             }
-            How::Free => objects.extend(free(child.name, old, new, child.name != "Policy")),
-            How::FreeWithin(member) => {
+            Comparison::Free => objects.extend(free(child.name, old, new, child.name != "Policy")),
+            Comparison::FreeWithin(member) => {
                 objects.extend(free(child.name, part(old, member), part(new, member), context));
             }
-            How::Differing(noun) => {
-                let found = object(child.name, noun, old, new, true);
+            Comparison::Differing(block) => {
+                let found = object(child.name, block, old, new, true);
                 let differs = |field: &FieldDiff| field.kind != NONE;
                 objects.extend(found.filter(|found| found.fields.iter().flatten().any(differs)));
             }
-            How::Shown(noun) => {
-                let found = object(child.name, noun, old, new, true);
+            Comparison::Shown(block) => {
+                let found = object(child.name, block, old, new, true);
                 let (name, kind) = (child.name.to_owned(), NONE.to_owned());
                 objects.push(found.unwrap_or(ObjectDiff { name, kind, ..ObjectDiff::default() }));
             }
-            How::Addresses => objects.extend(addresses(child.name, old, new)),
-            How::Texts => objects.extend(list::texts(child.name, old, new, context)),
-            How::Set(noun) => objects.extend(list::set(child.name, noun, old, new)),
-            How::Keyed(noun, key) => objects.extend(list::keyed(child.name, noun, key, old, new)),
-            How::Paired(noun, key) => objects.extend(list::paired(child.name, noun, key, old, new)),
-            How::Named(noun) => objects.extend(list::named(child.name, noun, old, new)),
+            Comparison::Addresses => objects.extend(addresses(child.name, old, new)),
+            Comparison::Texts => objects.extend(list::texts(child.name, old, new, context)),
+            Comparison::Set(block) => objects.extend(list::set(child.name, block, old, new)),
+            Comparison::Keyed(block, key) => objects.extend(list::keyed(child.name, block, key, old, new)),
+            Comparison::Paired(block, key) => objects.extend(list::paired(child.name, block, key, old, new)),
+            Comparison::Named(block) => objects.extend(list::named(child.name, block, old, new)),
         }
     }
     (fields, objects)
@@ -161,7 +161,7 @@ fn part<'a>(value: Option<&'a Value>, member: &str) -> Option<&'a Value> {
 /// Diffs two objects. `None` if they are equal, including their hidden members.
 fn object(
     name: &str,
-    noun: &Noun,
+    block: &Block,
     old: Option<&Value>,
     new: Option<&Value>,
     context: bool,
@@ -169,10 +169,10 @@ fn object(
     if old == new {
         return None;
     }
-    let (fields, objects) = parts(noun, old, new, context);
+    let (fields, objects) = parts(block, old, new, context);
     let mut kind = kind(old, new, false);
     let differs = |field: &&FieldDiff| field.kind != NONE;
-    if noun.typed_by_fields
+    if block.typed_by_fields
         && fields.iter().any(|field| field.kind == ADDED)
         && fields.iter().filter(differs).all(|field| field.kind == ADDED)
     {

@@ -1,6 +1,6 @@
 //! Types of the event stream.
 
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use crate::shape::shape;
@@ -23,22 +23,22 @@ shape! {
 pub struct Payload;
 
 impl Described for Payload {
-    fn schema(book: &mut Book) -> Value {
+    fn schema(registry: &mut SchemaRegistry) -> Value {
         // For a purged job, only its name is left.
         let gone = json!({
             "type": "object",
             "properties": { "ID": { "type": "string" }, "Namespace": { "type": "string" }, "Stop": { "const": true } },
             "required": ["ID", "Namespace", "Stop"],
         });
-        let job = json!({ "anyOf": [crate::job::Job::schema(book), gone] });
+        let job = json!({ "anyOf": [crate::job::Job::schema(registry), gone] });
         let nouns = [
-            ("Allocation", crate::allocations::Allocation::schema(book)),
-            ("Deployment", crate::deployments::Deployment::schema(book)),
-            ("Evaluation", crate::evaluations::Evaluation::schema(book)),
+            ("Allocation", crate::allocations::Allocation::schema(registry)),
+            ("Deployment", crate::deployments::Deployment::schema(registry)),
+            ("Evaluation", crate::evaluations::Evaluation::schema(registry)),
             ("Job", job),
-            ("Node", crate::nodes::Node::schema(book)),
-            ("NodePool", crate::node_pools::NodePool::schema(book)),
-            ("Service", crate::services::ServiceRegistration::schema(book)),
+            ("Node", crate::nodes::Node::schema(registry)),
+            ("NodePool", crate::node_pools::NodePool::schema(registry)),
+            ("Service", crate::services::ServiceRegistration::schema(registry)),
         ];
         let one = |(noun, schema): (&str, Value)| json!({ "type": "object", "properties": { noun: schema }, "required": [noun] });
         json!({ "oneOf": nouns.into_iter().map(one).collect::<Vec<_>>() })

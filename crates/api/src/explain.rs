@@ -68,17 +68,17 @@ impl GroupExplanation {
     /// The explanation in one sentence.
     pub fn summarize(&self) -> String {
         if self.wanted == 0 && self.alive == 0 && self.done == 0 {
-            return "none is wanted".to_owned();
+            return "no allocations are desired".to_owned();
         }
         let mut placed = format!("{} of {} are placed", self.alive, self.wanted);
         if self.done > 0 {
-            placed.push_str(&format!(", and {} have done their work", self.done));
+            placed.push_str(&format!(", and {} have completed", self.done));
         }
         if self.alive.saturating_add(self.done) >= self.wanted {
             return placed;
         }
         if !self.best.is_empty() {
-            return format!("{placed}; there is room for more, and the next evaluation uses it");
+            return format!("{placed}; capacity is available, and the next evaluation will use it");
         }
         if let Some(nearest) = self.nearest.first() {
             let unit = |dimension: &str| if dimension == "cpu" { "MHz" } else { "MiB" };

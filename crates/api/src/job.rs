@@ -74,8 +74,11 @@ impl Job {
             return Err(Faults::from_lines(vec!["Multiregion jobs are unlicensed.".to_owned()]));
         }
         let kind = JobType::from(self.kind.as_deref().unwrap_or("service"));
-        let of_job =
-            group::OfJob { update: self.update.clone(), reschedule: self.reschedule, migrate: self.migrate };
+        let of_job = group::JobDefaults {
+            update: self.update.clone(),
+            reschedule: self.reschedule,
+            migrate: self.migrate,
+        };
         let update = self.update.unwrap_or_default();
         let groups = self.task_groups.unwrap_or_default();
         let id = self.id.unwrap_or_default();

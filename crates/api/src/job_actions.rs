@@ -169,7 +169,7 @@ impl ScalingPolicyAnswer {
 }
 
 impl model::openapi_schema::Described for Failed {
-    fn schema(_: &mut model::openapi_schema::Book) -> serde_json::Value {
+    fn schema(_: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
         serde_json::json!({ "type": ["boolean", "string"] })
     }
 }

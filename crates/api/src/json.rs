@@ -3,15 +3,15 @@
 //! Keys are case-insensitive, unknown keys are ignored, `null` means "omitted", and only the first value of a body is
 //! read. Errors use the wording of Go's decoder, because clients show them to users.
 
+mod encode;
 mod indent;
 mod lenient;
 mod syntax;
-mod written;
 
 use serde::de::DeserializeOwned;
 
+pub use encode::{Numbers, to_vec};
 pub use indent::indent;
-pub use written::{Numbers, to_vec};
 
 /// Why a body could not be decoded. The message is sent to the client with status 400.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -6,7 +6,7 @@ mod parameters;
 
 use std::collections::BTreeMap;
 
-use model::openapi_schema::Book;
+use model::openapi_schema::SchemaRegistry;
 use serde_json::{Map, Value, json};
 
 pub use free::{FREE, free_form};
@@ -14,29 +14,29 @@ pub use operation::{Content, Operation, Schema, no_query, query};
 pub use parameters::known_parameters;
 
 /// Error statuses that any request may get, with a plain-text body.
-const REFUSALS: &[(u16, &str)] = &[
-    (400, "the request makes no sense"),
-    (404, "what the request names is not there"),
-    (413, "the body is larger than is read"),
-    (429, "too much is waiting"),
-    (500, "the request was refused, or could not be worked on"),
+const COMMON_ERRORS: &[(u16, &str)] = &[
+    (400, "invalid request"),
+    (404, "resource not found"),
+    (413, "request body too large"),
+    (429, "too many pending requests"),
+    (500, "the request was rejected or failed"),
 ];
 
 /// Error statuses that only some operations return.
-const OTHERS: &[(u16, &str)] = &[
+const OTHER_ERRORS: &[(u16, &str)] = &[
     (403, "the request is not allowed"),
-    (409, "something else was written first"),
-    (415, "answers of this kind are off"),
-    (501, "not a part of this edition, or not built yet"),
+    (409, "conflict with another write"),
+    (415, "the requested format is disabled"),
+    (501, "not supported or not implemented"),
 ];
 
 /// Builds the document from (lower-case method, path, operation). PUT and POST are equivalent, so a `put` route is
 /// listed under both.
 pub fn document(routes: impl Iterator<Item = (&'static str, &'static str, &'static Operation)>) -> Value {
-    let mut book = Book::default();
+    let mut registry = SchemaRegistry::default();
     let mut paths: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
     for (method, path, row) in routes {
-        let shown = operation(path, row, &mut book);
+        let shown = operation(path, row, &mut registry);
         let methods = paths.entry(templated(path)).or_default();
         if method == "put" {
             methods.insert("post".to_owned(), shown.clone());
@@ -47,7 +47,7 @@ pub fn document(routes: impl Iterator<Item = (&'static str, &'static str, &'stat
         "openapi": "3.1.0",
         "info": { "title": "Drover", "version": "v1" },
         "paths": paths,
-        "components": { "schemas": book.schemas, "responses": refusals() },
+        "components": { "schemas": registry.schemas, "responses": refusals() },
     })
 }
 
@@ -56,45 +56,45 @@ fn refusals() -> Map<String, Value> {
         let text = json!({ "text/plain": { "schema": { "type": "string" } } });
         (status.to_string(), json!({ "description": why, "content": text }))
     };
-    REFUSALS.iter().chain(OTHERS).map(refusal).collect()
+    COMMON_ERRORS.iter().chain(OTHER_ERRORS).map(refusal).collect()
 }
 
-fn operation(path: &'static str, row: &Operation, book: &mut Book) -> Value {
+fn operation(path: &'static str, row: &Operation, registry: &mut SchemaRegistry) -> Value {
     let mut parameters: Vec<Value> = names(path).map(parameters::in_path).collect();
     parameters.extend(parameters::in_query(row.query));
-    let refused = REFUSALS.iter().map(|(status, _)| *status).chain(row.also.iter().copied());
+    let refused = COMMON_ERRORS.iter().map(|(status, _)| *status).chain(row.may_fail_with.iter().copied());
     let mut responses: Map<String, Value> = refused
         .map(|status| (status.to_string(), json!({ "$ref": format!("#/components/responses/{status}") })))
         .collect();
     for (status, content) in row.other {
-        let text = json!({ "description": "refused, and why", "content": contents(&[*content], book) });
+        let text = json!({ "description": "error details", "content": contents(&[*content], registry) });
         responses.insert(status.to_string(), text);
     }
     if let Some(status) = row.status {
-        let mut answer = json!({ "description": "the answer" });
+        let mut answer = json!({ "description": "success" });
         if !row.answer.is_empty() {
-            answer["content"] = contents(row.answer, book);
+            answer["content"] = contents(row.answer, registry);
         }
         responses.insert(status.to_string(), answer);
     }
     let mut operation = json!({ "parameters": parameters, "responses": responses });
     if let Some((content, required)) = row.body {
-        book.requests = true;
-        operation["requestBody"] = json!({ "content": contents(&[content], book), "required": required });
-        book.requests = false;
+        registry.requests = true;
+        operation["requestBody"] = json!({ "content": contents(&[content], registry), "required": required });
+        registry.requests = false;
     }
     operation
 }
 
-fn contents(all: &[Content], book: &mut Book) -> Value {
+fn contents(all: &[Content], registry: &mut SchemaRegistry) -> Value {
     let content = |content: &Content| {
         let (kind, schema) = match content {
-            Content::Json(schema) => ("application/json", schema(book)),
+            Content::Json(schema) => ("application/json", schema(registry)),
             Content::Lines(schema) => {
-                let line = schema(book);
+                let line = schema(registry);
                 return ("application/json".to_owned(), json!({ "schema": line, "x-stream": true }));
             }
-            Content::JsonAsText(schema) => ("text/plain", schema(book)),
+            Content::JsonAsText(schema) => ("text/plain", schema(registry)),
             Content::Text => ("text/plain", json!({ "type": "string" })),
             Content::Html => ("text/html", json!({ "type": "string" })),
             Content::Bytes => ("*/*", json!({ "type": "string", "contentEncoding": "binary" })),

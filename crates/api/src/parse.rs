@@ -1,6 +1,6 @@
 //! Types of `/v1/jobs/parse`.
 
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use crate::job::Job;
@@ -22,27 +22,27 @@ shape! {
 pub struct ParsedJob;
 
 /// Legacy fields that a parsed job does not have.
-const GONE: [&str; 2] = ["ConsulToken", "VaultToken"];
+const LEGACY_FIELDS: [&str; 2] = ["ConsulToken", "VaultToken"];
 
 impl Described for ParsedJob {
-    fn schema(book: &mut Book) -> Value {
+    fn schema(registry: &mut SchemaRegistry) -> Value {
         let path = concat!(module_path!(), "::ParsedJob");
-        let job = Job::schema(book);
+        let job = Job::schema(registry);
         let name = job["$ref"].as_str().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
-        let mut schema = book.schemas[name].clone();
+        let mut schema = registry.schemas[name].clone();
         let further = [
-            ("Migrate", Option::<Migrate>::schema(book)),
-            ("Reschedule", Option::<Reschedule>::schema(book)),
+            ("Migrate", Option::<Migrate>::schema(registry)),
+            ("Reschedule", Option::<Reschedule>::schema(registry)),
         ];
         if let Some(fields) = schema["properties"].as_object_mut() {
-            GONE.iter().for_each(|gone| drop(fields.remove(*gone)));
+            LEGACY_FIELDS.iter().for_each(|gone| drop(fields.remove(*gone)));
             fields.extend(further.map(|(name, schema)| (name.to_owned(), schema)));
         }
         if let Some(always) = schema["required"].as_array_mut() {
-            always.retain(|name| !GONE.iter().any(|gone| name == gone));
+            always.retain(|name| !LEGACY_FIELDS.iter().any(|gone| name == gone));
         }
         let name = path.replace("::", ".");
-        book.schemas.insert(name.clone(), schema);
+        registry.schemas.insert(name.clone(), schema);
         json!({ "$ref": format!("#/components/schemas/{name}") })
     }
 }

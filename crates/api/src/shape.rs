@@ -23,11 +23,11 @@ macro_rules! shape {
                 )*
             }
             impl model::openapi_schema::Described for $name {
-                fn schema(book: &mut model::openapi_schema::Book) -> serde_json::Value {
-                    book.object(concat!(module_path!(), "::", stringify!($name)), |_book, _fields| {
+                fn schema(registry: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
+                    registry.object(concat!(module_path!(), "::", stringify!($name)), |_registry, _fields| {
                         $(_fields.add(
                             $wire,
-                            crate::shape::schema_of!(_book, $ty $(, $shown)?),
+                            crate::shape::schema_of!(_registry, $ty $(, $shown)?),
                             crate::shape::always!($($omit)?),
                         );)*
                     })
@@ -40,11 +40,11 @@ pub(crate) use shape;
 
 /// The schema of a field, using its `as` type if it has one.
 macro_rules! schema_of {
-    ($book:ident, $ty:ty) => {
-        <$ty as model::openapi_schema::Described>::schema($book)
+    ($registry:ident, $ty:ty) => {
+        <$ty as model::openapi_schema::Described>::schema($registry)
     };
-    ($book:ident, $ty:ty, $shown:ty) => {
-        <$shown as model::openapi_schema::Described>::schema($book)
+    ($registry:ident, $ty:ty, $shown:ty) => {
+        <$shown as model::openapi_schema::Described>::schema($registry)
     };
 }
 pub(crate) use schema_of;

@@ -56,8 +56,8 @@ impl<'de> Deserialize<'de> for TextOrNs {
 }
 
 impl model::openapi_schema::Described for TextOrNs {
-    fn schema(book: &mut model::openapi_schema::Book) -> serde_json::Value {
-        if book.requests { GoDuration::schema(book) } else { Ns::schema(book) }
+    fn schema(registry: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
+        if registry.requests { GoDuration::schema(registry) } else { Ns::schema(registry) }
     }
 }
 
@@ -103,8 +103,8 @@ pub fn rfc3339_or_null(ns: i64) -> Option<String> {
 }
 
 impl model::openapi_schema::Described for GoDuration {
-    fn schema(book: &mut model::openapi_schema::Book) -> serde_json::Value {
-        if book.requests {
+    fn schema(registry: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
+        if registry.requests {
             return serde_json::json!({ "type": ["string", "number"], "description": "a Go duration such as 24h, or nanoseconds" });
         }
         serde_json::json!({ "type": "string", "description": "a Go duration such as 24h0m0s" })
@@ -112,7 +112,7 @@ impl model::openapi_schema::Described for GoDuration {
 }
 
 impl model::openapi_schema::Described for Flag {
-    fn schema(_: &mut model::openapi_schema::Book) -> serde_json::Value {
+    fn schema(_: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
         serde_json::json!({ "type": ["boolean", "integer"] })
     }
 }

@@ -1,7 +1,7 @@
 //! Types of the volumes API: dynamic host volumes, and enough of CSI volumes to validate and reject a registration.
 
 use model::node::DynamicVolume;
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -19,8 +19,8 @@ pub struct HostVolume {
 }
 
 impl Described for HostVolume {
-    fn schema(book: &mut Book) -> Value {
-        DynamicVolume::schema(book)
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        DynamicVolume::schema(registry)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Types of the `whatif` API, a Drover extension that simulates changes to nodes or jobs.
 
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -63,21 +63,21 @@ shape! {
 }
 
 impl Described for WhatIfRequest {
-    fn schema(book: &mut Book) -> Value {
-        book.object(concat!(module_path!(), "::WhatIfRequest"), |book, fields| {
-            fields.add("Drain", String::schema(book), false);
-            fields.add("Job", Option::<Job>::schema(book), false);
-            fields.add("LostNode", String::schema(book), false);
-            fields.add("NewNode", Option::<NewNode>::schema(book), false);
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        registry.object(concat!(module_path!(), "::WhatIfRequest"), |registry, fields| {
+            fields.add("Drain", String::schema(registry), false);
+            fields.add("Job", Option::<Job>::schema(registry), false);
+            fields.add("LostNode", String::schema(registry), false);
+            fields.add("NewNode", Option::<NewNode>::schema(registry), false);
         })
     }
 }
 
 impl Described for NewNode {
-    fn schema(book: &mut Book) -> Value {
-        book.object(concat!(module_path!(), "::NewNode"), |book, fields| {
-            fields.add("Count", Option::<u32>::schema(book), false);
-            fields.add("Like", String::schema(book), true);
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        registry.object(concat!(module_path!(), "::NewNode"), |registry, fields| {
+            fields.add("Count", Option::<u32>::schema(registry), false);
+            fields.add("Like", String::schema(registry), true);
         })
     }
 }

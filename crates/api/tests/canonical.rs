@@ -1,5 +1,5 @@
 //! Compares canonical jobs with those that Nomad stored.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use api::job::Job;
 use serde_json::Value;

@@ -83,6 +83,6 @@ fn warnings_match_nomads() {
             assert_eq!(case["warnings"].as_str().unwrap_or_default(), warnings, "{}", case["name"]);
             seen += 1;
         }
-        assert!(seen > 0, "no case was looked at");
+        assert!(seen > 0, "no case was checked");
     }
 }

@@ -11,8 +11,8 @@ const CASES: &str = include_str!("../../../tests/vectors/validate.json");
 
 /// Cases where Drover's result differs, with the reason.
 const DIFFERENT: [(&str, &str); 2] = [
-    ("lifecycle #4", "a sidecar that begins when everything has ended is refused here"),
-    ("body deep config", "a body may nest 128 levels here, where the original reads 10,000"),
+    ("lifecycle #4", "Drover rejects a poststop sidecar"),
+    ("body deep config", "Drover allows 128 levels of nesting, Nomad 10,000"),
 ];
 
 /// Stands in for the server's namespace and pool checks. The recorded agent had only the built-in ones.

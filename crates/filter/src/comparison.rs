@@ -97,7 +97,7 @@ fn value_first(cursor: &mut Cursor<'_>) -> Option<Match> {
     match cursor.attempt(selector) {
         Some(selector) => Some(Match { selector, test: Test::In(raw), negated }),
         None => {
-            cursor.complain(place, "match", "Invalid selector");
+            cursor.record_error(place, "match", "Invalid selector");
             None
         }
     }

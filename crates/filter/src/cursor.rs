@@ -1,7 +1,7 @@
 //! The parser's cursor. It tracks the furthest position reached and what was expected there, for error messages.
 
-use crate::boundary::{MAX_DEPTH, MAX_PATTERNS};
 use crate::error::ParseError;
+use crate::filter::{MAX_DEPTH, MAX_PATTERNS};
 use std::collections::BTreeSet;
 
 const SPACE: &str = r"[ \t\r\n]";
@@ -131,7 +131,7 @@ impl<'a> Cursor<'a> {
     }
 
     /// Records an error of `rule` at `offset`. The parse fails even if another alternative matches later.
-    pub(crate) fn complain(&mut self, offset: usize, rule: &str, mistake: &str) {
+    pub(crate) fn record_error(&mut self, offset: usize, rule: &str, mistake: &str) {
         let error = format!("{}: rule \"{rule}\": {mistake}", self.place(offset));
         if !self.errors.contains(&error) {
             self.errors.push(error);

@@ -77,7 +77,7 @@ impl<'a> View<'a> {
             Shape::String => Datum::Text(value.as_str().unwrap_or_default()),
             Shape::Int(name) => Datum::Int(value.as_i64().unwrap_or_default(), name),
             Shape::Uint(name) => Datum::Uint(value.as_u64().unwrap_or_default(), name),
-            #[expect(clippy::cast_possible_truncation, reason = "the declared type has no more digits")]
+            #[expect(clippy::cast_possible_truncation, reason = "the declared type is float32")]
             Shape::Float32 => Datum::Float32(value.as_f64().unwrap_or_default() as f32),
             Shape::Float64 => Datum::Float64(value.as_f64().unwrap_or_default()),
             Shape::Bytes => Datum::Bytes(value.as_str().map_or(0, base64::length)),

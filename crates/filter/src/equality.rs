@@ -11,7 +11,7 @@ use std::borrow::Cow;
 
 /// Compares by the datum's type. `None` if that type is not comparable.
 pub(crate) fn equal(datum: &Datum<'_>, raw: &str) -> Result<Option<bool>, coerce::CoerceError> {
-    #[expect(clippy::float_cmp, reason = "the original compares floats exactly")]
+    #[expect(clippy::float_cmp, reason = "go-bexpr compares floats exactly")]
     Ok(Some(match datum {
         Datum::Bool(truth) => coerce::boolean(raw)? == *truth,
         Datum::Int(number, _) => coerce::signed(raw)? == *number,

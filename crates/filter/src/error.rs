@@ -1,7 +1,7 @@
 //! Filter errors. The messages are go-bexpr's, and clients depend on them.
 
-use crate::boundary::{MAX_DEPTH, MAX_LENGTH, MAX_PATTERNS, MAX_STEPS};
 use crate::coerce::CoerceError;
+use crate::filter::{MAX_DEPTH, MAX_LENGTH, MAX_PATTERNS, MAX_STEPS};
 use thiserror::Error;
 
 /// Why an expression could not be parsed.

@@ -1,10 +1,10 @@
 //! Evaluates logic and comparisons on one datum. `any` and `all` are in `collection`.
 
-use crate::boundary::MAX_STEPS;
 use crate::collection::Variable;
 use crate::datum::{Datum, View};
 use crate::equality::{contains, empty, equal, nil};
 use crate::error::EvalError;
+use crate::filter::MAX_STEPS;
 use crate::lookup::{Found, follow, pointer};
 use crate::shape::{Shape, Shapes};
 use crate::syntax::{Expression, Match, Selector, Test};

@@ -17,7 +17,7 @@ pub(crate) fn read(text: &str) -> Option<f64> {
 pub(crate) fn read_short(text: &str) -> Option<f32> {
     let value = read(text)?;
     let short = without_underscores(text).and_then(|text| text.parse().ok());
-    #[expect(clippy::cast_possible_truncation, reason = "the type has no more digits")]
+    #[expect(clippy::cast_possible_truncation, reason = "the target type is float32")]
     Some(short.unwrap_or(value as f32))
 }
 

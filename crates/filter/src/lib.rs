@@ -7,7 +7,6 @@
 //! panic. The caller adds HTTP statuses and message prefixes.
 
 mod base64;
-mod boundary;
 mod coerce;
 mod collection;
 mod comparison;
@@ -16,6 +15,7 @@ mod datum;
 mod equality;
 mod error;
 mod evaluate;
+mod filter;
 mod float;
 mod lookup;
 mod operand;
@@ -25,7 +25,7 @@ mod shape;
 mod syntax;
 mod unquote;
 
-pub use boundary::{Filter, MAX_DEPTH, MAX_LENGTH, MAX_PATTERNS, MAX_STEPS};
 pub use coerce::CoerceError;
 pub use error::{EvalError, ParseError};
+pub use filter::{Filter, MAX_DEPTH, MAX_LENGTH, MAX_PATTERNS, MAX_STEPS};
 pub use shape::{Shape, ShapeError, Shapes};

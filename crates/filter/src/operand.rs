@@ -49,7 +49,7 @@ fn part(cursor: &mut Cursor<'_>) -> Option<String> {
     cursor.space();
     let place = cursor.at;
     let Some(key) = cursor.attempt(string) else {
-        cursor.complain(place, "index", "Invalid index");
+        cursor.record_error(place, "index", "Invalid index");
         return None;
     };
     cursor.space();
@@ -57,7 +57,7 @@ fn part(cursor: &mut Cursor<'_>) -> Option<String> {
         return Some(key);
     }
     let place = cursor.at;
-    cursor.complain(place, "index", "Unclosed index expression");
+    cursor.record_error(place, "index", "Unclosed index expression");
     None
 }
 
@@ -118,7 +118,7 @@ fn number(cursor: &mut Cursor<'_>) -> Option<String> {
     let ended = cursor.space() || cursor.end() || cursor.literal(")", "\")\"");
     cursor.at = stop;
     if !ended {
-        cursor.complain(stop, "number", "Invalid number literal");
+        cursor.record_error(stop, "number", "Invalid number literal");
         return None;
     }
     Some(cursor.since(start).to_owned())
@@ -135,7 +135,7 @@ fn string(cursor: &mut Cursor<'_>) -> Option<String> {
     };
     let Some(length) = cursor.rest().find(quote) else {
         let end = start + 1 + cursor.rest().len();
-        cursor.complain(end, "string", "Unterminated string literal");
+        cursor.record_error(end, "string", "Unterminated string literal");
         return None;
     };
     cursor.at += length + 1;
@@ -143,7 +143,7 @@ fn string(cursor: &mut Cursor<'_>) -> Option<String> {
     let text = unquote(&content[..length], quote == '`');
     if text.is_none() {
         // The rule matched, but the recorded error fails the parse.
-        cursor.complain(start, "string", "invalid syntax");
+        cursor.record_error(start, "string", "invalid syntax");
     }
     Some(text.unwrap_or_default())
 }

@@ -3,10 +3,10 @@
 //! A prefix shared by several alternatives is parsed once, which keeps parsing linear. Errors are the same as with full
 //! backtracking.
 
-use crate::boundary::MAX_LENGTH;
 use crate::comparison::comparison;
 use crate::cursor::Cursor;
 use crate::error::ParseError;
+use crate::filter::MAX_LENGTH;
 use crate::operand::{identifier, selector};
 use crate::syntax::{Binding, Collection, Expression};
 
@@ -97,7 +97,7 @@ fn condition(cursor: &mut Cursor<'_>) -> Option<Expression> {
     }
     let found = cursor.attempt(comparison).map(Expression::Match);
     if let (None, Some(place)) = (&found, unmatched) {
-        cursor.complain(place, "grouping", "Unmatched parentheses");
+        cursor.record_error(place, "grouping", "Unmatched parentheses");
     }
     found
 }

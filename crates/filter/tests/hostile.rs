@@ -51,9 +51,9 @@ const PIECES: [&str; 44] = [
 ];
 
 /// A small generator with a fixed seed, so that a failure can be repeated.
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn below(&mut self, limit: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         usize::try_from(self.0 >> 33).expect("thirty-one bits fit any index") % limit
@@ -81,10 +81,10 @@ fn random_expressions_never_panic() {
     shapes.define("Outer", &fields).unwrap();
     shapes.define("Inner", &[("b", "[2]float32"), ("Self", "*Inner")]).unwrap();
     let shape = Shape::parse("*Outer").unwrap();
-    let mut dice = Dice(42);
+    let mut rng = Rng(42);
     let mut parsed = 0;
     for _ in 0..30_000 {
-        let text: String = (0..1 + dice.below(9)).map(|_| PIECES[dice.below(PIECES.len())]).collect();
+        let text: String = (0..1 + rng.below(9)).map(|_| PIECES[rng.below(PIECES.len())]).collect();
         parsed += usize::from(ask(&text, &data, &shapes, &shape));
     }
     assert!(parsed > 100, "only {parsed} parsed");
@@ -96,11 +96,11 @@ fn recorded_expressions_cut_and_spliced_never_panic() {
     let texts: Vec<&str> =
         vectors["cases"].as_array().unwrap().iter().filter_map(|case| case["expr"].as_str()).collect();
     let data: Vec<Value> = vectors["data"].as_object().unwrap().values().cloned().collect();
-    let mut dice = Dice(7);
+    let mut rng = Rng(7);
     for _ in 0..10_000 {
         let cut = |text: &str, at: usize| text.chars().take(at).collect::<String>();
-        let (one, two) = (texts[dice.below(texts.len())], texts[dice.below(texts.len())]);
-        let text = cut(one, dice.below(40)) + &two.chars().skip(dice.below(40)).take(200).collect::<String>();
+        let (one, two) = (texts[rng.below(texts.len())], texts[rng.below(texts.len())]);
+        let text = cut(one, rng.below(40)) + &two.chars().skip(rng.below(40)).take(200).collect::<String>();
         ask(&text, &data, &Shapes::default(), &Shape::Any);
     }
 }

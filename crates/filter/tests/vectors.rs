@@ -1,5 +1,5 @@
 //! Replays results recorded from go-bexpr, with their data and declared types.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use filter::{Filter, Shape, Shapes};
 use serde_json::Value;

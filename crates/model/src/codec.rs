@@ -33,7 +33,7 @@ pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(256);
     value
         .serialize(writer::Writer { to: &mut bytes })
-        .expect("nouns hold nothing that MessagePack cannot carry, and memory does not fail");
+        .expect("model types are representable in MessagePack, and writing to a Vec cannot fail");
     bytes
 }
 

@@ -66,7 +66,7 @@ impl Cron {
                 let least = if same { from.day() } else { 1 };
                 let mut days =
                     (least..=begin.days_in_month()).filter_map(|day| begin.with().day(day).build().ok());
-                if let Some(found) = days.find(|date| self.names_day(*date)) {
+                if let Some(found) = days.find(|date| self.matches_day(*date)) {
                     return Some(found);
                 }
             }
@@ -75,10 +75,10 @@ impl Cron {
     }
 
     /// True if the date matches. A wildcard day field is ignored when the other one is restricted.
-    fn names_day(&self, date: Date) -> bool {
+    fn matches_day(&self, date: Date) -> bool {
         let open = |entries: &[Entry]| entries.contains(&Entry::Every);
         let of_month = || self.days.iter().any(|entry| names_day_of_month(*entry, date));
-        let of_week = || self.weekdays.iter().any(|entry| names_weekday(*entry, date));
+        let of_week = || self.weekdays.iter().any(|entry| matches_weekday(*entry, date));
         match (open(&self.days), open(&self.weekdays)) {
             (true, true) => true,
             (true, false) => of_week(),
@@ -100,7 +100,7 @@ fn names_day_of_month(entry: Entry, date: Date) -> bool {
     }
 }
 
-fn names_weekday(entry: Entry, date: Date) -> bool {
+fn matches_weekday(entry: Entry, date: Date) -> bool {
     let weekday = i16::from(date.weekday().to_sunday_zero_offset());
     match entry {
         Entry::LastOf(wanted) => weekday == wanted && date.day() + 7 > date.days_in_month(),

@@ -111,7 +111,7 @@ mod tests {
         assert_eq!(Bug::AcknowledgeBeforeSync.to_string(), "acknowledge-before-sync");
         for bug in Bug::ALL {
             assert_eq!(Bug::named(&bug.to_string()), Some(bug));
-            assert!(!is_active(bug), "{bug} is planted although nobody asked for it");
+            assert!(!is_active(bug), "{bug} is active without being planted");
         }
         assert_eq!(Bug::named("none"), None);
     }

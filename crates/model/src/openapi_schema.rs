@@ -13,7 +13,7 @@ use crate::wire::{self, Blob, Free, List, Ns};
 /// A response has every field that the encoder does not omit, while a request may omit any. A type used in both
 /// therefore gets two schemas.
 #[derive(Debug, Default)]
-pub struct Book {
+pub struct SchemaRegistry {
     pub schemas: BTreeMap<String, Value>,
     /// True while bodies of requests are described.
     pub requests: bool,
@@ -39,7 +39,7 @@ impl Fields {
     }
 }
 
-impl Book {
+impl SchemaRegistry {
     /// Registers an object under its type's path, once, and returns a reference to it.
     pub fn object(&mut self, path: &str, describe: impl FnOnce(&mut Self, &mut Fields)) -> Value {
         let name = path.replace("::", ".");
@@ -61,8 +61,8 @@ impl Book {
 
 /// A type with a JSON schema.
 pub trait Described {
-    /// The schema itself, or a reference to its entry in `book`.
-    fn schema(book: &mut Book) -> Value;
+    /// The schema itself, or a reference to its entry in `registry`.
+    fn schema(registry: &mut SchemaRegistry) -> Value;
 }
 
 fn takes_null(schema: &Value) -> bool {
@@ -79,7 +79,7 @@ fn or_null(schema: &Value) -> Value {
 macro_rules! plain {
     ($($ty:ty => $schema:tt),+ $(,)?) => {
         $(impl Described for $ty {
-            fn schema(_: &mut Book) -> Value {
+            fn schema(_: &mut SchemaRegistry) -> Value {
                 json!($schema)
             }
         })+
@@ -98,55 +98,55 @@ plain! {
     u8 => { "type": "integer", "minimum": 0, "maximum": 255 },
     usize => { "type": "integer", "minimum": 0 },
     Blob => { "type": ["string", "null"], "contentEncoding": "base64" },
-    Free => { "type": ["object", "null"], "description": "free-form: what users write as they like" },
+    Free => { "type": ["object", "null"], "description": "free-form object" },
     Value => { "description": "free-form" },
 }
 
 impl<T: Described> Described for Option<T> {
-    fn schema(book: &mut Book) -> Value {
-        or_null(&T::schema(book))
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        or_null(&T::schema(registry))
     }
 }
 
 impl<T: Described> Described for Vec<T> {
-    fn schema(book: &mut Book) -> Value {
-        json!({ "type": "array", "items": T::schema(book) })
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        json!({ "type": "array", "items": T::schema(registry) })
     }
 }
 
 impl<T: Described> Described for List<T> {
-    fn schema(book: &mut Book) -> Value {
-        json!({ "type": ["array", "null"], "items": T::schema(book) })
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        json!({ "type": ["array", "null"], "items": T::schema(registry) })
     }
 }
 
 impl<T: Described> Described for wire::Map<T> {
-    fn schema(book: &mut Book) -> Value {
-        json!({ "type": ["object", "null"], "additionalProperties": T::schema(book) })
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        json!({ "type": ["object", "null"], "additionalProperties": T::schema(registry) })
     }
 }
 
 impl<K, T: Described> Described for BTreeMap<K, T> {
-    fn schema(book: &mut Book) -> Value {
-        json!({ "type": "object", "additionalProperties": T::schema(book) })
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        json!({ "type": "object", "additionalProperties": T::schema(registry) })
     }
 }
 
 impl<T: Described> Described for Arc<T> {
-    fn schema(book: &mut Book) -> Value {
-        T::schema(book)
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        T::schema(registry)
     }
 }
 
 impl<T: Described> Described for Box<T> {
-    fn schema(book: &mut Book) -> Value {
-        T::schema(book)
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        T::schema(registry)
     }
 }
 
 impl Described for Ns {
-    fn schema(book: &mut Book) -> Value {
-        match book.requests {
+    fn schema(registry: &mut SchemaRegistry) -> Value {
+        match registry.requests {
             true => {
                 json!({ "type": ["integer", "string"], "description": "nanoseconds, or a text such as 30s" })
             }

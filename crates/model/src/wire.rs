@@ -29,9 +29,9 @@ macro_rules! wire {
                 )*
             }
             impl crate::openapi_schema::Described for $name {
-                fn schema(book: &mut crate::openapi_schema::Book) -> serde_json::Value {
-                    book.object(concat!(module_path!(), "::", stringify!($name)), |_book, _fields| {
-                        $(_fields.add($wire, <$ty as crate::openapi_schema::Described>::schema(_book), true);)*
+                fn schema(registry: &mut crate::openapi_schema::SchemaRegistry) -> serde_json::Value {
+                    registry.object(concat!(module_path!(), "::", stringify!($name)), |_registry, _fields| {
+                        $(_fields.add($wire, <$ty as crate::openapi_schema::Described>::schema(_registry), true);)*
                     })
                 }
             }

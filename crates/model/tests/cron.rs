@@ -1,5 +1,5 @@
 //! Replays results recorded from hashicorp/cronexpr.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use model::cron::{Cron, Zone};
 use serde_json::Value;

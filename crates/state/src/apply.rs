@@ -57,13 +57,18 @@ impl State {
 
     /// Registers a job on a private copy of the state, for `job plan`. Unlike a real registration, it allows forbidden
     /// changes such as a new type. An unknown namespace is still refused.
-    pub fn imagine_job(&mut self, job: &Job, eval: &Evaluation, now_ns: i64) -> Result<(), Refusal> {
+    pub fn simulate_registration(
+        &mut self,
+        job: &Job,
+        eval: &Evaluation,
+        now_ns: i64,
+    ) -> Result<(), Refusal> {
         if !self.has_namespace(&job.namespace) {
             return Err(Refusal::NoSuchNamespace { job: job.id.clone(), namespace: job.namespace.clone() });
         }
         let existing = self.job(&job.key()).cloned();
         let mut tx = Tx::begin(self, now_ns, "");
-        let outcome = tx.registered(job.clone(), eval.clone(), existing.as_deref(), false, None);
+        let outcome = tx.apply_registration(job.clone(), eval.clone(), existing.as_deref(), false, None);
         tx.finish(outcome);
         Ok(())
     }

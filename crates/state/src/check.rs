@@ -26,13 +26,13 @@ impl State {
     /// Checks the invariants that loaded rows can violate. Loading ensures the rest: it recomputes tallies and rejects
     /// dangling references.
     pub fn check_rows(&self) -> Result<(), String> {
-        self.check_room()?;
+        self.check_overcommit()?;
         self.check_services()
     }
 
     /// Checks that no node is overcommitted by the allocations that should run on it. A stopping allocation holds its
     /// resources until its agent reports the end, and may overlap with its replacement.
-    fn check_room(&self) -> Result<(), String> {
+    fn check_overcommit(&self) -> Result<(), String> {
         for node in self.nodes() {
             let wanted = self.allocs_of_node(node.id).filter(|alloc| !alloc.terminal());
             let fits = fit::all_fit(node, wanted.map(|alloc| &alloc.resources));
@@ -48,7 +48,7 @@ impl State {
         if counted == self.capacity {
             Ok(())
         } else {
-            Err(format!("room differs: counted {counted:?}, kept {:?}", self.capacity))
+            Err(format!("capacity index differs: counted {counted:?}, kept {:?}", self.capacity))
         }
     }
 
@@ -61,11 +61,11 @@ impl State {
         }
         let clocked = |key: &JobKey| self.job(key).is_some_and(|job| job.is_clocked());
         if let Some(key) = self.jobs.launches.keys().find(|key| !clocked(key)) {
-            return Err(format!("the clock of {key} runs, but it has none"));
+            return Err(format!("job {key} has a launch record but no active schedule"));
         }
         for (key, job, _) in self.jobs() {
             if job.is_clocked() && self.periodic_launch(key).is_none() {
-                return Err(format!("the clock of {key} does not run"));
+                return Err(format!("periodic job {key} has no launch record"));
             }
             if self.job_version(key, job.create_index, job.version).is_none() {
                 return Err(format!("job {key} has no row for its version {}", job.version));
@@ -77,7 +77,7 @@ impl State {
     fn check_services(&self) -> Result<(), String> {
         for service in self.services() {
             if self.alloc(service.alloc_id).is_none_or(|alloc| alloc.client_status.terminal()) {
-                return Err(format!("service {} stands for an allocation that has ended", service.id));
+                return Err(format!("service {} belongs to an allocation that has ended", service.id));
             }
         }
         Ok(())
@@ -137,7 +137,7 @@ fn check_names<'a, T: Created<Id: fmt::Display>>(
     for (key, names) in records {
         let own = |id, created| table.at(created, id).is_some_and(|row| job_key(row) == *key);
         if let Some((id, _)) = names.iter().find(|(id, created)| !own(**id, **created)) {
-            return Err(format!("the record of {key} names {what} {id}, which is none of its own"));
+            return Err(format!("the record of {key} lists {what} {id}, which does not belong to it"));
         }
         named += names.len();
     }

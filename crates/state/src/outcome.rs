@@ -45,7 +45,7 @@ pub enum Refusal {
     #[error("cannot update {from} job to being {to}")]
     LauncherChanged { from: String, to: String },
     /// The command is from an earlier tenure.
-    #[error("the leader that proposed this leads no more")]
+    #[error("the command was proposed by a former leader")]
     StaleTenure,
     #[error("service registration not found")]
     UnknownService,

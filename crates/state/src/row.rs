@@ -52,7 +52,7 @@ const ALLOC: u8 = 7;
 const ROOT_KEY: u8 = 8;
 
 /// A pack group spans 2^this indexes.
-const NEAR_BITS: u32 = 4;
+const PACK_GROUP_BITS: u32 = 4;
 
 /// A table's tag followed by the key within that table.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -155,7 +155,7 @@ impl RowKey {
             EVAL | DEPLOYMENT => self.created(),
             _ => None,
         };
-        Some(made? >> NEAR_BITS)
+        Some(made? >> PACK_GROUP_BITS)
     }
 
     pub(crate) fn meta() -> Self {

@@ -1,5 +1,5 @@
 //! Tests of the state machine through commands. The invariants are checked after each one.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use model::id::{JobKey, NodeId};
 use model::job::{EphemeralDisk, Resources};
@@ -145,7 +145,7 @@ fn an_unchanged_job_makes_no_new_version() {
     cluster.register(job("a"), None);
     let again = cluster.state.job(&key("a")).unwrap();
     assert_eq!((again.version, again.job_modify_index), (0, first.job_modify_index));
-    assert_eq!(cluster.state.evals_of_job(&key("a")).count(), 2, "but it is looked at again");
+    assert_eq!(cluster.state.evals_of_job(&key("a")).count(), 2, "the job is still re-evaluated");
 }
 
 #[test]
@@ -237,7 +237,7 @@ fn services_are_removed_when_their_allocation_ends() {
     assert_eq!(names(&cluster), [("x".into(), ids[0]), ("y".into(), ids[0]), ("z".into(), ids[1])]);
     let index = cluster.state.table_index(Table::Services);
     report(&mut cluster, ids[0], ClientStatus::Running, None);
-    assert_eq!(cluster.state.table_index(Table::Services), index, "nothing was said of services");
+    assert_eq!(cluster.state.table_index(Table::Services), index, "an update without services keeps them");
     report(&mut cluster, ids[0], ClientStatus::Running, Some(&["y"]));
     report(&mut cluster, ids[1], ClientStatus::Failed, Some(&["z"]));
     assert_eq!(names(&cluster), [("y".into(), ids[0])]);

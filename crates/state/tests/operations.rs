@@ -1,5 +1,5 @@
 //! Tests of `Operation` commands.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use model::id::{LockId, NodeId};
 use model::node::{DrainStatus, Eligibility};
@@ -39,7 +39,7 @@ impl Cluster {
         match self.apply(Command::Operate { operation }) {
             Outcome::Operated(answer) => Ok(answer),
             Outcome::Refused(refusal) => Err(refusal),
-            other => panic!("an operation had the outcome {other:?}"),
+            other => panic!("unexpected outcome of an operation: {other:?}"),
         }
     }
 

@@ -1,5 +1,5 @@
 //! Tests of snapshot restores: all data returns, no index is reused, and a restore is atomic.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 use model::{Namespace, RootKey, Variable};
 use state::command::restore::chain;
@@ -82,13 +82,10 @@ fn a_restore_returns_all_data_and_reuses_no_index() {
     assert_eq!(content(&state), content(&saved));
     state.check().unwrap();
     assert_eq!(applied.index, state.index());
-    assert!(
-        state.index() > before + 1_000_000,
-        "indexes that nobody here has heard of are not given out again"
-    );
+    assert!(state.index() > before + 1_000_000, "indexes that the source cluster may have used are skipped");
     assert!(Table::ALL.iter().all(|table| state.table_index(*table) == state.index()));
     assert_eq!((state.restored_index(), state.epoch()), (state.index(), Some(ID)));
-    assert!(state.tenure() > 3, "what the leader has under way is refused");
+    assert!(state.tenure() > 3, "commands of the old tenure are refused");
     let next = apply(&mut state, Command::Noop);
     assert_eq!(next.index, applied.index + 1);
 }

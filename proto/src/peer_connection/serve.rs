@@ -8,11 +8,11 @@ use futures::{FutureExt, SinkExt, StreamExt};
 use tokio::net::TcpStream;
 use tonic::Status;
 
-use super::wire::Lines;
+use super::wire::Duplex;
 use crate::v1::{Question, Reply};
 
 /// Maximum number of requests of one connection that are handled concurrently.
-const ANSWERING: usize = 1_024;
+const IN_FLIGHT_MAX: usize = 1_024;
 
 /// Answers the requests of a connection until it closes or the future is dropped.
 ///
@@ -22,20 +22,20 @@ pub async fn serve<F>(stream: TcpStream, answer: impl Fn(Question) -> F)
 where
     F: Future<Output = Result<Bytes, Status>> + Send + 'static,
 {
-    if let Err(error) = exchange(Lines::over(stream), answer).await {
-        tracing::debug!(%error, "a conversation with a server broke");
+    if let Err(error) = exchange(Duplex::over(stream), answer).await {
+        tracing::debug!(%error, "peer connection failed");
     }
 }
 
-async fn exchange<F>(lines: Lines<Question, Reply>, answer: impl Fn(Question) -> F) -> io::Result<()>
+async fn exchange<F>(duplex: Duplex<Question, Reply>, answer: impl Fn(Question) -> F) -> io::Result<()>
 where
     F: Future<Output = Result<Bytes, Status>> + Send + 'static,
 {
-    let Lines { mut input, mut output } = lines;
+    let Duplex { mut input, mut output } = duplex;
     let mut answers = FuturesUnordered::new();
     loop {
         tokio::select! {
-            question = input.next(), if answers.len() < ANSWERING => {
+            question = input.next(), if answers.len() < IN_FLIGHT_MAX => {
                 let Some(question) = question else { return Ok(()) };
                 let question = question?;
                 let number = question.number;

@@ -20,16 +20,16 @@ async fn server(
     answer: impl Fn(TcpStream) -> futures::future::BoxFuture<'static, ()> + Send + Sync + 'static,
 ) -> String {
     let (listener, address) = listener().await;
-    let door: Acceptor = Arc::new(move |_topic, stream| answer(stream));
+    let acceptor: Acceptor = Arc::new(move |_topic, stream| answer(stream));
     let serving = tonic::transport::Server::builder()
         .add_routes(tonic::service::Routes::default())
-        .serve_with_incoming(incoming(listener, door));
+        .serve_with_incoming(incoming(listener, acceptor));
     tokio::spawn(serving);
     address
 }
 
-async fn ask(talk: &PeerConnection, text: &'static str) -> Answer {
-    talk.ask(Subject::Unspecified, Bytes::from_static(text.as_bytes())).await
+async fn ask(connection: &PeerConnection, text: &'static str) -> Answer {
+    connection.ask(Subject::Unspecified, Bytes::from_static(text.as_bytes())).await
 }
 
 #[tokio::test]
@@ -45,46 +45,49 @@ async fn replies_match_requests_in_any_order_and_size() {
         .boxed()
     })
     .await;
-    let talk = PeerConnection::open(address, Topic::Raft);
-    assert!(ask(&talk, "1").now_or_never().is_none(), "given up");
+    let connection = PeerConnection::open(address, Topic::Raft);
+    assert!(ask(&connection, "1").now_or_never().is_none(), "given up");
     let large = Bytes::from(vec![7; 3 << 20]);
-    let (long, short, refused) =
-        futures::join!(talk.ask(Subject::Unspecified, large.clone()), ask(&talk, "short"), ask(&talk, ""));
+    let (long, short, refused) = futures::join!(
+        connection.ask(Subject::Unspecified, large.clone()),
+        ask(&connection, "short"),
+        ask(&connection, "")
+    );
     assert_eq!((long.unwrap(), short.unwrap()), (large, Bytes::from_static(b"short")));
     assert_eq!(refused.unwrap_err().status.message(), "nothing");
-    let too_long = talk.ask(Subject::Unspecified, Bytes::from(vec![7; 17 << 20])).await.unwrap_err();
+    let too_long = connection.ask(Subject::Unspecified, Bytes::from(vec![7; 17 << 20])).await.unwrap_err();
     assert!(too_long.status.message().contains("too long"), "{too_long}");
 }
 
 #[tokio::test]
 async fn a_broken_connection_reports_whether_a_request_was_sent() {
     let (listener, address) = listener().await;
-    let talk = PeerConnection::open(address, Topic::Relay);
+    let connection = PeerConnection::open(address, Topic::Relay);
     let broken = async {
         let mut stream = listener.accept().await.unwrap().0;
         assert_eq!(wire::greet(&mut stream).await.unwrap(), Topic::Relay);
-        let mut lines = wire::Lines::<Question, Reply>::over(stream);
-        assert_eq!(lines.input.next().await.unwrap().unwrap().body, "seen");
+        let mut duplex = wire::Duplex::<Question, Reply>::over(stream);
+        assert_eq!(duplex.input.next().await.unwrap().unwrap().body, "seen");
     };
-    let (seen, ()) = futures::join!(ask(&talk, "seen"), broken);
+    let (seen, ()) = futures::join!(ask(&connection, "seen"), broken);
     assert!(seen.unwrap_err().sent);
-    assert!(talk.ended() && !talk.unknown());
-    assert!(!ask(&talk, "late").await.unwrap_err().sent, "nothing is sent after the end");
+    assert!(connection.ended() && !connection.unknown());
+    assert!(!ask(&connection, "late").await.unwrap_err().sent, "nothing is sent after the end");
 }
 
 #[tokio::test]
 async fn an_abandoned_request_is_not_sent() {
     let (listener, address) = listener().await;
-    let talk = PeerConnection::open(address, Topic::Raft);
+    let connection = PeerConnection::open(address, Topic::Raft);
     let mut stream = listener.accept().await.unwrap().0;
-    assert!(ask(&talk, "given up").now_or_never().is_none());
-    let heard = async {
+    assert!(ask(&connection, "given up").now_or_never().is_none());
+    let received = async {
         wire::greet(&mut stream).await.unwrap();
-        wire::Lines::<Question, Reply>::over(stream).input.next().await.unwrap().unwrap().body
+        wire::Duplex::<Question, Reply>::over(stream).input.next().await.unwrap().unwrap().body
     };
-    let (answer, heard) = futures::join!(ask(&talk, "asked"), heard);
+    let (answer, received) = futures::join!(ask(&connection, "asked"), received);
     assert!(answer.unwrap_err().sent);
-    assert_eq!(heard, "asked");
+    assert_eq!(received, "asked");
 }
 
 #[tokio::test]
@@ -95,18 +98,15 @@ async fn a_grpc_only_peer_receives_nothing_and_is_retried_after_a_restart() {
         .add_routes(tonic::service::Routes::default())
         .serve_with_incoming(accepted);
     let earlier = tokio::spawn(earlier);
-    let talks = PeerConnections::new(Topic::Raft);
-    let first = talks.get(&address).unwrap();
+    let connections = PeerConnections::new(Topic::Raft);
+    let first = connections.get(&address).unwrap();
     assert!(!ask(&first, "one").await.unwrap_err().sent);
-    assert!(first.unknown() && talks.get(&address).is_none());
+    assert!(first.unknown() && connections.get(&address).is_none());
     earlier.abort();
-    talks.forget_unknown(&address);
-    let second = talks.get(&address).unwrap();
+    connections.forget_unknown(&address);
+    let second = connections.get(&address).unwrap();
     assert!(!ask(&second, "two").await.unwrap_err().sent);
-    assert!(
-        !Arc::ptr_eq(&second, &talks.get(&address).unwrap()),
-        "a connection that has ended is opened anew"
-    );
+    assert!(!Arc::ptr_eq(&second, &connections.get(&address).unwrap()), "a closed connection is replaced");
 }
 
 /// Passes every connection to gRPC, like a server without peer connections.
@@ -122,11 +122,11 @@ async fn dropping_the_incoming_stream_frees_the_port() {
     let (listener, address) = listener().await;
     let opened = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&opened);
-    let door: Acceptor = Arc::new(move |_topic, _stream| {
+    let acceptor: Acceptor = Arc::new(move |_topic, _stream| {
         counted.fetch_add(1, Ordering::Relaxed);
         futures::future::ready(()).boxed()
     });
-    let mut accepted = incoming(listener, door);
+    let mut accepted = incoming(listener, acceptor);
     let client = async {
         wire::connect::<Reply, Question>(&address, Topic::Raft).await.unwrap();
         TcpStream::connect(&address).await.unwrap().try_write(b"PRI").unwrap();

@@ -16,71 +16,72 @@ use super::Topic;
 use crate::MESSAGE_MAX;
 
 /// Timeout for connecting and exchanging greetings.
-const GREETING_LIMIT: Duration = Duration::from_secs(1);
+const GREETING_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a peer may be unresponsive or leave data unacknowledged before the connection is closed. After a longer
 /// partition, TCP's retransmission backoff would delay recovery by several seconds.
-const SILENCE: Duration = Duration::from_secs(4);
+const DEAD_PEER_TIMEOUT: Duration = Duration::from_secs(4);
 /// Bytes buffered for writing before backpressure applies.
-const GATHERED: usize = 64 << 10;
+const WRITE_BUFFER_BYTES: usize = 64 << 10;
 /// Size of the length prefix in bytes.
 const PREFIX: usize = size_of::<u32>();
 
 /// The first byte of the greeting. No HTTP/2 connection starts with it.
-pub(super) const FIRST: u8 = b'd';
-const GREETING: [u8; 7] = [FIRST, b'r', b'o', b'v', b'e', b'r', 1];
+pub(super) const FIRST_BYTE: u8 = b'd';
+const GREETING: [u8; 7] = [FIRST_BYTE, b'r', b'o', b'v', b'e', b'r', 1];
 /// [`GREETING`] followed by the topic byte.
 type Greeting = [u8; GREETING.len() + 1];
 
 /// Both directions of a connection: receives `I` and sends `O`.
-pub(super) struct Lines<I, O> {
-    pub(super) input: FramedRead<OwnedReadHalf, Messages<I>>,
-    pub(super) output: FramedWrite<OwnedWriteHalf, Messages<O>>,
+pub(super) struct Duplex<I, O> {
+    pub(super) input: FramedRead<OwnedReadHalf, MessageCodec<I>>,
+    pub(super) output: FramedWrite<OwnedWriteHalf, MessageCodec<O>>,
 }
 
-impl<I: Message + Default, O: Message> Lines<I, O> {
-    pub(super) fn over(stream: TcpStream) -> Lines<I, O> {
+impl<I: Message + Default, O: Message> Duplex<I, O> {
+    pub(super) fn over(stream: TcpStream) -> Duplex<I, O> {
         let (input, output) = stream.into_split();
-        let mut output = FramedWrite::new(output, Messages(PhantomData));
-        output.set_backpressure_boundary(GATHERED);
-        Lines { input: FramedRead::new(input, Messages(PhantomData)), output }
+        let mut output = FramedWrite::new(output, MessageCodec(PhantomData));
+        output.set_backpressure_boundary(WRITE_BUFFER_BYTES);
+        Duplex { input: FramedRead::new(input, MessageCodec(PhantomData)), output }
     }
 }
 
 /// Why connecting failed.
 #[derive(Debug)]
-pub(super) enum Failure {
+pub(super) enum ConnectError {
     /// The peer responded, but does not speak this protocol.
     Unknown,
     Io(io::Error),
 }
 
-impl From<io::Error> for Failure {
-    fn from(error: io::Error) -> Failure {
-        Failure::Io(error)
+impl From<io::Error> for ConnectError {
+    fn from(error: io::Error) -> ConnectError {
+        ConnectError::Io(error)
     }
 }
 
 /// Connects to the server at `address` and exchanges greetings.
-pub(super) async fn connect<I, O>(address: &str, topic: Topic) -> Result<Lines<I, O>, Failure>
+pub(super) async fn connect<I, O>(address: &str, topic: Topic) -> Result<Duplex<I, O>, ConnectError>
 where
     I: Message + Default,
     O: Message,
 {
     let greeted = async {
         let mut stream = TcpStream::connect(address).await?;
-        tune(&stream)?;
+        configure_socket(&stream)?;
         let greeting = greeting(topic);
         stream.write_all(&greeting).await?;
         let mut answer = Greeting::default();
         // A gRPC-only peer replies with an HTTP/2 settings frame, which is longer than a greeting.
         stream.read_exact(&mut answer).await?;
         if answer != greeting {
-            return Err(Failure::Unknown);
+            return Err(ConnectError::Unknown);
         }
-        Ok(Lines::over(stream))
+        Ok(Duplex::over(stream))
     };
-    let late = |_elapsed| io::Error::new(io::ErrorKind::TimedOut, "no greeting in time");
-    tokio::time::timeout(GREETING_LIMIT, greeted).await.map_err(late)?
+    let late =
+        |_elapsed| io::Error::new(io::ErrorKind::TimedOut, "timed out waiting for the peer's greeting");
+    tokio::time::timeout(GREETING_TIMEOUT, greeted).await.map_err(late)?
 }
 
 /// Reads and echoes the client's greeting. Returns its topic.
@@ -88,8 +89,8 @@ pub(super) async fn greet(stream: &mut TcpStream) -> io::Result<Topic> {
     let mut greeted = Greeting::default();
     stream.read_exact(&mut greeted).await?;
     let topic = [Topic::Raft, Topic::Relay].into_iter().find(|topic| greeting(*topic) == greeted);
-    let topic = topic.ok_or_else(|| io::Error::other("a conversation of a later version"))?;
-    tune(stream)?;
+    let topic = topic.ok_or_else(|| io::Error::other("unsupported peer protocol version"))?;
+    configure_socket(stream)?;
     stream.write_all(&greeted).await?;
     Ok(topic)
 }
@@ -105,18 +106,20 @@ fn greeting(topic: Topic) -> Greeting {
 }
 
 /// Configures a socket to send immediately and to detect a dead peer.
-fn tune(stream: &TcpStream) -> io::Result<()> {
+fn configure_socket(stream: &TcpStream) -> io::Result<()> {
     // Without this, a reply waits 40 ms for the other end's delayed ACK.
     stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
-    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(SILENCE / 2).with_interval(SILENCE / 4))?;
-    socket.set_tcp_user_timeout(Some(SILENCE))
+    socket.set_tcp_keepalive(
+        &TcpKeepalive::new().with_time(DEAD_PEER_TIMEOUT / 2).with_interval(DEAD_PEER_TIMEOUT / 4),
+    )?;
+    socket.set_tcp_user_timeout(Some(DEAD_PEER_TIMEOUT))
 }
 
 /// A codec for length-prefixed messages of one type.
-pub(super) struct Messages<M>(PhantomData<M>);
+pub(super) struct MessageCodec<M>(PhantomData<M>);
 
-impl<M: Message> Encoder<M> for Messages<M> {
+impl<M: Message> Encoder<M> for MessageCodec<M> {
     type Error = io::Error;
 
     fn encode(&mut self, message: M, to: &mut BytesMut) -> io::Result<()> {
@@ -129,7 +132,7 @@ impl<M: Message> Encoder<M> for Messages<M> {
     }
 }
 
-impl<M: Message + Default> Decoder for Messages<M> {
+impl<M: Message + Default> Decoder for MessageCodec<M> {
     type Item = M;
     type Error = io::Error;
 

@@ -75,7 +75,7 @@ impl App {
             let text = format!("mismatched request namespace in request: \"{asked}\", \"\"");
             return Err(ApiError::Server(text));
         }
-        let nowhere = job.region.as_deref() == Some("");
+        let region_is_empty = job.region.as_deref() == Some("");
         let named = job.namespace.is_some();
         let mut job = match self.options.limits.with_priority(job).into_model() {
             Ok(job) => job,
@@ -84,7 +84,7 @@ impl App {
         if !named {
             job.namespace = asked;
         }
-        if nowhere {
+        if region_is_empty {
             job.region.clear();
         }
         if let Some(text) = job.incomplete() {
@@ -124,7 +124,7 @@ impl App {
 
     fn faults(&self, job: &Job) -> Vec<String> {
         let limits = &self.options.limits;
-        let mut lines = self.place_faults(job);
+        let mut lines = self.namespace_and_pool_faults(job);
         lines.extend(
             job.validate_up_to(limits.priority_max, limits.count_max)
                 .err()
@@ -141,7 +141,7 @@ impl App {
     }
 
     /// Checks the job against its namespace and node pool.
-    fn place_faults(&self, job: &Job) -> Vec<String> {
+    fn namespace_and_pool_faults(&self, job: &Job) -> Vec<String> {
         let state = self.state();
         let mut faults = Vec::new();
         match state.namespace(&job.namespace) {

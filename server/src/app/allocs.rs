@@ -6,11 +6,11 @@ use model::{AllocUpdate, EvalStatus, Evaluation, TaskGroup, Trigger};
 use proto::v1::UpdateAllocsRequest;
 use state::{Command, Outcome};
 
-use super::nodes::settled;
+use super::nodes::from_reply;
 use super::{App, CommandError};
 use crate::error::ApiError;
 
-pub(crate) struct AllocStopped {
+pub(crate) struct StopResult {
     pub(crate) index: u64,
     /// The evaluation that stops and replaces the allocation.
     pub(crate) eval_id: EvalId,
@@ -41,7 +41,7 @@ impl App {
             updates: updates.iter().map(|update| model::codec::encode(update).into()).collect(),
         };
         match leader.update_allocs(message).await {
-            Ok(reply) => settled(reply.into_inner()),
+            Ok(reply) => from_reply(reply.into_inner()),
             Err(status) => Err(CommandError::Unknown(status.message().to_owned())),
         }
     }
@@ -52,7 +52,7 @@ impl App {
         id: AllocId,
         no_shutdown_delay: bool,
         reschedule: bool,
-    ) -> Result<AllocStopped, ApiError> {
+    ) -> Result<StopResult, ApiError> {
         let state = self.state();
         let unknown = || ApiError::NotFound("allocation not found".into());
         let alloc = state.alloc(id).ok_or_else(unknown)?;
@@ -79,7 +79,7 @@ impl App {
         let committed = self.propose(command).await?;
         match committed.outcome {
             Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
-            _ => Ok(AllocStopped { index: committed.index, eval_id }),
+            _ => Ok(StopResult { index: committed.index, eval_id }),
         }
     }
 

@@ -14,7 +14,7 @@ const PAYLOAD_MAX: usize = 16 * 1024;
 const PREFIX_MAX: usize = 128;
 
 /// A child that was launched, or one that an earlier dispatch with the same token launched.
-pub(crate) struct Launched {
+pub(crate) struct ChildJob {
     pub(crate) id: String,
     pub(crate) index: u64,
     pub(crate) create_index: u64,
@@ -29,7 +29,7 @@ impl App {
         key: &JobKey,
         request: DispatchRequest,
         idempotency_token: &str,
-    ) -> Result<Launched, ApiError> {
+    ) -> Result<ChildJob, ApiError> {
         let refuse = |text: String| Err(ApiError::Server(text));
         let state = self.state();
         let Some(parent) = state.job(key) else {
@@ -64,7 +64,7 @@ impl App {
     }
 
     /// Launches a child of a periodic job now, regardless of its schedule.
-    pub(crate) async fn force_periodic(&self, key: &JobKey) -> Result<Launched, ApiError> {
+    pub(crate) async fn force_periodic(&self, key: &JobKey) -> Result<ChildJob, ApiError> {
         let refuse = |text: &str| Err(ApiError::Server(text.to_owned()));
         let state = self.state();
         let Some(parent) = state.job(key) else {
@@ -91,7 +91,7 @@ impl App {
         launched(id, committed.index, committed.outcome)
     }
 
-    async fn launch(&self, child: Job) -> Result<Launched, ApiError> {
+    async fn launch(&self, child: Job) -> Result<ChildJob, ApiError> {
         let id = child.id.clone();
         let eval = self.new_eval(&child.key(), child.kind.clone(), child.priority, Trigger::JobRegister);
         let command = Command::RegisterJob {
@@ -106,14 +106,14 @@ impl App {
     }
 }
 
-fn launched(id: String, index: u64, outcome: Outcome) -> Result<Launched, ApiError> {
+fn launched(id: String, index: u64, outcome: Outcome) -> Result<ChildJob, ApiError> {
     match outcome {
-        Outcome::Job { eval_id, .. } => Ok(Launched { id, index, create_index: index, eval_id }),
+        Outcome::Job { eval_id, .. } => Ok(ChildJob { id, index, create_index: index, eval_id }),
         Outcome::Refused(Refusal::Dispatched { job, create_index }) => {
-            Ok(Launched { id: job, index: create_index, create_index, eval_id: EvalId::NIL })
+            Ok(ChildJob { id: job, index: create_index, create_index, eval_id: EvalId::NIL })
         }
         Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
-        other => Err(ApiError::Internal(format!("a child was launched with the outcome {other:?}"))),
+        other => Err(ApiError::Internal(format!("unexpected outcome of a child job launch: {other:?}"))),
     }
 }
 

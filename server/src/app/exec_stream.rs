@@ -15,7 +15,7 @@ use super::forward::{HOPS_MAX, wire};
 use super::peers::Peers;
 use crate::error::ApiError;
 use crate::message::Request;
-use crate::sessions::Question;
+use crate::sessions::AgentRequest;
 
 /// Messages buffered in each direction.
 const MESSAGES_MAX: usize = 16;
@@ -62,27 +62,28 @@ impl App {
 }
 
 async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<ExecStream, ApiError> {
-    let (input, mut said) = mpsc::channel::<Bytes>(MESSAGES_MAX);
+    let (input, mut incoming) = mpsc::channel::<Bytes>(MESSAGES_MAX);
     let (sender, output) = mpsc::channel(MESSAGES_MAX);
     let (head_sender, head) = tokio::sync::oneshot::channel();
     let (app, target) = (app.clone(), request.target());
     tokio::spawn(async move {
-        let question = Question { method: "GET", target: &target, body: Bytes::new(), conversation: true };
-        let Some(mut answer) = app.sessions.ask(node, question).await else { return };
+        let agent_request =
+            AgentRequest { method: "GET", target: &target, body: Bytes::new(), conversation: true };
+        let Some(mut answer) = app.sessions.ask(node, agent_request).await else { return };
         let Some(first) = answer.frames.recv().await else { return };
         let mut end = first.end;
         if head_sender.send(u16::try_from(first.status).unwrap_or(500)).is_err() {
             return;
         }
-        let voice = answer.voice();
-        let speaking = async {
-            while let Some(message) = said.recv().await {
-                if !voice.say(message).await {
+        let exec_input = answer.exec_input();
+        let sending = async {
+            while let Some(message) = incoming.recv().await {
+                if !exec_input.send(message).await {
                     return;
                 }
             }
         };
-        let hearing = async {
+        let receiving = async {
             while !end {
                 let Some(frame) = answer.frames.recv().await else { return };
                 end = frame.end;
@@ -93,8 +94,8 @@ async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<E
         };
         // Either side may close the stream. Dropping `answer` notifies the agent.
         tokio::select! {
-            () = speaking => {}
-            () = hearing => {}
+            () = sending => {}
+            () = receiving => {}
         }
     });
     let gone = |_| ApiError::Server("the agent's session ended".into());
@@ -109,14 +110,15 @@ pub(crate) async fn open_via_server(
     hops: u32,
 ) -> Result<ExecStream, ApiError> {
     let mut client = peers.client(address).map_err(|error| ApiError::Internal(error.to_string()))?;
-    let (input, said) = mpsc::channel::<Bytes>(MESSAGES_MAX);
+    let (input, incoming) = mpsc::channel::<Bytes>(MESSAGES_MAX);
     let first = ConverseInput { request: Some(wire(request, hops)), body: Bytes::new() };
-    let rest = ReceiverStream::new(said).map(|body| ConverseInput { request: None, body });
+    let rest = ReceiverStream::new(incoming).map(|body| ConverseInput { request: None, body });
     let messages = futures::stream::iter([first]).chain(rest);
     let failed = |status: tonic::Status| ApiError::Server(status.message().to_owned());
     let mut chunks = client.converse(messages).await.map_err(failed)?.into_inner();
     let head = chunks.message().await.map_err(failed)?;
-    let head = head.ok_or_else(|| ApiError::Server("a server ended a conversation".into()))?;
+    let head =
+        head.ok_or_else(|| ApiError::Server("the server closed the exec stream before responding".into()))?;
     let (sender, output) = mpsc::channel(MESSAGES_MAX);
     tokio::spawn(async move {
         loop {

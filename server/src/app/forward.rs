@@ -22,25 +22,25 @@ use crate::upload::Upload;
 /// Maximum number of times that a request is forwarded.
 pub(crate) const HOPS_MAX: u32 = 3;
 /// How long to keep waiting for a response from a leader that has been replaced.
-const LAST_WORDS: Duration = Duration::from_millis(200);
+const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
 /// Larger bodies use their own gRPC call, so that they do not block the shared connection.
-const SHORT: usize = 64 << 10;
+const SMALL_BODY_MAX: usize = 64 << 10;
 /// The headers that are forwarded.
-const CARRIED: [&str; 5] =
+const FORWARDED_HEADERS: [&str; 5] =
     [api::snapshot::KEY_HEADER, "x-nomad-token", "authorization", "content-type", "accept-encoding"];
 
 /// The result of forwarding a request.
-pub(crate) enum Passed {
+pub(crate) enum ForwardResult {
     /// The other server answered.
     Answer(Response),
     /// The server was unreachable or is not the leader, so the request had no effect.
-    Nothing,
+    NoEffect,
 }
 
 impl App {
     /// Forwards a request to the leader. Returns [`ApiError::NotLeader`] if none is known or the request never reached
     /// it.
-    pub(crate) async fn ask_leader(&self, request: &Request) -> Result<Response, ApiError> {
+    pub(crate) async fn forward_to_leader(&self, request: &Request) -> Result<Response, ApiError> {
         let leader = self.leadership.borrow().leader.clone();
         let Some(leader) = leader.filter(|leader| leader.id != self.raft.server_id()) else {
             return Err(ApiError::NotLeader);
@@ -51,44 +51,44 @@ impl App {
             let other = |now: &Leadership| now.leader.as_ref().is_some_and(|now| now.id != leader.id);
             // The channel closes when raft stops, which also ends the wait.
             let _ = leadership.wait_for(other).await;
-            tokio::time::sleep(LAST_WORDS).await;
+            tokio::time::sleep(OLD_LEADER_GRACE).await;
         };
         let passed = tokio::select! {
-            passed = self.pass_on(&leader, request) => passed?,
+            passed = self.forward_to(&leader, request) => passed?,
             () = replaced => {
                 return Err(ApiError::OutcomeUnknown("the leader was replaced before it answered".to_owned()));
             }
         };
         match passed {
-            Passed::Answer(response) => Ok(response),
-            Passed::Nothing => Err(ApiError::NotLeader),
+            ForwardResult::Answer(response) => Ok(response),
+            ForwardResult::NoEffect => Err(ApiError::NotLeader),
         }
     }
 
-    pub(crate) async fn pass_on(&self, to: &Member, request: &Request) -> Result<Passed, ApiError> {
+    pub(crate) async fn forward_to(&self, to: &Member, request: &Request) -> Result<ForwardResult, ApiError> {
         let span = tracing::info_span!("http.forward", to = %to.name);
-        pass_to(&self.peers, &to.rpc_addr, request, request.hops + 1).instrument(span).await
+        forward_to_address(&self.peers, &to.rpc_addr, request, request.hops + 1).instrument(span).await
     }
 }
 
 /// Forwards a request to the server at `address`. `hops` counts the forwarding servers, including this one.
-pub(crate) async fn pass_to(
+pub(crate) async fn forward_to_address(
     peers: &Peers,
     address: &str,
     request: &Request,
     hops: u32,
-) -> Result<Passed, ApiError> {
+) -> Result<ForwardResult, ApiError> {
     let internal = |error: tonic::transport::Error| ApiError::Internal(error.to_string());
     let message = wire(request, hops);
-    if is_short(request)
-        && let Some(talk) = peers.talk(address)
+    if is_small_write(request)
+        && let Some(connection) = peers.connection(address)
     {
-        let answer = talk.ask(Subject::Unspecified, message.encode_to_vec().into()).await;
-        if !talk.unknown() {
+        let answer = connection.ask(Subject::Unspecified, message.encode_to_vec().into()).await;
+        if !connection.unknown() {
             return match answer {
-                Ok(body) => whole(body),
-                Err(unanswered) if !unanswered.sent || never_happened(&unanswered.status) => {
-                    Ok(Passed::Nothing)
+                Ok(body) => decode_response(body),
+                Err(unanswered) if !unanswered.sent || had_no_effect(&unanswered.status) => {
+                    Ok(ForwardResult::NoEffect)
                 }
                 Err(unanswered) => Err(ApiError::OutcomeUnknown(unanswered.status.message().to_owned())),
             };
@@ -100,16 +100,16 @@ pub(crate) async fn pass_to(
         Some(upload) => client.forward_upload(parts_of(message, upload)).await,
     };
     match answer {
-        Ok(answer) => answered(answer.into_inner()).await,
-        Err(status) if never_happened(&status) => Ok(Passed::Nothing),
+        Ok(answer) => read_response(answer.into_inner()).await,
+        Err(status) if had_no_effect(&status) => Ok(ForwardResult::NoEffect),
         Err(status) => Err(ApiError::OutcomeUnknown(status.message().to_owned())),
     }
 }
 
 /// True for writes whose request and response each fit one message. Reads are excluded because they may stream.
-fn is_short(request: &Request) -> bool {
+fn is_small_write(request: &Request) -> bool {
     let writes = matches!(request.method, Method::PUT | Method::POST | Method::DELETE);
-    writes && request.upload.is_none() && request.body.len() <= SHORT
+    writes && request.upload.is_none() && request.body.len() <= SMALL_BODY_MAX
 }
 
 /// Streams the request head, then the body. A read error ends the stream early, which the receiver detects by the size.
@@ -118,7 +118,7 @@ fn parts_of(head: HttpRequest, upload: &Upload) -> impl Stream<Item = UploadInpu
     let first = UploadInput { request: Some(head), size, ..UploadInput::default() };
     let rest = upload.parts().take_while(|part| {
         if let Err(error) = part {
-            tracing::warn!(%error, "an upload could not be read again");
+            tracing::warn!(%error, "failed to read upload for forwarding");
         }
         std::future::ready(part.is_ok())
     });
@@ -128,7 +128,7 @@ fn parts_of(head: HttpRequest, upload: &Upload) -> impl Stream<Item = UploadInpu
 
 /// True if the request certainly had no effect: the peer is not the leader (`failed_precondition`) or the connection
 /// attempt failed.
-fn never_happened(status: &tonic::Status) -> bool {
+fn had_no_effect(status: &tonic::Status) -> bool {
     use std::error::Error;
     let mut source = status.source();
     let mut unreached = false;
@@ -143,7 +143,7 @@ fn never_happened(status: &tonic::Status) -> bool {
 }
 
 pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
-    let carried = CARRIED.iter().filter_map(|name| {
+    let carried = FORWARDED_HEADERS.iter().filter_map(|name| {
         let value = request.headers.get(*name)?;
         Some(Header { name: (*name).to_owned(), value: Bytes::copy_from_slice(value.as_bytes()) })
     });
@@ -163,8 +163,8 @@ pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
 /// Builds a response from the status and headers of the first chunk.
 fn head_of(first: &HttpChunk) -> Result<Response, ApiError> {
     let status = u16::try_from(first.status).ok().and_then(|code| http::StatusCode::from_u16(code).ok());
-    let status =
-        status.ok_or_else(|| ApiError::Internal("a server answered with an impossible status".to_owned()))?;
+    let status = status
+        .ok_or_else(|| ApiError::Internal("forwarded response has an invalid status code".to_owned()))?;
     let mut response = Response::empty(status);
     for header in &first.headers {
         if let (Ok(name), Ok(value)) =
@@ -177,19 +177,21 @@ fn head_of(first: &HttpChunk) -> Result<Response, ApiError> {
 }
 
 /// Decodes a response that arrived as one message.
-fn whole(body: Bytes) -> Result<Passed, ApiError> {
+fn decode_response(body: Bytes) -> Result<ForwardResult, ApiError> {
     let chunk = HttpChunk::decode(body)
         .map_err(|error| ApiError::OutcomeUnknown(format!("the leader's answer cannot be read: {error}")))?;
     let mut response = head_of(&chunk)?;
     response.body = Body::Full(chunk.body);
-    Ok(Passed::Answer(response))
+    Ok(ForwardResult::Answer(response))
 }
 
-async fn answered(mut chunks: tonic::Streaming<proto::v1::HttpChunk>) -> Result<Passed, ApiError> {
+async fn read_response(
+    mut chunks: tonic::Streaming<proto::v1::HttpChunk>,
+) -> Result<ForwardResult, ApiError> {
     let first = match chunks.message().await {
         Ok(Some(first)) => first,
         Ok(None) => return Err(ApiError::OutcomeUnknown("the leader sent no answer".to_owned())),
-        Err(status) if never_happened(&status) => return Ok(Passed::Nothing),
+        Err(status) if had_no_effect(&status) => return Ok(ForwardResult::NoEffect),
         Err(status) => return Err(ApiError::OutcomeUnknown(status.message().to_owned())),
     };
     let mut response = head_of(&first)?;
@@ -197,10 +199,10 @@ async fn answered(mut chunks: tonic::Streaming<proto::v1::HttpChunk>) -> Result<
         // Read the end of the stream, which has already arrived, to avoid a stream reset. Its result does not matter.
         let _ = chunks.message().await;
         response.body = Body::Full(first.body);
-        return Ok(Passed::Answer(response));
+        return Ok(ForwardResult::Answer(response));
     }
     let rest = chunks.map_ok(|chunk| chunk.body).map_err(std::io::Error::other);
     let first = futures::stream::once(async move { Ok(first.body) });
     response.body = Body::Stream(first.chain(rest).boxed());
-    Ok(Passed::Answer(response))
+    Ok(ForwardResult::Answer(response))
 }

@@ -17,10 +17,10 @@ const PROBE: Duration = Duration::from_secs(1);
 
 /// The results of the last round of probes, by server id.
 #[derive(Default)]
-pub(crate) struct Health(ArcSwap<BTreeMap<u64, Seen>>);
+pub(crate) struct Health(ArcSwap<BTreeMap<u64, ProbeResult>>);
 
 #[derive(Clone, Copy)]
-pub(crate) struct Seen {
+pub(crate) struct ProbeResult {
     /// The server's last report; all zero if it has never answered.
     pub(crate) condition: Condition,
     pub(crate) fault: Option<Fault>,
@@ -55,7 +55,7 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
                     tracing::warn!(server = server.name, "a server is not healthy: {fault}");
                 }
             }
-            round.insert(server.id, Seen { fault, ..seen });
+            round.insert(server.id, ProbeResult { fault, ..seen });
         }
         before = reports;
         app.health.0.store(Arc::new(round));
@@ -98,10 +98,10 @@ impl App {
     }
 
     /// A server's health at the last probe.
-    pub(crate) fn seen(&self, server: u64) -> Seen {
+    pub(crate) fn seen(&self, server: u64) -> ProbeResult {
         let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
-        let unasked = Seen { condition: Condition::default(), fault, since_ns: self.started_ns };
-        self.health.0.load().get(&server).copied().unwrap_or(unasked)
+        let unprobed = ProbeResult { condition: Condition::default(), fault, since_ns: self.started_ns };
+        self.health.0.load().get(&server).copied().unwrap_or(unprobed)
     }
 
     /// True if the server answered the last probe.
@@ -116,8 +116,8 @@ impl App {
             if leader.id == self.raft.server_id() {
                 return self.last_contact_ms() <= CUT_OFF_MS;
             }
-            let said = self.seen(leader.id).condition;
-            said.term != term || said.last_contact_ms <= CUT_OFF_MS
+            let reported = self.seen(leader.id).condition;
+            reported.term != term || reported.last_contact_ms <= CUT_OFF_MS
         })
     }
 
@@ -127,9 +127,9 @@ impl App {
             return (false, 0);
         }
         let members = self.raft.members();
-        let well = |member: &Member| self.seen(member.id).fault.is_none();
+        let healthy = |member: &Member| self.seen(member.id).fault.is_none();
         let voters = || members.iter().filter(|member| member.voter);
-        let spare = voters().filter(|voter| well(voter)).count().saturating_sub(voters().count() / 2 + 1);
-        (members.iter().all(well), spare)
+        let spare = voters().filter(|voter| healthy(voter)).count().saturating_sub(voters().count() / 2 + 1);
+        (members.iter().all(healthy), spare)
     }
 }

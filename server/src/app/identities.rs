@@ -23,7 +23,7 @@ impl App {
     async fn try_sign(&self, node: NodeId, asked: &Sign) -> Result<Vec<SignedIdentity>, String> {
         // The agent may have received the allocation from a server that is ahead of this one.
         self.raft.read_barrier().await.map_err(|error| error.to_string())?;
-        let id: AllocId = asked.alloc_id.parse().map_err(|_| "the allocation's id is none".to_owned())?;
+        let id: AllocId = asked.alloc_id.parse().map_err(|_| "invalid allocation id".to_owned())?;
         let state = self.state();
         let alloc = state.alloc(id).filter(|alloc| alloc.node_id == node);
         let alloc = alloc.ok_or("the node has no such allocation")?;
@@ -34,7 +34,7 @@ impl App {
         let sign = |identity: &WorkloadIdentity| {
             let claims = self.claims(alloc, task, identity, now);
             let expires = claims.get("exp").and_then(Value::as_i64).unwrap_or(0);
-            let token = key.token(&Value::Object(claims)).ok_or("a token was not signed")?;
+            let token = key.token(&Value::Object(claims)).ok_or("failed to sign token")?;
             Ok(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
         };
         task.identity.iter().chain(task.identities.iter()).map(sign).collect()

@@ -12,14 +12,14 @@ use model::{Allocation, ClientStatus, Job, JobType, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::App;
-use super::jobs::{JobWritten, written};
+use super::jobs::{JobWriteResult, written};
 use crate::error::ApiError;
 
 /// Maximum number of attempts to revert a job that changes concurrently.
 const REVERT_TRIES: u32 = 8;
 
 impl App {
-    async fn operate_job(&self, operation: JobOperation) -> Result<JobWritten, ApiError> {
+    async fn operate_job(&self, operation: JobOperation) -> Result<JobWriteResult, ApiError> {
         let committed = self.propose(Command::OperateJob { operation }).await?;
         written(committed.index, committed.outcome, String::new())
     }
@@ -29,7 +29,7 @@ impl App {
         &self,
         key: &JobKey,
         request: &RevertRequest,
-    ) -> Result<JobWritten, ApiError> {
+    ) -> Result<JobWriteResult, ApiError> {
         for _ in 0..REVERT_TRIES {
             let (job, current) = self.version_to_revert_to(key, request)?;
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
@@ -94,7 +94,7 @@ impl App {
         job: JobKey,
         version: u64,
         stable: bool,
-    ) -> Result<JobWritten, ApiError> {
+    ) -> Result<JobWriteResult, ApiError> {
         self.operate_job(JobOperation::SetStability { job, version, stable }).await
     }
 
@@ -104,18 +104,18 @@ impl App {
         job: JobKey,
         name: &str,
         request: TagRequest,
-    ) -> Result<JobWritten, ApiError> {
+    ) -> Result<JobWriteResult, ApiError> {
         let version = request.version.filter(|_| !request.latest);
         let (name, description) = (name.to_owned(), request.description);
         self.operate_job(JobOperation::Tag { job, name, version, description }).await
     }
 
-    pub(crate) async fn untag_job(&self, job: JobKey, name: &str) -> Result<JobWritten, ApiError> {
+    pub(crate) async fn untag_job(&self, job: JobKey, name: &str) -> Result<JobWriteResult, ApiError> {
         self.operate_job(JobOperation::Untag { job, name: name.to_owned() }).await
     }
 
     /// Creates an evaluation for a job. `force` reschedules failed allocations regardless of their reschedule policy.
-    pub(crate) async fn evaluate_job(&self, key: &JobKey, force: bool) -> Result<JobWritten, ApiError> {
+    pub(crate) async fn evaluate_job(&self, key: &JobKey, force: bool) -> Result<JobWriteResult, ApiError> {
         let state = self.state();
         let refuse = |text: &str| ApiError::Server(text.to_owned());
         let job = state.job(key).ok_or_else(|| refuse("job not found"))?;
@@ -143,7 +143,11 @@ impl App {
     }
 
     /// Changes a group's count, or only records a scaling event if the request has no count.
-    pub(crate) async fn scale_job(&self, key: JobKey, request: ScaleRequest) -> Result<JobWritten, ApiError> {
+    pub(crate) async fn scale_job(
+        &self,
+        key: JobKey,
+        request: ScaleRequest,
+    ) -> Result<JobWriteResult, ApiError> {
         let state = self.state();
         let group = request.target.get("Group").cloned().unwrap_or_default();
         let Some(job) = state.job(&key) else {

@@ -14,7 +14,7 @@ use crate::error::ApiError;
 const PRESERVE_TRIES: u32 = 8;
 
 /// The result of a write to a job.
-pub(crate) struct JobWritten {
+pub(crate) struct JobWriteResult {
     /// Index of the command.
     pub(crate) index: u64,
     /// The evaluation that was created, or nil.
@@ -30,7 +30,7 @@ impl App {
         request: RegisterRequest,
         path_id: &str,
         namespace: Option<&str>,
-    ) -> Result<JobWritten, ApiError> {
+    ) -> Result<JobWriteResult, ApiError> {
         let RegisterRequest { preserve_counts, preserve_resources, .. } = request;
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
         let Registration { job, submission, eval_priority, warnings } =
@@ -73,7 +73,7 @@ impl App {
         key: JobKey,
         purge: bool,
         eval_priority: i64,
-    ) -> Result<JobWritten, ApiError> {
+    ) -> Result<JobWriteResult, ApiError> {
         let priority = match eval_priority {
             0 => {
                 self.state().job(&key).map_or(model::job::canonicalize::DEFAULT_PRIORITY, |job| job.priority)
@@ -86,7 +86,7 @@ impl App {
         let command = Command::DeregisterJob { job: key, purge, eval: Box::new(eval) };
         let committed = self.propose(command).await?;
         if committed.outcome == Outcome::Refused(Refusal::UnknownJob) {
-            return Ok(JobWritten {
+            return Ok(JobWriteResult {
                 index: 0,
                 eval_id: EvalId::NIL,
                 job_modify_index: 0,
@@ -95,7 +95,7 @@ impl App {
         }
         let written = written(committed.index, committed.outcome, String::new())?;
         // A periodic or parameterized job has no allocations, so the caller has no evaluation to monitor.
-        Ok(JobWritten { eval_id: if launcher { EvalId::NIL } else { written.eval_id }, ..written })
+        Ok(JobWriteResult { eval_id: if launcher { EvalId::NIL } else { written.eval_id }, ..written })
     }
 
     pub(super) fn new_eval(
@@ -131,13 +131,13 @@ fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
     job
 }
 
-pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<JobWritten, ApiError> {
+pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<JobWriteResult, ApiError> {
     match outcome {
         Outcome::Job { job_modify_index, eval_id, .. } => {
-            Ok(JobWritten { index, eval_id, job_modify_index, warnings })
+            Ok(JobWriteResult { index, eval_id, job_modify_index, warnings })
         }
         Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
-        other => Err(ApiError::Internal(format!("a job was written with the outcome {other:?}"))),
+        other => Err(ApiError::Internal(format!("unexpected outcome of a job write: {other:?}"))),
     }
 }
 

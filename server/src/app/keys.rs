@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::keystore::Secrets;
 
 /// Timeout for fetching a key from, or storing it on, another server.
-const PEER_LIMIT: Duration = Duration::from_secs(2);
+const PEER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Interval between attempts to fetch missing keys.
 const REPLICATE_EVERY: Duration = Duration::from_secs(5);
 /// How long a request waits for the first key of a new cluster.
@@ -73,7 +73,7 @@ impl App {
             .map(|address| async move {
                 let mut client = self.peers.client(&address).ok()?;
                 let request = client.fetch_root_key(RootKeyRequest { key_id: id.to_owned() });
-                let reply = tokio::time::timeout(PEER_LIMIT, request).await.ok()?.ok()?;
+                let reply = tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()?;
                 Some(reply.into_inner().file).filter(|file| !file.is_empty())
             })
             .collect();
@@ -81,7 +81,7 @@ impl App {
             let Some(file) = answer else { continue };
             match self.keystore.receive(file.to_vec()).await {
                 Ok(_) => return self.keystore.get(id),
-                Err(error) => self.complain(&error),
+                Err(error) => self.log_store_failure(&error),
             }
         }
         None
@@ -123,7 +123,7 @@ impl App {
                 async move {
                     let mut client = self.peers.client(&address).ok()?;
                     let request = client.store_root_key(RootKeyMaterial { file: file.into() });
-                    tokio::time::timeout(PEER_LIMIT, request).await.ok()?.ok()
+                    tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()
                 }
             })
             .collect();
@@ -143,7 +143,7 @@ impl App {
         others.map(|member| member.rpc_addr).collect()
     }
 
-    fn complain(&self, error: &io::Error) {
-        tracing::warn!(dir = %self.keystore.dir().display(), %error, "a root key could not be kept");
+    fn log_store_failure(&self, error: &io::Error) {
+        tracing::warn!(dir = %self.keystore.dir().display(), %error, "failed to store root key");
     }
 }

@@ -29,13 +29,13 @@ impl App {
                 }
             } else if let Some(mut leader) = self.leader_client() {
                 match leader.register_node(message.clone()).await {
-                    Ok(reply) => match settled(reply.into_inner()) {
+                    Ok(reply) => match from_reply(reply.into_inner()) {
                         Err(CommandError::NotLeader) => {}
                         decided => return decided,
                     },
                     // Registration is idempotent, so an unknown outcome is retried.
                     Err(status) => {
-                        tracing::debug!(%status, "the leader could not be asked to register a node")
+                        tracing::debug!(node = %node.id, %status, "failed to forward node registration to the leader")
                     }
                 }
             }
@@ -67,7 +67,7 @@ impl App {
 }
 
 /// Converts the leader's reply to a result.
-pub(crate) fn settled(reply: WriteReply) -> Result<u64, CommandError> {
+pub(crate) fn from_reply(reply: WriteReply) -> Result<u64, CommandError> {
     match (reply.not_leader, reply.error.is_empty()) {
         (true, _) => Err(CommandError::NotLeader),
         (false, true) => Ok(reply.index),

@@ -25,6 +25,6 @@ pub(crate) fn operated(index: u64, outcome: Outcome) -> Result<Operated, ApiErro
     match outcome {
         Outcome::Operated(answer) => Ok(Operated { index, answer }),
         Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
-        other => Err(ApiError::Internal(format!("an operation had the outcome {other:?}"))),
+        other => Err(ApiError::Internal(format!("unexpected outcome of an operation: {other:?}"))),
     }
 }

@@ -9,7 +9,7 @@ use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
 use proto::v1::server_client::ServerClient;
 use tonic::transport::{Channel, Endpoint};
 
-const CONNECT_LIMIT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Interval and timeout of HTTP/2 keepalive pings.
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
@@ -17,24 +17,24 @@ const KEEPALIVE: Duration = Duration::from_secs(5);
 pub(crate) struct Peers {
     channels: Mutex<BTreeMap<String, Channel>>,
     /// Connections for small forwarded writes.
-    talks: PeerConnections,
+    connections: PeerConnections,
 }
 
 impl Default for Peers {
     fn default() -> Peers {
-        Peers { channels: Mutex::default(), talks: PeerConnections::new(Topic::Relay) }
+        Peers { channels: Mutex::default(), connections: PeerConnections::new(Topic::Relay) }
     }
 }
 
 impl Peers {
     /// Forgets that an unreachable server supports only gRPC, because it may restart with another version.
     pub(crate) fn forget_version(&self, address: &str) {
-        self.talks.forget_unknown(address);
+        self.connections.forget_unknown(address);
     }
 
     /// The connection for small writes to `address`. `None` if that server supports only gRPC.
-    pub(crate) fn talk(&self, address: &str) -> Option<Arc<PeerConnection>> {
-        self.talks.get(address)
+    pub(crate) fn connection(&self, address: &str) -> Option<Arc<PeerConnection>> {
+        self.connections.get(address)
     }
 
     /// A client of the server at `address` (`ip:port`); connects when it is first used.
@@ -44,7 +44,7 @@ impl Peers {
             Some(channel) => channel.clone(),
             None => {
                 let endpoint = Endpoint::from_shared(format!("http://{address}"))?
-                    .connect_timeout(CONNECT_LIMIT)
+                    .connect_timeout(CONNECT_TIMEOUT)
                     .tcp_nodelay(true)
                     .http2_keep_alive_interval(KEEPALIVE)
                     .keep_alive_timeout(KEEPALIVE)

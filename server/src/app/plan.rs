@@ -58,8 +58,8 @@ impl App {
         let now_ns = self.clock.now_ns();
         // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
         let mut state = (*snapshot).clone();
-        let imagined = state.imagine_job(&job, &eval, now_ns);
-        imagined.map_err(|refusal| ApiError::Server(refusal.to_string()))?;
+        let simulated = state.simulate_registration(&job, &eval, now_ns);
+        simulated.map_err(|refusal| ApiError::Server(refusal.to_string()))?;
         let began = Instant::now();
         // A periodic or parameterized job stores no evaluation, but is planned like any other.
         let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());

@@ -20,20 +20,20 @@ const PART_BYTES: usize = 512 << 10;
 /// Parts read ahead while one is being committed.
 const PARTS_AHEAD: usize = 2;
 /// How long to wait before a full queue is tried again.
-const PAUSE: Duration = Duration::from_millis(50);
+const BUSY_BACKOFF: Duration = Duration::from_millis(50);
 /// Maximum number of attempts at one restore.
 const TRIES: usize = 5;
 
 /// Why a restore attempt failed.
-enum Stopped {
+enum RestoreError {
     /// This leader began a new tenure, as it does after every restore, which discarded the uploaded parts.
-    Forgotten,
-    For(ApiError),
+    PartsDiscarded,
+    Failed(ApiError),
 }
 
-impl<E: Into<ApiError>> From<E> for Stopped {
-    fn from(error: E) -> Stopped {
-        Stopped::For(error.into())
+impl<E: Into<ApiError>> From<E> for RestoreError {
+    fn from(error: E) -> RestoreError {
+        RestoreError::Failed(error.into())
     }
 }
 
@@ -77,11 +77,11 @@ impl App {
                 tracing::warn!(restore = %id.0, index, "a snapshot was restored");
                 // The log before the restore is obsolete. A raft snapshot saves replaying it on startup.
                 if let Err(error) = self.raft.take_snapshot().await {
-                    tracing::warn!(%error, "no snapshot of the restored state yet");
+                    tracing::warn!(%error, "failed to take a raft snapshot after the restore");
                 }
             }
             Err(error) => {
-                tracing::warn!(restore = %id.0, ?error, "a snapshot was not restored");
+                tracing::warn!(restore = %id.0, ?error, "snapshot restore failed");
                 // A failure is harmless: the next leader or the next restore also discards the parts.
                 let _ = self.step(RestoreStep::Abandon { id }).await;
             }
@@ -93,14 +93,16 @@ impl App {
         for _ in 0..TRIES {
             match self.try_restore(id, archive.clone()).await {
                 Ok(index) => return Ok(index),
-                Err(Stopped::For(error)) => return Err(error),
-                Err(Stopped::Forgotten) => tracing::info!(restore = %id.0, "the restore begins anew"),
+                Err(RestoreError::Failed(error)) => return Err(error),
+                Err(RestoreError::PartsDiscarded) => {
+                    tracing::info!(restore = %id.0, "restarting snapshot restore")
+                }
             }
         }
         Err(interrupted())
     }
 
-    async fn try_restore(&self, id: Seed, archive: SnapshotArchive) -> Result<u64, Stopped> {
+    async fn try_restore(&self, id: Seed, archive: SnapshotArchive) -> Result<u64, RestoreError> {
         self.step(RestoreStep::Begin { id }).await?;
         let (sender, mut parts) = mpsc::channel(PARTS_AHEAD);
         let reading = tokio::task::spawn_blocking(move || read_parts(&archive, &sender));
@@ -116,22 +118,22 @@ impl App {
     }
 
     /// Commits one step, retrying while the proposal queue is full.
-    async fn step(&self, step: RestoreStep) -> Result<u64, Stopped> {
+    async fn step(&self, step: RestoreStep) -> Result<u64, RestoreError> {
         loop {
             let committed = match self.propose(Command::Restore { step: step.clone() }).await {
                 Err(CommandError::Busy) => {
-                    tokio::time::sleep(PAUSE).await;
+                    tokio::time::sleep(BUSY_BACKOFF).await;
                     continue;
                 }
                 // Do not let the router retry: a new leader has discarded the parts sent so far.
                 Err(CommandError::NotLeader) if !matches!(step, RestoreStep::Begin { .. }) => {
-                    return Err(Stopped::For(interrupted()));
+                    return Err(RestoreError::Failed(interrupted()));
                 }
                 committed => committed?,
             };
             return match committed.outcome {
-                Outcome::Refused(Refusal::RestoreInterrupted) => Err(Stopped::Forgotten),
-                Outcome::Refused(refusal) => Err(Stopped::For(ApiError::Server(refusal.to_string()))),
+                Outcome::Refused(Refusal::RestoreInterrupted) => Err(RestoreError::PartsDiscarded),
+                Outcome::Refused(refusal) => Err(RestoreError::Failed(ApiError::Server(refusal.to_string()))),
                 _ => Ok(committed.index),
             };
         }

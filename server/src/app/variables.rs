@@ -21,32 +21,32 @@ impl App {
         let secrets = self.active_key().await?;
         let plain = serde_json::to_vec(items).map_err(|error| ApiError::Internal(error.to_string()))?;
         let sealed = secrets.seal(&self.mint, &plain, &context(variable));
-        variable.data = sealed.ok_or_else(|| ApiError::Internal("a variable was not encrypted".into()))?;
+        variable.data = sealed.ok_or_else(|| ApiError::Internal("failed to encrypt variable".into()))?;
         variable.key_id = secrets.public().id;
         Ok(())
     }
 
     /// Re-encrypts every variable that uses another key, until none is left or this server loses leadership. Variables
     /// written in the meantime already use the new key.
-    pub(crate) async fn encrypt_anew(self: Arc<Self>, key_id: String) {
+    pub(crate) async fn reencrypt_all(self: Arc<Self>, key_id: String) {
         self.fetch_missing_keys().await;
         let state = self.state();
         let old = state.variables_with_prefix(None, "").into_iter().filter(|one| one.key_id != key_id);
         let old: Vec<Arc<Variable>> = old.filter(|one| !one.data.is_empty()).cloned().collect();
         let count = old.len();
         for variable in old {
-            if let Err(error) = self.encrypt_one_anew(&variable).await {
+            if let Err(error) = self.reencrypt_one(&variable).await {
                 let path = &variable.path;
-                tracing::warn!(path, ?error, "a variable keeps its old key");
+                tracing::warn!(path, ?error, "failed to re-encrypt variable; it keeps its old key");
                 if !self.leads() {
                     return;
                 }
             }
         }
-        tracing::info!(count, key = key_id, "variables were encrypted anew");
+        tracing::info!(count, key = key_id, "re-encrypted variables");
     }
 
-    async fn encrypt_one_anew(&self, variable: &Variable) -> Result<(), ApiError> {
+    async fn reencrypt_one(&self, variable: &Variable) -> Result<(), ApiError> {
         let items = self.open(variable)?;
         let mut fresh = variable.clone();
         self.seal(&mut fresh, &items).await?;

@@ -20,7 +20,7 @@ const EVALS_MAX: u64 = 10_000;
 const NODES_MAX: u32 = 1_000;
 
 /// A copy of the cluster state, and what the scheduler has done to it so far.
-struct Imagined<'a> {
+struct Simulation<'a> {
     app: &'a App,
     state: State,
     now_ns: i64,
@@ -34,7 +34,7 @@ impl App {
     /// Simulates the requested changes without affecting the cluster.
     pub(crate) fn what_if(&self, request: WhatIfRequest) -> Result<WhatIf, ApiError> {
         let snapshot = self.state();
-        let mut imagined = Imagined {
+        let mut simulation = Simulation {
             app: self,
             state: (*snapshot).clone(),
             now_ns: self.clock.now_ns(),
@@ -48,27 +48,27 @@ impl App {
             && request.new_node.is_none()
             && request.job.is_none();
         if nothing {
-            let text = "nothing to imagine: give Drain, LostNode, NewNode or Job";
+            let text = "nothing to simulate: set Drain, LostNode, NewNode or Job";
             return Err(ApiError::BadRequest(text.to_owned()));
         }
         if let Some(new) = &request.new_node {
-            imagined.add_nodes(new)?;
+            simulation.add_nodes(new)?;
         }
         if !request.lost_node.is_empty() {
-            imagined.lose(&request.lost_node)?;
+            simulation.lose(&request.lost_node)?;
         }
         if !request.drain.is_empty() {
-            imagined.drain(&request.drain)?;
+            simulation.drain(&request.drain)?;
         }
         if let Some(job) = request.job {
-            imagined.register(job)?;
+            simulation.register(job)?;
         }
-        imagined.settle()?;
-        Ok(imagined.answer(&snapshot))
+        simulation.settle()?;
+        Ok(simulation.answer(&snapshot))
     }
 }
 
-impl Imagined<'_> {
+impl Simulation<'_> {
     fn apply(&mut self, command: Command) -> Result<Outcome, ApiError> {
         let envelope = Envelope { trace: String::new(), now_ns: self.now_ns, command };
         match self.state.apply(envelope).outcome {
@@ -171,7 +171,7 @@ impl Imagined<'_> {
             for eval in evals {
                 self.evaluations += 1;
                 if self.evaluations > EVALS_MAX {
-                    let text = format!("too much would change: more than {EVALS_MAX} evaluations");
+                    let text = format!("simulation too large: more than {EVALS_MAX} evaluations");
                     return Err(ApiError::Server(text));
                 }
                 self.process(&eval)?;
@@ -202,13 +202,13 @@ impl Imagined<'_> {
         let mut moves: BTreeMap<AllocId, Move> = BTreeMap::new();
         for (id, why) in &self.stopped {
             let Some(alloc) = before.alloc(*id) else { continue };
-            moves.insert(*id, Move { from: alloc.node_id.text(), why: why.clone(), ..told(alloc) });
+            moves.insert(*id, Move { from: alloc.node_id.text(), why: why.clone(), ..move_of(alloc) });
         }
         for alloc in self.placed.iter().filter_map(|id| self.state.alloc(*id)).filter(|own| !own.terminal()) {
             let to = alloc.node_id.text();
             match moves.get_mut(&alloc.previous_allocation) {
                 Some(moved) => moved.to = to,
-                None => drop(moves.insert(alloc.id, Move { to, why: "placed".to_owned(), ..told(alloc) })),
+                None => drop(moves.insert(alloc.id, Move { to, why: "placed".to_owned(), ..move_of(alloc) })),
             }
         }
         let unplaced = self.unplaced.values().flat_map(|eval| {
@@ -229,7 +229,7 @@ impl Imagined<'_> {
     }
 }
 
-fn told(alloc: &model::Allocation) -> Move {
+fn move_of(alloc: &model::Allocation) -> Move {
     Move {
         alloc_id: alloc.id.text(),
         group: alloc.task_group.clone(),

@@ -34,7 +34,7 @@ pub(super) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, A
     ];
     let mut stats: BTreeMap<String, BTreeMap<String, String>> = [
         ("nomad".to_owned(), nomad),
-        ("raft".to_owned(), raft_figures(app).into_iter().collect()),
+        ("raft".to_owned(), raft_stats(app).into_iter().collect()),
         ("serf".to_owned(), serf),
         ("runtime".to_owned(), runtime.into()),
     ]
@@ -50,7 +50,7 @@ pub(super) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, A
 }
 
 /// Raft's statistics as strings.
-pub(super) fn raft_figures(app: &App) -> Vec<(String, String)> {
+pub(super) fn raft_stats(app: &App) -> Vec<(String, String)> {
     let stats = app.raft.stats();
     let position = |index: Option<u64>| index.unwrap_or(0);
     let figures = [

@@ -28,7 +28,7 @@ pub(super) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Res
     if request.params.get("address").unwrap_or_default().is_empty() {
         return Err(ApiError::BadRequest("missing server address".into()));
     }
-    Err(ApiError::NotBuilt("setting the servers of a running client".to_owned()))
+    Err(ApiError::NotImplemented("setting the servers of a running client".to_owned()))
 }
 
 /// Joins this server to others. The status is 200 even if joining fails.

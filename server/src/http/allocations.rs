@@ -29,7 +29,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         let token =
             |alloc: &Arc<model::Allocation>| page::created(options, alloc.create_index, alloc.id.text());
         let allocs = seek::directed(state.seek_allocs(&seek::created(options)), options);
-        let page = page::take(allocs.filter(wanted).cloned(), options, token, stored(&options.filter));
+        let page = page::take(allocs.filter(wanted).cloned(), options, token, filter_view(&options.filter));
         Page::found(page, state.table_index(Table::Allocs), |alloc| AllocStub::new(&alloc, resources, states))
     })
     .await
@@ -133,7 +133,7 @@ fn shown(request: &Request) -> Result<(bool, bool), ApiError> {
     Ok((request.params.flag("resources")?, states || unsaid))
 }
 
-fn stored(filter: &str) -> FilterView<Arc<model::Allocation>> {
+fn filter_view(filter: &str) -> FilterView<Arc<model::Allocation>> {
     // The job is most of an allocation's JSON, so it is encoded only if the filter may select it.
     if filter.matches("Job").count() > filter.matches("JobID").count() {
         return FilterView::new("*Allocation", |alloc| filter_types::json(Allocation::from(&**alloc)));

@@ -41,10 +41,10 @@ pub(super) async fn read<T: Serialize>(
     app: &Arc<App>,
     request: &Request,
     tables: &[Table],
-    look: impl Fn(&State, &ReadOptions) -> Found<T>,
+    query: impl Fn(&State, &ReadOptions) -> Found<T>,
 ) -> Result<Response, ApiError> {
     let pretty = request.params.pretty();
-    read_as(app, request, tables, look, |value| Response::json(&value, pretty)).await
+    read_as(app, request, tables, query, |value| Response::json(&value, pretty)).await
 }
 
 /// Like [`read`], for a `query` that returns compact JSON.
@@ -52,21 +52,21 @@ pub(super) async fn read_encoded(
     app: &Arc<App>,
     request: &Request,
     tables: &[Table],
-    look: impl Fn(&State, &ReadOptions) -> Found<Bytes>,
+    query: impl Fn(&State, &ReadOptions) -> Found<Bytes>,
 ) -> Result<Response, ApiError> {
     let pretty = request.params.pretty();
     let respond = |body: Bytes| {
         let body = if pretty { api::json::indent(&body).into() } else { body };
         Response::typed(StatusCode::OK, "application/json", body)
     };
-    read_as(app, request, tables, look, respond).await
+    read_as(app, request, tables, query, respond).await
 }
 
 async fn read_as<T>(
     app: &Arc<App>,
     request: &Request,
     tables: &[Table],
-    look: impl Fn(&State, &ReadOptions) -> Found<T>,
+    query: impl Fn(&State, &ReadOptions) -> Found<T>,
     show: impl Fn(T) -> Response,
 ) -> Result<Response, ApiError> {
     let options = request.params.read_options()?;
@@ -80,7 +80,7 @@ async fn read_as<T>(
         // Drop the state and the result before waiting: thousands of queries may wait for minutes.
         let seen = {
             let state = app.state();
-            let mut found = look(&state, &options);
+            let mut found = query(&state, &options);
             // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
             found.index = found.index.max(state.restored_index());
             // A missing object may still appear, but an invalid request stays invalid.
@@ -184,13 +184,13 @@ mod tests {
         let before = Arc::downgrade(&app.state());
         let target = format!("/v1/jobs?wait=1m&index={}", app.state().index());
         let request = Request::new(Method::GET, &target, HeaderMap::new(), Bytes::new(), 0);
-        let looked = tokio::sync::Notify::new();
+        let queried = tokio::sync::Notify::new();
         let waiting = read(&app, &request, &[Table::Jobs], |state, _| {
-            looked.notify_one();
+            queried.notify_one();
             Found::new((), state.last_index(&[Table::Jobs]))
         });
         let gone = async {
-            looked.notified().await;
+            queried.notified().await;
             app.propose(Command::Noop).await.unwrap();
             while before.strong_count() > 0 {
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -198,7 +198,7 @@ mod tests {
         };
         tokio::select! {
             answered = waiting => panic!("nothing has changed, but {:?}", answered.map(|answer| answer.status)),
-            gone = tokio::time::timeout(Duration::from_secs(20), gone) => gone.expect("the state is let go"),
+            gone = tokio::time::timeout(Duration::from_secs(20), gone) => gone.expect("the state is released"),
         }
         app.raft.shutdown().await;
     }

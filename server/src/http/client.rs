@@ -55,7 +55,7 @@ pub(super) async fn logs(app: &Arc<App>, request: &Request, id: &str) -> Result<
 }
 
 /// `/v1/client/fs/…` without an allocation.
-pub(super) async fn fs_of_nothing(
+pub(super) async fn fs_without_alloc(
     app: &Arc<App>,
     request: &Request,
     what: &str,
@@ -86,7 +86,7 @@ fn decoded<T>(body: Result<T, JsonError>) -> Result<T, ApiError> {
 }
 
 /// Re-encodes the body with the documented field names, which the agent expects.
-fn respelled<T: Serialize>(request: &Request, body: &T) -> Result<Request, ApiError> {
+fn with_canonical_body<T: Serialize>(request: &Request, body: &T) -> Result<Request, ApiError> {
     let body = serde_json::to_vec(body).map_err(|error| ApiError::Internal(error.to_string()))?;
     Ok(Request { body: body.into(), ..request.clone() })
 }
@@ -94,7 +94,7 @@ fn respelled<T: Serialize>(request: &Request, body: &T) -> Result<Request, ApiEr
 /// `PUT /v1/client/allocation/:alloc/signal`
 pub(super) async fn signal(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: AllocSignalRequest = decoded(api::json::from_slice(&request.body))?;
-    of_alloc(app, &respelled(request, &body)?, id).await
+    of_alloc(app, &with_canonical_body(request, &body)?, id).await
 }
 
 /// `PUT /v1/client/allocation/:alloc/restart`; the body may be left out.
@@ -103,12 +103,12 @@ pub(super) async fn restart(app: &Arc<App>, request: &Request, id: &str) -> Resu
         Err(JsonError::Empty) => AllocRestartRequest::default(),
         body => decoded(body)?,
     };
-    of_alloc(app, &respelled(request, &body)?, id).await
+    of_alloc(app, &with_canonical_body(request, &body)?, id).await
 }
 
 /// Documented allocation paths that are not implemented yet.
-pub(super) async fn not_built(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    Err(ApiError::NotBuilt(request.path.clone()))
+pub(super) async fn not_implemented(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    Err(ApiError::NotImplemented(request.path.clone()))
 }
 
 /// Unknown paths under an allocation.
@@ -117,7 +117,7 @@ pub(super) async fn no_resource(_: &Arc<App>, _: &Request) -> Result<Response, A
 }
 
 /// The node that a request names, or that of this process.
-fn node_asked(app: &App, named: &str, unknown: fn(String) -> ApiError) -> Result<NodeId, ApiError> {
+fn target_node(app: &App, named: &str, unknown: fn(String) -> ApiError) -> Result<NodeId, ApiError> {
     if named.is_empty() {
         let local = app.options.local_agent.as_ref().and_then(|agent| agent.node_id());
         let none = || ApiError::BadRequest("No local Node and node_id not provided".into());
@@ -143,13 +143,13 @@ async fn ask_node(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
 
 /// `GET /v1/client/stats`
 pub(super) async fn stats(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let node = node_asked(app, request.param("node_id"), ApiError::NotFound)?;
+    let node = target_node(app, request.param("node_id"), ApiError::NotFound)?;
     ask_node(app, request, node).await
 }
 
 /// `GET /v1/client/gc`, and reading the metadata of a node.
 pub(super) async fn of_node(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let node = node_asked(app, request.param("node_id"), ApiError::Server)?;
+    let node = target_node(app, request.param("node_id"), ApiError::Server)?;
     ask_node(app, request, node).await
 }
 
@@ -157,8 +157,8 @@ pub(super) async fn of_node(app: &Arc<App>, request: &Request) -> Result<Respons
 pub(super) async fn apply_metadata(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: NodeMetaApplyRequest = api::json::from_slice(&request.body)?;
     let named = if body.node_id.is_empty() { request.param("node_id") } else { &body.node_id };
-    let node = node_asked(app, named, ApiError::Server)?;
-    ask_node(app, &respelled(request, &body)?, node).await
+    let node = target_node(app, named, ApiError::Server)?;
+    ask_node(app, &with_canonical_body(request, &body)?, node).await
 }
 
 /// The allocation id in an exec path.

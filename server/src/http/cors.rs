@@ -71,7 +71,7 @@ mod tests {
         }
         assert!(matches!(Cors::of(&Method::GET, "/v1/client/stats", &headers), Cors::Open));
         let Cors::Preflight(answer) = Cors::of(&Method::OPTIONS, "/v1/client/stats", &headers) else {
-            panic!("a question is no request");
+            panic!("expected a preflight response");
         };
         assert_eq!(answer.headers["access-control-allow-methods"], "GET");
     }

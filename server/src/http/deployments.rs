@@ -28,7 +28,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
             page::created(options, deployment.create_index, deployment.id.text())
         };
         let found = seek::directed(state.seek_deployments(&seek::created(options)), options);
-        let page = page::take(found.filter(wanted).cloned(), options, token, stored());
+        let page = page::take(found.filter(wanted).cloned(), options, token, filter_view());
         Page::found(page, state.table_index(Table::Deployments), |deployment| Deployment::from(&*deployment))
     })
     .await
@@ -70,6 +70,6 @@ pub(super) async fn latest_of_job(app: &Arc<App>, request: &Request, id: &str) -
     .await
 }
 
-fn stored() -> FilterView<Arc<model::Deployment>> {
+fn filter_view() -> FilterView<Arc<model::Deployment>> {
     FilterView::new("*Deployment", |deployment| filter_types::json(Deployment::from(&**deployment)))
 }

@@ -8,7 +8,7 @@ use model::{ClientStatus, Evaluation, JobStatus};
 use state::{Answer, Operation, State, Table};
 
 use super::blocking::{self, Found};
-use super::evaluations::stored;
+use super::evaluations::filter_view;
 use super::lookup;
 use super::page::parse_filter;
 use crate::app::App;
@@ -52,7 +52,7 @@ pub(super) async fn delete(app: &Arc<App>, request: &Request) -> Result<Response
     let ids = if named.is_empty() {
         let namespace = namespace_or_default(request.namespace());
         let found = matching(&state, namespace, "", &body.filter)?;
-        found.iter().filter(|eval| forgettable(&state, eval)).map(|eval| eval.id).collect()
+        found.iter().filter(|eval| safe_to_delete(&state, eval)).map(|eval| eval.id).collect()
     } else {
         by_name(&state, &named)?
     };
@@ -73,7 +73,7 @@ fn by_name(state: &State, named: &[String]) -> Result<Vec<EvalId>, ApiError> {
         let Some(eval) = state.eval(id) else {
             return Err(ApiError::Server(state::Refusal::UnknownEval.to_string()));
         };
-        if !forgettable(state, eval) {
+        if !safe_to_delete(state, eval) {
             return Err(ApiError::Server(format!("eval {id} is not safe to delete")));
         }
         ids.push(id);
@@ -82,7 +82,7 @@ fn by_name(state: &State, named: &[String]) -> Result<Vec<EvalId>, ApiError> {
 }
 
 /// True if the evaluation can be deleted. Its allocations may still need it while they run or can be rescheduled.
-fn forgettable(state: &State, eval: &Evaluation) -> bool {
+fn safe_to_delete(state: &State, eval: &Evaluation) -> bool {
     let job = state.job(&eval.job_key());
     if job.is_none_or(|job| job.stop || job.status == JobStatus::Dead) {
         return true;
@@ -101,13 +101,13 @@ fn matching(
     filter: &str,
 ) -> Result<Vec<Arc<Evaluation>>, ApiError> {
     let filter = parse_filter(filter).map_err(|error| ApiError::Server(error.to_string()))?;
-    let stored = stored();
+    let filter_view = filter_view();
     let mut found = Vec::new();
     for eval in state.evals() {
         if (namespace != "*" && eval.namespace != namespace) || !lookup::begins(&eval.id.0, prefix) {
             continue;
         }
-        let passes = filter.as_ref().map_or(Ok(true), |filter| stored.passes(filter, eval));
+        let passes = filter.as_ref().map_or(Ok(true), |filter| filter_view.passes(filter, eval));
         if passes.map_err(|error| ApiError::Server(error.to_string()))? {
             found.push(eval.clone());
         }

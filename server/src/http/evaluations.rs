@@ -36,7 +36,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         };
         let token = |eval: &Arc<model::Evaluation>| page::created(options, eval.create_index, eval.id.text());
         let evals = seek::directed(state.seek_evals(&seek::created(options)), options);
-        let page = page::take(evals.filter(wanted).cloned(), options, token, stored());
+        let page = page::take(evals.filter(wanted).cloned(), options, token, filter_view());
         Page::found(page, state.table_index(Table::Evals), |eval| Evaluation::from(&*eval))
     })
     .await
@@ -98,6 +98,6 @@ pub(super) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
     .await
 }
 
-pub(super) fn stored() -> FilterView<Arc<model::Evaluation>> {
+pub(super) fn filter_view() -> FilterView<Arc<model::Evaluation>> {
     FilterView::new("*Evaluation", |eval| filter_types::json(Evaluation::from(&**eval)))
 }

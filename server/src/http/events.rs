@@ -17,7 +17,7 @@ use super::numbers::parse_int;
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
-use crate::events::Happened;
+use crate::events::CommandEvents;
 use crate::message::{Body, Request, Response};
 
 /// Interval between heartbeat lines.
@@ -26,7 +26,7 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 const TOPICS_MAX: usize = 256;
 
 /// The events that a subscriber asked for.
-struct Wanted {
+struct Subscription {
     /// Keys by topic; `*` stands for any of either.
     topics: BTreeMap<String, Vec<String>>,
     namespace: String,
@@ -42,30 +42,32 @@ struct Line {
 }
 
 /// A subscriber and its position in the stream.
-struct Listener {
+struct Subscriber {
     app: Arc<App>,
-    wanted: Wanted,
+    subscription: Subscription,
     /// Sequence number of the next command to send.
     number: u64,
     /// When the next heartbeat is due.
-    beat: Instant,
+    next_heartbeat: Instant,
 }
 
-impl Listener {
+impl Subscriber {
     /// Returns the next line. Heartbeats stay on schedule even while other events are being filtered out.
     async fn next(&mut self) -> Option<Bytes> {
         loop {
-            let next = match Instant::now() < self.beat {
-                true => tokio::time::timeout_at(self.beat, self.app.events.next(self.number)).await.ok(),
+            let next = match Instant::now() < self.next_heartbeat {
+                true => {
+                    tokio::time::timeout_at(self.next_heartbeat, self.app.events.next(self.number)).await.ok()
+                }
                 false => None,
             };
-            let Some(happened) = next else {
-                self.beat = Instant::now() + HEARTBEAT;
+            let Some(command) = next else {
+                self.next_heartbeat = Instant::now() + HEARTBEAT;
                 return Some(Bytes::from_static(b"{}\n"));
             };
-            let happened = happened?;
-            self.number = happened.number + 1;
-            if let Some(line) = told(&happened, &self.wanted) {
+            let command = command?;
+            self.number = command.number + 1;
+            if let Some(line) = encode_matching(&command, &self.subscription) {
                 return Some(line);
             }
         }
@@ -86,12 +88,14 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
             number.map_err(|fault| ApiError::BadRequest(format!("Unable to parse index: {fault}")))?
         }
     };
-    let wanted = Wanted { topics, namespace: namespace_or_default(request.namespace()).to_owned() };
+    let subscription =
+        Subscription { topics, namespace: namespace_or_default(request.namespace()).to_owned() };
     let first = app.events.number_at(u64::try_from(index).unwrap_or(0));
-    let listener = Listener { app: app.clone(), wanted, number: first, beat: Instant::now() };
-    let lines = futures::stream::unfold(listener, |mut listener| async move {
-        let line = listener.next().await?;
-        Some((Ok(line), listener))
+    let subscriber =
+        Subscriber { app: app.clone(), subscription, number: first, next_heartbeat: Instant::now() };
+    let lines = futures::stream::unfold(subscriber, |mut subscriber| async move {
+        let line = subscriber.next().await?;
+        Some((Ok(line), subscriber))
     });
     let mut response = Response::typed(StatusCode::OK, "application/json", Bytes::new());
     response.body = Body::Stream(lines.map(|line: io::Result<Bytes>| line).boxed());
@@ -121,17 +125,17 @@ fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
 }
 
 /// Encodes the events of a command that match the subscription, if any.
-fn told(happened: &Happened, wanted: &Wanted) -> Option<Bytes> {
-    let kind = kind(happened);
-    let lines = happened.events.iter().filter_map(|event| Some((event, line(event, happened)?)));
+fn encode_matching(command: &CommandEvents, subscription: &Subscription) -> Option<Bytes> {
+    let kind = kind(command);
+    let lines = command.events.iter().filter_map(|event| Some((event, line(event, command)?)));
     let events: Vec<api::events::Event> = lines
-        .filter(|(_, line)| wanted.hears(line))
+        .filter(|(_, line)| subscription.matches(line))
         .map(|(event, line)| {
             // Drover writes service registrations with the allocation status; Nomad uses a command of their own.
             let kind = if matches!(event, Event::Service { .. }) { kind_of(event) } else { kind };
             api::events::Event {
                 filter_keys: line.filter_keys,
-                index: happened.index,
+                index: command.index,
                 key: line.key,
                 namespace: line.namespace,
                 payload: line.payload,
@@ -143,13 +147,13 @@ fn told(happened: &Happened, wanted: &Wanted) -> Option<Bytes> {
     if events.is_empty() {
         return None;
     }
-    let mut bytes = api::json::to_vec(&Batch { events, index: happened.index }, false).ok()?;
+    let mut bytes = api::json::to_vec(&Batch { events, index: command.index }, false).ok()?;
     bytes.push(b'\n');
     Some(bytes.into())
 }
 
-impl Wanted {
-    fn hears(&self, line: &Line) -> bool {
+impl Subscription {
+    fn matches(&self, line: &Line) -> bool {
         let mine = self.namespace == "*" || line.namespace.is_empty() || line.namespace == self.namespace;
         let keys = [line.topic, "*"].into_iter().filter_map(|topic| self.topics.get(topic)).flatten();
         let fits = |key: &String| key == "*" || *key == line.key || line.filter_keys.contains(key);
@@ -158,22 +162,22 @@ impl Wanted {
 }
 
 /// Infers the event type from what a command changed. Nomad gives all events of one command the same type.
-fn kind(happened: &Happened) -> &'static str {
-    let mut jobs = happened.events.iter().filter_map(|event| match event {
-        Event::Job { key, .. } => Some(happened.job(key)),
+fn kind(command: &CommandEvents) -> &'static str {
+    let mut jobs = command.events.iter().filter_map(|event| match event {
+        Event::Job { key, .. } => Some(command.job(key)),
         _ => None,
     });
     let registered = jobs.find_map(|job| match job {
         None => Some("JobDeregistered"),
-        Some(job) if job.job_modify_index != happened.index => None,
+        Some(job) if job.job_modify_index != command.index => None,
         Some(job) => Some(if job.stop { "JobDeregistered" } else { "JobRegistered" }),
     });
     let of_others = || {
         let planned = |event: &Event| matches!(event, Event::Alloc { desired_changed: true, .. });
-        if happened.events.iter().any(planned) {
+        if command.events.iter().any(planned) {
             return "PlanResult";
         }
-        let others = happened.events.iter().filter(|event| !matches!(event, Event::Service { .. }));
+        let others = command.events.iter().filter(|event| !matches!(event, Event::Service { .. }));
         let mut kinds: Vec<&'static str> = others.map(kind_of).collect();
         kinds.sort_by_key(|kind| ORDER.iter().position(|known| known == kind));
         kinds.first().copied().unwrap_or("EvaluationUpdated")
@@ -217,14 +221,14 @@ fn kind_of(event: &Event) -> &'static str {
 }
 
 /// Converts an event for subscribers. `None` for internal events.
-fn line(event: &Event, happened: &Happened) -> Option<Line> {
+fn line(event: &Event, command: &CommandEvents) -> Option<Line> {
     let line = |topic, key: String, namespace: &str, filter_keys: Vec<String>, payload| {
         let filter_keys = filter_keys.into_iter().filter(|key| !key.is_empty()).collect();
         Some(Line { topic, key, namespace: namespace.to_owned(), filter_keys, payload })
     };
     match event {
         Event::Job { key, .. } => {
-            let job = match happened.job(key) {
+            let job = match command.job(key) {
                 Some(job) => json!(api::job::Job::from(job)),
                 None => json!({ "ID": key.id(), "Namespace": key.namespace(), "Stop": true }),
             };

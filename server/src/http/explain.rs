@@ -45,10 +45,10 @@ pub(super) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> R
 /// Reports what would move and what would not fit after a hypothetical change.
 pub(super) async fn what_if(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: WhatIfRequest = api::json::from_slice(&request.body)?;
-    let imagining = app.clone();
+    let simulating = app.clone();
     // A simulation may run thousands of evaluations, so keep it off the request threads.
-    let imagined = tokio::task::spawn_blocking(move || imagining.what_if(body)).await;
-    let answered = imagined.map_err(|error| ApiError::Server(error.to_string()))??;
+    let simulated = tokio::task::spawn_blocking(move || simulating.what_if(body)).await;
+    let answered = simulated.map_err(|error| ApiError::Server(error.to_string()))??;
     Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))
 }
 
@@ -105,18 +105,18 @@ fn placement(state: &State, alloc: &Allocation) -> Placement {
         (Some(_), None, _) => "the evaluation that placed it kept no scores".to_owned(),
         (Some(_), Some(metric), Some(score)) => {
             let best = metric.scores.first().is_some_and(|first| first.node_id == node);
-            let looked_at = metric.nodes_evaluated;
-            let left = looked_at.saturating_sub(metric.nodes_filtered + metric.nodes_exhausted);
-            let rank = match (looked_at, left, best) {
+            let evaluated_nodes = metric.nodes_evaluated;
+            let left = evaluated_nodes.saturating_sub(metric.nodes_filtered + metric.nodes_exhausted);
+            let rank = match (evaluated_nodes, left, best) {
                 (1, ..) => "the only node that was looked at".to_owned(),
-                (_, 0 | 1, _) => format!("the only one of {looked_at} nodes that the rules leave"),
+                (_, 0 | 1, _) => format!("the only feasible node of {evaluated_nodes}"),
                 (_, left, true) => format!("the best of {left} nodes"),
                 (_, left, false) => format!("one of the best of {left} nodes"),
             };
             format!("{rank}, with a score of {:.3}", score.norm_score)
         }
         (Some(_), Some(metric), None) => format!(
-            "one of {} nodes that were looked at; the first allocation of its group went elsewhere",
+            "one of {} evaluated nodes; the first allocation of its group went elsewhere",
             metric.nodes_evaluated
         ),
     };

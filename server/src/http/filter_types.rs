@@ -82,9 +82,9 @@ mod tests {
     fn filters_see_the_stored_object() {
         let node = |node: &model::Node| json(api::nodes::Node::from(node));
         let passes = |text: &str| {
-            let stored = FilterView::new("*Node", node);
+            let filter_view = FilterView::new("*Node", node);
             let node = model::Node { name: "n".into(), ..model::Node::default() };
-            stored.passes(&Filter::parse(text).unwrap(), &node)
+            filter_view.passes(&Filter::parse(text).unwrap(), &node)
         };
         assert_eq!(passes("Name == \"n\""), Ok(true));
         assert!(passes("Drain == true").is_err() && passes("Address == \"x\"").is_err());

@@ -19,7 +19,7 @@ pub(crate) fn needs_leader(request: &Request) -> bool {
 /// Answers a forwarded request with the same router as a direct one.
 pub(crate) async fn answer(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
     let target = request.target();
-    guard::caught(app.metrics, &target, router::dispatch(app, request)).await
+    guard::catch_panic(app.metrics, &target, router::dispatch(app, request)).await
 }
 
 /// Opens the exec stream that a forwarded request asks for.

@@ -18,7 +18,7 @@ use crate::message::{Request, Response};
 /// Contexts whose objects have only an id, and are searched by id prefix.
 const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy", "host_volumes"];
 
-pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(super) async fn search(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: FuzzySearchRequest = api::json::from_slice(&request.body)?;
     let SearchLimits { fuzzy, text_min, objects_max, matches_max } = app.options.limits.search;
     if !fuzzy {
@@ -44,7 +44,7 @@ pub(super) async fn anywhere(app: &Arc<App>, request: &Request) -> Result<Respon
                 continue;
             }
             let mut finder = Finder { text: &text, objects_max, matches_max, found: BTreeMap::new() };
-            truncations.insert((*context).to_owned(), finder.look(state, context, namespace));
+            truncations.insert((*context).to_owned(), finder.visit(state, context, namespace));
             for (kind, found) in finder.found {
                 matches.insert(
                     kind.to_owned(),
@@ -102,13 +102,13 @@ impl Finder<'_> {
     }
 
     /// Visits up to `objects_max` objects. Returns true if more remain.
-    fn each<T>(&mut self, mut objects: impl Iterator<Item = T>, look: impl Fn(&mut Self, T)) -> bool {
-        objects.by_ref().take(self.objects_max).for_each(|object| look(self, object));
+    fn each<T>(&mut self, mut objects: impl Iterator<Item = T>, visit: impl Fn(&mut Self, T)) -> bool {
+        objects.by_ref().take(self.objects_max).for_each(|object| visit(self, object));
         objects.next().is_some()
     }
 
     /// Searches one context. Returns true if the search was truncated.
-    fn look(&mut self, state: &State, context: &str, namespace: &str) -> bool {
+    fn visit(&mut self, state: &State, context: &str, namespace: &str) -> bool {
         let mine = |other: &str| namespace == "*" || other == namespace;
         match context {
             "jobs" => self

@@ -11,7 +11,7 @@ use crate::error::ApiError;
 const COUNTER: &str = "nomad.http.panic";
 
 /// Runs a handler for `target`, turning a panic into an internal error.
-pub(super) async fn caught<T>(
+pub(super) async fn catch_panic<T>(
     metrics: &Metrics,
     target: &str,
     work: impl Future<Output = Result<T, ApiError>>,
@@ -29,7 +29,7 @@ pub(super) async fn caught<T>(
 
 fn text(panic: &(dyn Any + Send)) -> &str {
     let text = panic.downcast_ref::<&str>().copied();
-    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("without a text")
+    text.or_else(|| panic.downcast_ref::<String>().map(String::as_str)).unwrap_or("no message")
 }
 
 #[cfg(test)]
@@ -60,7 +60,7 @@ mod tests {
     }
 
     async fn handler(path: &str) -> Result<Response, ApiError> {
-        assert!(path != "/broken", "nobody thought of {path}");
+        assert!(path != "/broken", "unexpected path {path}");
         Ok(Response::text(StatusCode::OK, "fine"))
     }
 
@@ -80,7 +80,7 @@ mod tests {
             tracing_subscriber::fmt().with_writer(move || writer.clone()).with_ansi(false).finish();
         let answer = async |State(metrics): State<Metrics>, request: AxumRequest| {
             let path = request.uri().path().to_owned();
-            let answered = caught(&metrics, &path, handler(&path)).await;
+            let answered = catch_panic(&metrics, &path, handler(&path)).await;
             outgoing(answered.unwrap_or_else(ApiError::into_response))
         };
         let router = axum::Router::new().fallback(answer).with_state(metrics.clone());
@@ -104,6 +104,6 @@ mod tests {
         tokio::join!(serving, asking);
         assert_eq!(metrics.counter(COUNTER, &[]).total(), 2);
         let log = String::from_utf8_lossy(&log.0.lock().unwrap()).into_owned();
-        assert!(log.contains("a handler panicked") && log.contains("nobody thought of /broken"), "{log}");
+        assert!(log.contains("a handler panicked") && log.contains("unexpected path /broken"), "{log}");
     }
 }

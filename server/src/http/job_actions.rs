@@ -15,7 +15,7 @@ use state::Table;
 use super::blocking::{self, Found};
 use super::jobs::{key, register_response};
 use crate::app::App;
-use crate::app::dispatch::Launched;
+use crate::app::dispatch::ChildJob;
 use crate::app::job_operations::check_scaling_request;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
@@ -122,7 +122,7 @@ fn token(request: &Request) -> &str {
     request.param("idempotency_token")
 }
 
-fn launched(request: &Request, child: Launched) -> Result<Response, ApiError> {
+fn launched(request: &Request, child: ChildJob) -> Result<Response, ApiError> {
     let body = DispatchResponse {
         dispatched_job_id: child.id,
         eval_id: child.eval_id.text(),

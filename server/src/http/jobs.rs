@@ -15,7 +15,7 @@ use super::numbers;
 use super::page::{self, Page, Token, seek};
 use crate::app::App;
 use crate::app::admission::check_eval_priority;
-use crate::app::jobs::{JobWritten, namespace_or_default};
+use crate::app::jobs::{JobWriteResult, namespace_or_default};
 use crate::error::ApiError;
 use crate::job_summary::summary_of;
 use crate::json_cache;
@@ -38,7 +38,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 fn listed<'a>(state: &'a State, options: &'a ReadOptions) -> Result<Page<Listed<'a>>, ApiError> {
     let namespace = namespace_or_default(options.namespace.as_deref());
     let jobs = seek::directed(state.seek_jobs(seek::jobs(namespace, options)), options);
-    page::take(jobs.filter(|(job, _)| job.id.starts_with(&options.prefix)), options, token, stored())
+    page::take(jobs.filter(|(job, _)| job.id.starts_with(&options.prefix)), options, token, filter_view())
 }
 
 /// A job in a list, with its summary.
@@ -49,7 +49,7 @@ pub(super) fn token((job, _): &Listed<'_>) -> Token {
     Token::Named(job.namespace.clone(), job.id.clone())
 }
 
-pub(super) fn stored<'a>() -> FilterView<Listed<'a>> {
+pub(super) fn filter_view<'a>() -> FilterView<Listed<'a>> {
     FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::from(&***job)))
         .with_fields(|(job, _), name| filter_types::job_field(job, name))
 }
@@ -68,7 +68,7 @@ pub(super) async fn update(app: &App, request: &Request, path_id: &str) -> Resul
 }
 
 /// The response to a registration, also used by revert, evaluate and scale.
-pub(super) fn register_response(written: &JobWritten) -> RegisterResponse {
+pub(super) fn register_response(written: &JobWriteResult) -> RegisterResponse {
     RegisterResponse {
         eval_id: written.eval_id.text(),
         eval_create_index: if written.eval_id.is_nil() { 0 } else { written.index },

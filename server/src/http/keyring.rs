@@ -36,12 +36,12 @@ pub(super) async fn rotate(app: &Arc<App>, request: &Request) -> Result<Response
     for parameter in ["prepublish", "publish_time"] {
         let value = request.params.get(parameter).unwrap_or_default();
         if !["", "false", "0"].contains(&value) {
-            return Err(ApiError::NotBuilt(format!("the {parameter} parameter")));
+            return Err(ApiError::NotImplemented(format!("the {parameter} parameter")));
         }
     }
     let (index, id) = app.rotate_key().await?;
     if full {
-        tokio::spawn(app.clone().encrypt_anew(id.clone()));
+        tokio::spawn(app.clone().reencrypt_all(id.clone()));
     }
     let state = app.state();
     let key = state.root_keys().find(|key| key.id == id).map(|key| shown(key));
@@ -113,7 +113,7 @@ pub(super) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Re
         "sub": format!("node-introduction:{region}:{pool}:{name}:default"),
     });
     let token = app.active_key().await?.token(&claims);
-    let jwt = token.ok_or_else(|| ApiError::Internal("a token was not signed".to_owned()))?;
+    let jwt = token.ok_or_else(|| ApiError::Internal("failed to sign token".to_owned()))?;
     Ok(Response::json(&Introduction { jwt }, request.params.pretty()))
 }
 

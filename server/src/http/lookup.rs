@@ -4,13 +4,13 @@ use uuid::Uuid;
 
 use crate::error::ApiError;
 
-/// Parses an id. `noun` names the table in errors: `alloc lookup failed: index error: …`. A hexadecimal string of the
+/// Parses an id. `table` names the table in errors: `alloc lookup failed: index error: …`. A hexadecimal string of the
 /// right length that is not a UUID yields the nil id, which matches nothing.
-pub(super) fn id(text: &str, noun: &str) -> Result<Uuid, ApiError> {
+pub(super) fn id(text: &str, table: &str) -> Result<Uuid, ApiError> {
     if text.len() != 36 {
-        return Err(failed(noun, "UUID must be 36 characters"));
+        return Err(failed(table, "UUID must be 36 characters"));
     }
-    digits(text).map_err(|fault| failed(noun, &fault))?;
+    digits(text).map_err(|fault| failed(table, &fault))?;
     let plain: String = text.chars().filter(|c| *c != '-').collect();
     Ok(Uuid::parse_str(&plain).unwrap_or_default())
 }
@@ -50,12 +50,12 @@ pub(super) fn ids_with(prefix: &str) -> std::ops::RangeInclusive<Uuid> {
 }
 
 /// Validates an id prefix: an even number of hexadecimal digits, not counting hyphens.
-pub(super) fn prefix(text: &str, noun: &str) -> Result<(), ApiError> {
+pub(super) fn prefix(text: &str, table: &str) -> Result<(), ApiError> {
     if text.len() > 36 {
         let fault = format!("Invalid UUID length. UUID have 36 characters; got {}", text.len());
-        return Err(failed(noun, &fault));
+        return Err(failed(table, &fault));
     }
-    digits(text).map_err(|fault| failed(noun, &fault))
+    digits(text).map_err(|fault| failed(table, &fault))
 }
 
 fn digits(text: &str) -> Result<(), String> {
@@ -76,8 +76,8 @@ fn digits(text: &str) -> Result<(), String> {
     }
 }
 
-fn failed(noun: &str, fault: &str) -> ApiError {
-    ApiError::Server(format!("{noun} lookup failed: index error: {fault}"))
+fn failed(table: &str, fault: &str) -> ApiError {
+    ApiError::Server(format!("{table} lookup failed: index error: {fault}"))
 }
 
 #[cfg(test)]

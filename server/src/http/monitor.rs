@@ -16,14 +16,14 @@ use runtime::trace::{Monitor, MonitorError};
 use super::client;
 use super::numbers::parse_bool;
 use crate::app::App;
-use crate::app::forward::{HOPS_MAX, Passed};
+use crate::app::forward::{ForwardResult, HOPS_MAX};
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 
 /// Idle time after which a stream sends a heartbeat frame.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// The error for a request to export a client agent's log file.
-pub(super) const NO_EXPORT_OF_CLIENTS: ApiError = ApiError::NotOffered(
+pub(super) const NO_EXPORT_OF_CLIENTS: ApiError = ApiError::Unsupported(
     "only servers export their log file: follow a client agent's log with `monitor -node-id`",
 );
 
@@ -53,7 +53,7 @@ pub(super) async fn export(app: &Arc<App>, request: &Request) -> Result<Response
         (true, "") => {}
         (false, "") => return bad("Either -service-name or -on-disk must be set"),
         _ => {
-            return Err(ApiError::NotOffered(
+            return Err(ApiError::Unsupported(
                 "Drover does not read the journal: use journalctl, or -on-disk alone",
             ));
         }
@@ -98,9 +98,9 @@ fn names_other_node(app: &App, request: &Request) -> Result<bool, ApiError> {
 async fn from_other_server(app: &Arc<App>, request: &Request) -> Result<Option<Response>, ApiError> {
     let other = other_server(app, request.param("server_id"))?;
     let Some(member) = other.filter(|_| request.hops < HOPS_MAX) else { return Ok(None) };
-    match app.pass_on(&member, request).await? {
-        Passed::Answer(response) => Ok(Some(response)),
-        Passed::Nothing => Err(ApiError::Server(format!("server {} was not reached", member.name))),
+    match app.forward_to(&member, request).await? {
+        ForwardResult::Answer(response) => Ok(Some(response)),
+        ForwardResult::NoEffect => Err(ApiError::Server(format!("server {} was not reached", member.name))),
     }
 }
 

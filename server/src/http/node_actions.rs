@@ -16,7 +16,7 @@ use crate::message::{Request, Response};
 
 pub(super) async fn drain(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: NodeUpdateDrainRequest = api::json::from_slice(&request.body)?;
-    let node_id = meant(&body.node_id, id)?;
+    let node_id = target_node(&body.node_id, id)?;
     let drain = body.drain_spec.map(|spec| DrainStrategy {
         deadline_ns: spec.deadline.0,
         ignore_system_jobs: spec.ignore_system_jobs,
@@ -42,7 +42,7 @@ pub(super) async fn eligibility(app: &Arc<App>, request: &Request, id: &str) -> 
         "ineligible" => Eligibility::Ineligible,
         other => return Err(ApiError::Server(format!("invalid scheduling eligibility \"{other}\""))),
     };
-    let node_id = meant(&body.node_id, id)?;
+    let node_id = target_node(&body.node_id, id)?;
     let known = app.state().node(node_id).map(|node| node.eligibility);
     if known == Some(eligibility) {
         // As in Nomad, nothing is written and the index is 0.
@@ -67,12 +67,12 @@ pub(super) async fn purge(app: &Arc<App>, request: &Request, id: &str) -> Result
 }
 
 /// The target node. As in Nomad, an id in the body overrides the path.
-fn meant(body: &str, path: &str) -> Result<NodeId, ApiError> {
+fn target_node(body: &str, path: &str) -> Result<NodeId, ApiError> {
     lookup::id(if body.is_empty() { path } else { body }, "node").map(NodeId)
 }
 
 /// Returns the ids of the created evaluations, their create index and the node's modify index.
-fn told(done: &Operated) -> (Option<Vec<String>>, u64, u64) {
+fn evals_and_indexes(done: &Operated) -> (Option<Vec<String>>, u64, u64) {
     let Answer::Node { eval_ids, node_modify_index } = &done.answer else { return (None, 0, 0) };
     if eval_ids.is_empty() {
         return (None, 0, *node_modify_index);
@@ -81,13 +81,13 @@ fn told(done: &Operated) -> (Option<Vec<String>>, u64, u64) {
 }
 
 fn changed(request: &Request, done: &Operated) -> Response {
-    let (eval_ids, eval_create_index, node_modify_index) = told(done);
+    let (eval_ids, eval_create_index, node_modify_index) = evals_and_indexes(done);
     let answer = NodeChanged { eval_create_index, eval_ids, index: done.index, node_modify_index };
     Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index)
 }
 
 fn updated(request: &Request, done: &Operated) -> Response {
-    let (eval_ids, eval_create_index, node_modify_index) = told(done);
+    let (eval_ids, eval_create_index, node_modify_index) = evals_and_indexes(done);
     let answer = NodeUpdated {
         eval_create_index,
         eval_ids,

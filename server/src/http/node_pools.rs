@@ -11,7 +11,7 @@ use state::{Operation, Table};
 use super::blocking::{self, Found};
 use super::filter_types::{self, FilterView};
 use super::jobs;
-use super::nodes::{self, Shown};
+use super::nodes::{self, StubFields};
 use super::page::{self, Page, Token};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
@@ -27,11 +27,11 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         if options.reverse {
             pools.reverse();
         }
-        let stored = FilterView::new("*NodePool", |pool: &Arc<model::NodePool>| {
+        let filter_view = FilterView::new("*NodePool", |pool: &Arc<model::NodePool>| {
             filter_types::json(NodePool::from(&**pool))
         });
         let token = |pool: &Arc<model::NodePool>| Token::Text(pool.name.clone());
-        let page = page::take(pools.into_iter(), options, token, stored);
+        let page = page::take(pools.into_iter(), options, token, filter_view);
         Page::found(page, state.table_index(Table::NodePools), |pool| NodePool::from(&*pool))
     })
     .await
@@ -88,7 +88,7 @@ pub(super) async fn delete(app: &Arc<App>, request: &Request, name: &str) -> Res
 
 /// Lists a pool's nodes. An unknown pool yields an empty list at index 0.
 pub(super) async fn nodes(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
-    let shown = Shown::of(request)?;
+    let shown = StubFields::of(request)?;
     blocking::read(app, request, &[Table::Nodes, Table::NodePools], |state, options| {
         let index = match state.node_pool(name) {
             Some(pool) => state.table_index(Table::Nodes).max(pool.create_index),
@@ -100,7 +100,7 @@ pub(super) async fn nodes(app: &Arc<App>, request: &Request, name: &str) -> Resu
             found.reverse();
         }
         let token = |node: &Arc<model::Node>| Token::Text(node.id.text());
-        let page = page::take(found.into_iter(), options, token, nodes::stored());
+        let page = page::take(found.into_iter(), options, token, nodes::filter_view());
         Page::found(page, index, |node| shown.stub(&node))
     })
     .await
@@ -122,7 +122,7 @@ pub(super) async fn jobs(app: &Arc<App>, request: &Request, name: &str) -> Resul
         if options.reverse {
             found.reverse();
         }
-        let page = page::take(found.into_iter(), options, jobs::token, jobs::stored());
+        let page = page::take(found.into_iter(), options, jobs::token, jobs::filter_view());
         Page::found(page, index, |(job, summary)| JobStub::new(job, summary_of(job, summary), meta))
     })
     .await

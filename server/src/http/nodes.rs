@@ -17,11 +17,11 @@ use crate::message::{Request, Response};
 const TABLES: [Table; 1] = [Table::Nodes];
 
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let (shown, prefix) = (Shown::of(request)?, request.params.get("prefix").unwrap_or_default());
+    let (shown, prefix) = (StubFields::of(request)?, request.params.get("prefix").unwrap_or_default());
     lookup::prefix(prefix, "node")?;
     blocking::read(app, request, &TABLES, |state, options| {
         let nodes = seek::directed(state.seek_nodes(&seek::ids(options)), options);
-        let page = page::take(nodes.cloned(), options, |node| Token::Text(node.id.text()), stored());
+        let page = page::take(nodes.cloned(), options, |node| Token::Text(node.id.text()), filter_view());
         Page::found(page, state.table_index(Table::Nodes), |node| shown.stub(&node))
     })
     .await
@@ -38,18 +38,18 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
 
 /// The optional fields of a node list.
 #[derive(Clone, Copy)]
-pub(super) struct Shown {
+pub(super) struct StubFields {
     resources: bool,
     os: bool,
 }
 
-impl Shown {
+impl StubFields {
     pub(super) fn of(request: &Request) -> Result<Self, ApiError> {
         let flag = |name| {
             let flag = request.params.flag(name);
             flag.map_err(|error| ApiError::BadRequest(format!("Failed to parse node list fields: {error}")))
         };
-        Ok(Shown { resources: flag("resources")?, os: flag("os")? })
+        Ok(StubFields { resources: flag("resources")?, os: flag("os")? })
     }
 
     pub(super) fn stub(self, node: &model::Node) -> NodeStub {
@@ -57,6 +57,6 @@ impl Shown {
     }
 }
 
-pub(super) fn stored() -> FilterView<Arc<model::Node>> {
+pub(super) fn filter_view() -> FilterView<Arc<model::Node>> {
     FilterView::new("*Node", |node| filter_types::json(Node::from(&**node)))
 }

@@ -78,7 +78,7 @@ fn publish_gauges(app: &App) {
     gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));
     gauge("nomad.nomad.autopilot.healthy", f64::from(healthy));
     gauge("nomad.nomad.autopilot.failure_tolerance", failure_tolerance as f64);
-    for (name, value) in super::agent::raft_figures(app) {
+    for (name, value) in super::agent::raft_stats(app) {
         if let Ok(number) = value.parse::<f64>() {
             gauge(&format!("nomad.raft.{name}"), number);
         }

@@ -42,7 +42,7 @@ pub(super) fn take<T>(
     items: impl Iterator<Item = T>,
     options: &ReadOptions,
     token_of: impl Fn(&T) -> Token,
-    stored: FilterView<T>,
+    filter_view: FilterView<T>,
 ) -> Result<Page<T>, ApiError> {
     let filter = parse_filter(&options.filter).map_err(|error| {
         ApiError::BadRequest(format!(
@@ -60,7 +60,7 @@ pub(super) fn take<T>(
             }
         }
         if let Some(filter) = &filter {
-            let passes = stored.passes(filter, &item);
+            let passes = filter_view.passes(filter, &item);
             let passes = passes
                 .map_err(|error| ApiError::BadRequest(format!("failed to read result page: {error}")))?;
             if !passes {
@@ -139,9 +139,9 @@ mod tests {
     use super::*;
 
     fn page(options: &ReadOptions) -> (Vec<&'static str>, Option<String>) {
-        let stored = FilterView::new("string", |item: &&str| serde_json::Value::from(*item));
+        let filter_view = FilterView::new("string", |item: &&str| serde_json::Value::from(*item));
         let items = ["a", "b", "d", "e"].into_iter();
-        let page = take(items, options, |item| Token::Text((*item).to_owned()), stored).unwrap();
+        let page = take(items, options, |item| Token::Text((*item).to_owned()), filter_view).unwrap();
         (page.items, page.next_token)
     }
 

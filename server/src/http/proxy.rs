@@ -15,12 +15,12 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::client;
-use super::foreign;
+use super::cross_site;
 use super::guard;
 use super::serve::{accept, outgoing, read};
 use super::socket;
 use crate::app::exec_stream::{ExecStream, open_via_server};
-use crate::app::forward::{Passed, pass_to};
+use crate::app::forward::{ForwardResult, forward_to_address};
 use crate::app::peers::Peers;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
@@ -56,35 +56,35 @@ pub fn serve_client_only(
     listener: TcpListener,
     cancel: CancellationToken,
 ) -> BoxFuture<'static, ()> {
-    let front = Front { proxy, peers: Arc::new(Peers::default()) };
-    let router = axum::Router::new().fallback(answer).with_state(front);
+    let state = ProxyState { proxy, peers: Arc::new(Peers::default()) };
+    let router = axum::Router::new().fallback(answer).with_state(state);
     accept(router, listener, CONNECTIONS_PER_ADDRESS, cancel).boxed()
 }
 
 #[derive(Clone)]
-struct Front {
+struct ProxyState {
     proxy: Arc<dyn Proxy>,
     peers: Arc<Peers>,
 }
 
-async fn answer(State(front): State<Front>, request: AxumRequest) -> AxumResponse {
+async fn answer(State(state): State<ProxyState>, request: AxumRequest) -> AxumResponse {
     if socket::wanted(&request) {
-        return socket::answer(request, |request| converse(front, request)).await;
+        return socket::answer(request, |request| converse(state, request)).await;
     }
     let target = request.uri().path().to_owned();
-    let answered = guard::caught(Metrics::global(), &target, ask(&front, request)).await;
+    let answered = guard::catch_panic(Metrics::global(), &target, ask(&state, request)).await;
     let mut answer = outgoing(answered.unwrap_or_else(ApiError::into_response));
-    if foreign::is_tasks_file(&target) {
-        foreign::confine(answer.headers_mut());
+    if cross_site::is_task_output(&target) {
+        cross_site::sandbox(answer.headers_mut());
     }
     answer
 }
 
-async fn ask(front: &Front, request: AxumRequest) -> Result<Response, ApiError> {
+async fn ask(state: &ProxyState, request: AxumRequest) -> Result<Response, ApiError> {
     match read(request, &std::env::temp_dir()).await {
-        Ok(request) if request.path == "/v1/agent/self" => with_whole_config(own(front, request).await).await,
+        Ok(request) if request.path == "/v1/agent/self" => with_whole_config(own(state, request).await).await,
         Ok(request) if request.path == "/v1/agent/monitor" && names_no_agent(&request) => {
-            Ok(own(front, request).await)
+            Ok(own(state, request).await)
         }
         Ok(request) if request.path == "/v1/agent/monitor/export" && names_no_agent(&request) => {
             Err(super::monitor::NO_EXPORT_OF_CLIENTS)
@@ -95,17 +95,17 @@ async fn ask(front: &Front, request: AxumRequest) -> Result<Response, ApiError> 
         {
             Err(ApiError::BadRequest("Server only endpoint".into()))
         }
-        Ok(request) if request.path.starts_with("/v1/client/identity") => from_server(front, &request).await,
+        Ok(request) if request.path.starts_with("/v1/client/identity") => from_server(state, &request).await,
         Ok(request) if OWN.iter().any(|own| request.path.starts_with(own)) => {
-            let answer = own(front, request.clone()).await;
+            let answer = own(state, request.clone()).await;
             let answer = match answer.status {
                 // The allocation may be on another node, which a server can reach.
-                StatusCode::NOT_FOUND => from_server(front, &request).await.unwrap_or(answer),
+                StatusCode::NOT_FOUND => from_server(state, &request).await.unwrap_or(answer),
                 _ => answer,
             };
             Ok(client::as_streamed(&request.path, answer))
         }
-        Ok(request) => from_server(front, &request).await,
+        Ok(request) => from_server(state, &request).await,
         Err(error) => Err(error),
     }
 }
@@ -129,9 +129,9 @@ async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
 }
 
 /// Opens an exec stream to a local task, or through a server if the allocation is on another node.
-async fn converse(front: Front, request: Request) -> Result<ExecStream, ApiError> {
-    let (input, said) = mpsc::channel(MESSAGES_MAX);
-    let mut here = front.proxy.clone().converse(request.target(), said).await;
+async fn converse(state: ProxyState, request: Request) -> Result<ExecStream, ApiError> {
+    let (input, incoming) = mpsc::channel(MESSAGES_MAX);
+    let mut here = state.proxy.clone().converse(request.target(), incoming).await;
     if here.status != StatusCode::NOT_FOUND.as_u16() {
         let (sender, output) = mpsc::channel(MESSAGES_MAX);
         tokio::spawn(async move {
@@ -144,17 +144,17 @@ async fn converse(front: Front, request: Request) -> Result<ExecStream, ApiError
         return Ok(ExecStream { status: here.status, input, output });
     }
     let mut last = ApiError::NoLeader;
-    for server in front.proxy.servers() {
-        match open_via_server(&front.peers, &server, &request, 0).await {
-            Ok(conversation) => return Ok(conversation),
+    for server in state.proxy.servers() {
+        match open_via_server(&state.peers, &server, &request, 0).await {
+            Ok(stream) => return Ok(stream),
             Err(error) => last = error,
         }
     }
     Err(last)
 }
 
-async fn own(front: &Front, request: Request) -> Response {
-    let proxied = front.proxy.clone().own(request.method.to_string(), request.target(), request.body).await;
+async fn own(state: &ProxyState, request: Request) -> Response {
+    let proxied = state.proxy.clone().own(request.method.to_string(), request.target(), request.body).await;
     let status = StatusCode::from_u16(proxied.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let mut response = Response::typed(status, &proxied.content_type, Bytes::new());
     response.body = Body::Stream(proxied.body);
@@ -162,9 +162,10 @@ async fn own(front: &Front, request: Request) -> Response {
 }
 
 /// Forwards a request to the first reachable server. A follower forwards writes to the leader itself.
-async fn from_server(front: &Front, request: &Request) -> Result<Response, ApiError> {
-    for server in front.proxy.servers() {
-        if let Passed::Answer(response) = pass_to(&front.peers, &server, request, 0).await? {
+async fn from_server(state: &ProxyState, request: &Request) -> Result<Response, ApiError> {
+    for server in state.proxy.servers() {
+        if let ForwardResult::Answer(response) = forward_to_address(&state.peers, &server, request, 0).await?
+        {
             return Ok(response);
         }
     }

@@ -18,7 +18,7 @@ pub(super) const RETRY: Duration = Duration::from_millis(25);
 
 /// Answers a request locally or by forwarding it.
 pub(super) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
-    if let Some(target) = moved(&request) {
+    if let Some(target) = redirect_target(&request) {
         let response = Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", target);
         return Ok(response);
     }
@@ -34,7 +34,7 @@ pub(super) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Respons
 }
 
 /// The redirect target, if any: `/` goes to the web UI, and repeated slashes are collapsed.
-fn moved(request: &Request) -> Option<String> {
+fn redirect_target(request: &Request) -> Option<String> {
     let clean = match request.path.as_str() {
         "/" => "/ui/".to_owned(),
         path if path.contains("//") => {
@@ -58,7 +58,7 @@ async fn write(app: &Arc<App>, request: &Request, route: &Route) -> Result<Respo
             true => route.answer(app, request).await,
             // The forwarding server retries.
             false if request.hops > 0 => return Err(ApiError::NotLeader),
-            false => app.ask_leader(request).await,
+            false => app.forward_to_leader(request).await,
         };
         match answered {
             // The request had no effect, so a retry is safe.

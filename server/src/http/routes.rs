@@ -58,7 +58,7 @@ pub(super) struct Row {
     pub(super) path: &'static str,
     pub(super) access: Access,
     /// Capabilities that each grant access, separated by `|`. Empty if none is required.
-    #[expect(dead_code, reason = "the column is complete before tokens, which will ask for it, are known")]
+    #[expect(dead_code, reason = "access control is not implemented yet")]
     pub(super) rights: &'static str,
     pub(super) handler: Handler,
     /// Query parameters, request body and responses. `None` only for [`Verb::Other`].
@@ -121,7 +121,7 @@ impl Route {
             return Err(ApiError::MethodNotAllowed);
         }
         match table::NOT_IMPLEMENTED.iter().any(|later| pattern::fit(later, &path).is_some()) {
-            true => Err(ApiError::NotBuilt(path)),
+            true => Err(ApiError::NotImplemented(path)),
             false => Err(ApiError::NoRoute),
         }
     }

@@ -20,7 +20,7 @@ use tracing::Instrument;
 
 use super::cors::Cors;
 use super::encoding;
-use super::{client, foreign, guard, router, socket};
+use super::{client, cross_site, guard, router, socket};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
@@ -28,9 +28,9 @@ use crate::upload::{self, Upload};
 
 /// Timeout for a request's headers, counted from the previous response, so it is also the idle timeout. It exceeds that
 /// of Go clients (90 s) and load balancers (60 s), because a request fails if it races with the close.
-const HEADER_LIMIT: Duration = Duration::from_secs(120);
+const HEADER_TIMEOUT: Duration = Duration::from_secs(120);
 /// Timeout for reading a body.
-const BODY_LIMIT: Duration = Duration::from_secs(60);
+const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Largest body, bytes.
 const BODY_BYTES: usize = 2 << 20;
 /// The response to an address with too many connections.
@@ -62,18 +62,18 @@ pub(super) async fn accept(
             Ok(accepted) => accepted,
             Err(error) => {
                 // Usually the process is out of file descriptors, and some will be freed shortly.
-                tracing::warn!(%error, "a connection could not be accepted");
+                tracing::warn!(%error, "failed to accept connection");
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 continue;
             }
         };
-        let Some(place) = connections.enter(peer.ip(), limit) else {
+        let Some(slot) = connections.enter(peer.ip(), limit) else {
             tracker.spawn(refuse(stream));
             continue;
         };
         let (router, cancel) = (router.clone(), cancel.clone());
         tracker.spawn(async move {
-            let _place = place;
+            let _slot = slot;
             connection(stream, router, cancel).await;
         });
     }
@@ -88,7 +88,7 @@ async fn connection(stream: TcpStream, router: axum::Router, cancel: Cancellatio
     let mut connection = std::pin::pin!(
         http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(HEADER_LIMIT)
+            .header_read_timeout(HEADER_TIMEOUT)
             .max_headers(100)
             .serve_connection(TokioIo::new(stream), service)
             .with_upgrades()
@@ -117,7 +117,7 @@ async fn refuse(mut stream: TcpStream) {
 async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> AxumResponse {
     if socket::wanted(&request) {
         let begin = |request: Request| async move {
-            guard::caught(app.metrics, &request.path, client::open_exec_stream(&app, &request)).await
+            guard::catch_panic(app.metrics, &request.path, client::open_exec_stream(&app, &request)).await
         };
         return socket::answer(request, begin).await;
     }
@@ -126,7 +126,7 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
         runtime::trace::extract(|name| request.headers().get(name).and_then(|value| value.to_str().ok()));
     runtime::trace::set_parent(&span, &parent);
     let gzip = encoding::wanted(request.headers());
-    let is_tasks_file = foreign::is_tasks_file(request.uri().path());
+    let is_task_output = cross_site::is_task_output(request.uri().path());
     let cors = match Cors::of(request.method(), request.uri().path(), request.headers()) {
         Cors::Preflight(answer) => return outgoing(answer),
         cors => cors,
@@ -137,7 +137,7 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
         match read(request, &app.options.raft.data_dir).await {
             Ok(request) => {
                 let (target, work) = (request.target(), router::dispatch(&app, request));
-                guard::caught(app.metrics, &target, work).await.unwrap_or_else(ApiError::into_response)
+                guard::catch_panic(app.metrics, &target, work).await.unwrap_or_else(ApiError::into_response)
             }
             Err(error) => error.into_response(),
         }
@@ -153,8 +153,8 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
             response.headers_mut().insert(name, value);
         }
     }
-    if is_tasks_file {
-        foreign::confine(response.headers_mut());
+    if is_task_output {
+        cross_site::sandbox(response.headers_mut());
     }
     response
 }
@@ -162,14 +162,14 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
 /// Reads a whole request within the limits, rejecting cross-site writes. An upload is spooled to a file in `dir`.
 pub(super) async fn read(request: AxumRequest, dir: &Path) -> Result<Request, ApiError> {
     let (parts, body) = request.into_parts();
-    foreign::admit(&parts.method, parts.uri.path(), &parts.headers)?;
+    cross_site::admit(&parts.method, parts.uri.path(), &parts.headers)?;
     let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
     if upload::wanted(&parts.method, parts.uri.path()) {
         let upload = Upload::receive(body.into_data_stream(), dir).await?;
         let request = Request::new(parts.method, &target, parts.headers, Bytes::new(), 0);
         return Ok(Request { upload: Some(upload), ..request });
     }
-    let read = tokio::time::timeout(BODY_LIMIT, axum::body::to_bytes(body, BODY_BYTES)).await;
+    let read = tokio::time::timeout(BODY_TIMEOUT, axum::body::to_bytes(body, BODY_BYTES)).await;
     let body = match read {
         Ok(Ok(body)) => body,
         Ok(Err(_)) => return Err(ApiError::TooLarge),
@@ -198,24 +198,24 @@ struct Connections {
     open: Mutex<BTreeMap<IpAddr, usize>>,
 }
 
-struct Place {
+struct ConnectionSlot {
     connections: Arc<Connections>,
     address: IpAddr,
 }
 
 impl Connections {
-    fn enter(self: &Arc<Self>, address: IpAddr, limit: usize) -> Option<Place> {
+    fn enter(self: &Arc<Self>, address: IpAddr, limit: usize) -> Option<ConnectionSlot> {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let count = open.entry(address).or_default();
         if limit > 0 && *count >= limit {
             return None;
         }
         *count += 1;
-        Some(Place { connections: self.clone(), address })
+        Some(ConnectionSlot { connections: self.clone(), address })
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
         let mut open = self.connections.open.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(count) = open.get_mut(&self.address) {

@@ -23,7 +23,7 @@ const TABLES: [Table; 1] = [Table::Services];
 
 type Registration = Arc<model::ServiceRegistration>;
 
-fn stored() -> FilterView<Registration> {
+fn filter_view() -> FilterView<Registration> {
     FilterView::new("*ServiceRegistration", |registration| {
         filter_types::json(ServiceRegistration::from(&**registration))
     })
@@ -49,7 +49,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         let mut by_namespace: BTreeMap<String, BTreeMap<String, BTreeSet<String>>> = BTreeMap::new();
         let whole = api::query::ReadOptions { filter: options.filter.clone(), ..Default::default() };
         let registrations = state.services().filter(mine).cloned();
-        let page = page::take(registrations, &whole, |found| Token::Text(found.id.clone()), stored());
+        let page = page::take(registrations, &whole, |found| Token::Text(found.id.clone()), filter_view());
         let found = Page::found(page, index(state), |registration| registration);
         let group = |registrations: Vec<Registration>| {
             for registration in registrations {
@@ -83,7 +83,7 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
         let registrations = state.services_named(namespace, name).cloned();
         let token = |registration: &Registration| Token::Text(registration.id.clone());
         let found = page::in_order(registrations.collect(), options.reverse, token);
-        let page = page::take(found.into_iter(), options, token, stored());
+        let page = page::take(found.into_iter(), options, token, filter_view());
         let mut found = Page::found(page, index(state), |registration| registration);
         if let (Some((count, key)), Ok(registrations)) = (&choose, &mut found.value) {
             // Rendezvous hashing: adding or removing an instance does not reorder the others.

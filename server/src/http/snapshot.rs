@@ -36,8 +36,7 @@ pub(super) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
         app.fetch_missing_keys().await;
     }
     let saved = app.raft.save_snapshot(move |state| holder.seal_root_keys(state, &keys)).await;
-    let saved =
-        saved.map_err(|error| ApiError::Internal(format!("the snapshot was not written: {error}")))?;
+    let saved = saved.map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
     let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
     let mut response = Response::typed(StatusCode::OK, "application/octet-stream", Bytes::new())
         .with_header(CONTENT_LENGTH.as_str(), saved.size)
@@ -49,7 +48,7 @@ pub(super) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
 /// Replaces the state with an uploaded snapshot.
 pub(super) async fn restore(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let Some(upload) = &request.upload else {
-        return Err(ApiError::BadRequest("a snapshot is restored from the body of the request".to_owned()));
+        return Err(ApiError::BadRequest("the request body must contain the snapshot".to_owned()));
     };
     let (index, unreadable) = app.restore(upload.file(), &keys(app, request)?).await?;
     Ok(Response::written(index).with_header(UNREADABLE_HEADER, unreadable))

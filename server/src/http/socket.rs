@@ -14,7 +14,7 @@ use http::{HeaderMap, HeaderValue, Method};
 use serde::Deserialize;
 
 use super::client;
-use super::foreign;
+use super::cross_site;
 use super::serve::outgoing;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
@@ -44,7 +44,7 @@ where
     F: Future<Output = Result<ExecStream, ApiError>> + Send + 'static,
 {
     let (mut parts, _) = request.into_parts();
-    if let Err(error) = foreign::admit_page(&parts.headers) {
+    if let Err(error) = cross_site::require_same_origin(&parts.headers) {
         return outgoing(error.into_response());
     }
     let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
@@ -55,22 +55,22 @@ where
     };
     match WebSocketUpgrade::from_request_parts(&mut parts, &()).await {
         Ok(upgrade) => {
-            upgrade.max_message_size(MESSAGE_BYTES).on_upgrade(move |socket| talk(socket, asked, begin))
+            upgrade.max_message_size(MESSAGE_BYTES).on_upgrade(move |socket| relay(socket, asked, begin))
         }
         Err(refusal) => refusal.into_response(),
     }
 }
 
-async fn talk<B, F>(mut socket: WebSocket, mut request: Request, begin: B)
+async fn relay<B, F>(mut socket: WebSocket, mut request: Request, begin: B)
 where
     B: FnOnce(Request) -> F,
     F: Future<Output = Result<ExecStream, ApiError>>,
 {
-    if let Err(why) = shake_hands(&mut socket, &mut request).await {
+    if let Err(why) = read_handshake(&mut socket, &mut request).await {
         return close(socket, close_code::POLICY, &why).await;
     }
-    let conversation = match begin(request).await {
-        Ok(conversation) => conversation,
+    let stream = match begin(request).await {
+        Ok(stream) => stream,
         Err(error) => {
             let refused = error.into_response();
             let reason = match &refused.body {
@@ -80,7 +80,7 @@ where
             return close(socket, code(refused.status.as_u16()), &reason).await;
         }
     };
-    let ExecStream { status, input, mut output } = conversation;
+    let ExecStream { status, input, mut output } = stream;
     if status != 200 {
         let reason = output.recv().await.unwrap_or_default();
         return close(socket, code(status), &String::from_utf8_lossy(&reason)).await;
@@ -88,8 +88,8 @@ where
     let mut exited = false;
     loop {
         tokio::select! {
-            said = socket.recv() => {
-                let bytes = match said {
+            incoming = socket.recv() => {
+                let bytes = match incoming {
                     Some(Ok(Message::Text(text))) => Bytes::from(text),
                     Some(Ok(Message::Binary(bytes))) => bytes,
                     Some(Ok(Message::Ping(_) | Message::Pong(_))) => continue,
@@ -99,7 +99,7 @@ where
                     // The agent has closed the stream. Deliver its remaining output.
                     while let Some(message) = output.recv().await {
                         exited |= message.starts_with(EXITED);
-                        if !tell(&mut socket, message).await {
+                        if !send_text(&mut socket, message).await {
                             return;
                         }
                     }
@@ -110,7 +110,7 @@ where
             answered = output.recv() => match answered {
                 Some(message) => {
                     exited |= message.starts_with(EXITED);
-                    if !tell(&mut socket, message).await {
+                    if !send_text(&mut socket, message).await {
                         return;
                     }
                 }
@@ -121,7 +121,7 @@ where
     }
 }
 
-async fn tell(socket: &mut WebSocket, message: Bytes) -> bool {
+async fn send_text(socket: &mut WebSocket, message: Bytes) -> bool {
     let text = String::from_utf8_lossy(&message).into_owned();
     socket.send(Message::Text(text.into())).await.is_ok()
 }
@@ -146,7 +146,7 @@ struct Handshake {
 }
 
 /// Reads the token from the first message if `ws_handshake` is set, because browsers cannot set headers.
-async fn shake_hands(socket: &mut WebSocket, request: &mut Request) -> Result<(), String> {
+async fn read_handshake(socket: &mut WebSocket, request: &mut Request) -> Result<(), String> {
     match request.params.flag("ws_handshake") {
         Ok(true) => {}
         Ok(false) => return Ok(()),
@@ -160,7 +160,7 @@ async fn shake_hands(socket: &mut WebSocket, request: &mut Request) -> Result<()
     let text = match first {
         Ok(Some(Ok(Message::Text(text)))) => text.to_string(),
         Ok(Some(Ok(Message::Binary(bytes)))) => String::from_utf8_lossy(&bytes).into_owned(),
-        _ => return Err("the handshake did not come".to_owned()),
+        _ => return Err("no handshake message received".to_owned()),
     };
     let handshake: Handshake = serde_json::from_str(&text).map_err(|error| error.to_string())?;
     if handshake.version != 1 {

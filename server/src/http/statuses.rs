@@ -83,9 +83,10 @@ async fn answer(
 }
 
 fn take(jobs: impl Iterator<Item = Arc<Job>>, options: &ReadOptions) -> Result<Page<Arc<Job>>, ApiError> {
-    let stored = FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
-    let stored = stored.with_fields(|job, name| filter_types::job_field(job, name));
-    page::take(jobs, options, |job| Token::Number(job.modify_index), stored)
+    let filter_view =
+        FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
+    let filter_view = filter_view.with_fields(|job, name| filter_types::job_field(job, name));
+    page::take(jobs, options, |job| Token::Number(job.modify_index), filter_view)
 }
 
 fn status(state: &State, job: &Job) -> (JobStatus, u64) {

@@ -14,41 +14,41 @@ use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
-type Answered = Result<Response, ApiError>;
+type HandlerResult = Result<Response, ApiError>;
 
-pub(super) async fn enterprise(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn enterprise(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Nomad Enterprise only endpoint"))
 }
 
-pub(super) async fn gossip_keyring(_: &Arc<App>, _: &Request) -> Answered {
-    Err(ApiError::NotOffered(
+pub(super) async fn gossip_keyring(_: &Arc<App>, _: &Request) -> HandlerResult {
+    Err(ApiError::Unsupported(
         "Drover has no gossip keyring: its servers do not gossip, they keep their members in raft",
     ))
 }
 
-pub(super) async fn node_identity(_: &Arc<App>, _: &Request) -> Answered {
-    Err(ApiError::NotOffered(
+pub(super) async fn node_identity(_: &Arc<App>, _: &Request) -> HandlerResult {
+    Err(ApiError::Unsupported(
         "Drover gives nodes no identity token to read or renew: a client agent signs in with its node's id and secret",
     ))
 }
 
 /// There is no licence to show.
-pub(super) async fn license(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn license(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::NO_CONTENT))
 }
 
 /// Access control is disabled, so every ACL request fails.
-pub(super) async fn acl(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn acl(_: &Arc<App>, _: &Request) -> HandlerResult {
     Err(ApiError::BadRequest("ACL support disabled".into()))
 }
 
 /// Without access control there is no token whose policies could be listed.
-pub(super) async fn acl_policy_self(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn acl_policy_self(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
 /// The placeholder token that Nomad returns while access control is disabled.
-pub(super) async fn acl_token_self(app: &Arc<App>, request: &Request) -> Answered {
+pub(super) async fn acl_token_self(app: &Arc<App>, request: &Request) -> HandlerResult {
     let token = Token {
         accessor_id: "acls-disabled".to_owned(),
         create_time: api::time::ZERO_TIME.to_owned(),
@@ -60,7 +60,7 @@ pub(super) async fn acl_token_self(app: &Arc<App>, request: &Request) -> Answere
 }
 
 /// No CSI volume can be registered yet, so there are none.
-pub(super) async fn volumes(app: &Arc<App>, request: &Request) -> Answered {
+pub(super) async fn volumes(app: &Arc<App>, request: &Request) -> HandlerResult {
     let none = Response::json(&json!([]), request.params.pretty());
     match request.params.get("type").unwrap_or_default() {
         "" => Ok(none),
@@ -70,7 +70,7 @@ pub(super) async fn volumes(app: &Arc<App>, request: &Request) -> Answered {
 }
 
 /// Validates a CSI volume registration, then rejects it because there are no CSI plugins.
-pub(super) async fn put_volumes(_: &Arc<App>, request: &Request) -> Answered {
+pub(super) async fn put_volumes(_: &Arc<App>, request: &Request) -> HandlerResult {
     let body: VolumesRequest = api::json::from_slice(&request.body)?;
     let Some(volume) = body.volumes.first() else {
         return Err(ApiError::Server("missing volume definition".into()));
@@ -91,15 +91,15 @@ pub(super) async fn put_volumes(_: &Arc<App>, request: &Request) -> Answered {
     Err(ApiError::Server(format!("no CSI plugin named: {} could be found", volume.plugin_id)))
 }
 
-pub(super) async fn volume(app: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn volume(app: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(indexed(app, ApiError::NotFound("volume not found".into()).into_response(), 0))
 }
 
-pub(super) async fn delete_volume(_: &Arc<App>, _: &Request, id: &str) -> Answered {
+pub(super) async fn delete_volume(_: &Arc<App>, _: &Request, id: &str) -> HandlerResult {
     Err(ApiError::Server(format!("volume not found: {id}")))
 }
 
-pub(super) async fn plugins(app: &Arc<App>, request: &Request) -> Answered {
+pub(super) async fn plugins(app: &Arc<App>, request: &Request) -> HandlerResult {
     let none = Response::json(&json!([]), request.params.pretty());
     match request.params.get("type").unwrap_or_default() {
         "" => Ok(none),
@@ -108,37 +108,37 @@ pub(super) async fn plugins(app: &Arc<App>, request: &Request) -> Answered {
     }
 }
 
-pub(super) async fn plugin(app: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn plugin(app: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(indexed(app, ApiError::NotFound("plugin not found".into()).into_response(), 0))
 }
 
 /// An unknown path under a known resource.
-pub(super) async fn no_resource(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn no_resource(_: &Arc<App>, _: &Request) -> HandlerResult {
     Err(ApiError::NotFound("resource not found".into()))
 }
 
 /// Rejects a method with 404 instead of 405.
-pub(super) async fn not_found_method(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn not_found_method(_: &Arc<App>, _: &Request) -> HandlerResult {
     Err(ApiError::NotFound("Invalid method".into()))
 }
 
 /// Rejects a method with the usual 405.
-pub(super) async fn wrong_method(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn wrong_method(_: &Arc<App>, _: &Request) -> HandlerResult {
     Err(ApiError::MethodNotAllowed)
 }
 
 /// Rejects a method with 405 and an empty body.
-pub(super) async fn silent_wrong_method(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn silent_wrong_method(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::METHOD_NOT_ALLOWED))
 }
 
 /// Profiles and host data require debug mode, which cannot be enabled.
-pub(super) async fn profiling(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn profiling(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
 /// A placeholder page, because the binary contains no web UI.
-pub(super) async fn ui(_: &Arc<App>, _: &Request) -> Answered {
+pub(super) async fn ui(_: &Arc<App>, _: &Request) -> HandlerResult {
     let page = "<!DOCTYPE html>\n<html><head><title>Drover</title></head>\
                 <body><p>This binary was built without a web interface.</p></body></html>\n";
     Ok(Response::typed(StatusCode::OK, "text/html; charset=utf-8", page.into()))

@@ -32,8 +32,8 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         }
         let token =
             |variable: &&Arc<Variable>| Token::Text(format!("{}.{}", variable.namespace, variable.path));
-        let stored = FilterView::new("*VariableEncrypted", |variable: &&Arc<Variable>| json(variable));
-        let page = page::take(found.into_iter(), options, token, stored);
+        let filter_view = FilterView::new("*VariableEncrypted", |variable: &&Arc<Variable>| json(variable));
+        let page = page::take(found.into_iter(), options, token, filter_view);
         let show = |variable: &Arc<Variable>| VariableDecrypted::new(variable, None);
         Page::found(page, state.table_index(Table::Variables), show)
     })
@@ -123,7 +123,7 @@ async fn write(
             Ok(shown(request, &variable, Some(items), done.index))
         }
         Answer::Conflict(variable) => conflict(app, request, &variable).await,
-        _ => Err(ApiError::Internal("a variable was written without an answer".into())),
+        _ => Err(ApiError::Internal("unexpected outcome of a variable write".into())),
     }
 }
 
@@ -163,7 +163,7 @@ async fn release(
     match done.answer {
         Answer::Variable(variable) => Ok(shown(request, &variable, None, done.index)),
         Answer::Conflict(variable) => conflict(app, request, &variable).await,
-        _ => Err(ApiError::Internal("a lock was released without an answer".into())),
+        _ => Err(ApiError::Internal("unexpected outcome of a lock release".into())),
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) async fn run(app: Arc<App>) {
                 "a server is gone and leaves the membership"
             );
             if let Err(error) = app.raft.drop_member(member.id).await {
-                tracing::warn!(server = member.name, %error, "it could not be removed yet");
+                tracing::warn!(server = member.name, %error, "failed to remove dead server");
             }
         }
     }

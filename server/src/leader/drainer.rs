@@ -13,7 +13,7 @@ const CAPACITY: usize = 16_384;
 /// Interval at which active drains are checked for passed deadlines and healthy replacements.
 const TICK: Duration = Duration::from_millis(100);
 /// How long node changes are collected into one batch.
-const TOGETHER: Duration = Duration::from_millis(20);
+const BATCH_WINDOW: Duration = Duration::from_millis(20);
 /// Maximum number of allocations migrated by one command.
 const MOVES_MAX: usize = 1_024;
 
@@ -34,7 +34,7 @@ async fn follow(app: &Arc<App>, tenure: u64) {
         tokio::select! {
             batch = batches.next() => {
                 let Ok(batch) = batch else { return };
-                batches.pause(TOGETHER);
+                batches.pause(BATCH_WINDOW);
                 for (_, event) in &batch.events {
                     match event {
                         Event::Node(node) => drainer.note(node),
@@ -58,7 +58,7 @@ async fn advance(app: &App, tenure: u64, drainer: &Drainer) {
     let operation =
         Operation::AdvanceDrains { tenure, allocs: drains.allocs, nodes: drains.nodes, seed: app.seed() };
     match app.propose(Command::Operate { operation }).await {
-        Ok(_) => tracing::info!(allocs, nodes, "drains went on: allocations leave, nodes are done"),
-        Err(error) => tracing::debug!(%error, "a drain could not go on yet"),
+        Ok(_) => tracing::info!(allocs, nodes, "advanced node drains"),
+        Err(error) => tracing::debug!(%error, "failed to advance node drains; will retry"),
     }
 }

@@ -32,12 +32,12 @@ async fn collect_once(app: &Arc<App>, tenure: u64, ages: Ages) -> bool {
     let count = what.len();
     match app.propose(Command::Collect { tenure, what }).await {
         Ok(_) => {
-            tracing::debug!(count, "ended things were collected");
+            tracing::debug!(count, "garbage-collected terminal objects");
             // Repeat only after a full round. Otherwise a candidate that `apply` rejects would cause a busy loop.
             count >= controllers::gc::COLLECT_MAX
         }
         Err(error) => {
-            tracing::debug!(%error, "nothing was collected");
+            tracing::debug!(%error, "garbage collection failed");
             false
         }
     }

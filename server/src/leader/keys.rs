@@ -18,9 +18,9 @@ pub(crate) async fn run(app: Arc<App>) {
             return;
         }
         match app.rotate_key().await {
-            Ok((_, id)) => tracing::info!(key = id, "a root key was made"),
+            Ok((_, id)) => tracing::info!(key = id, "generated root key"),
             Err(error) => {
-                tracing::warn!(?error, "no root key could be made yet");
+                tracing::warn!(?error, "failed to generate root key; will retry");
                 tokio::time::sleep(RETRY).await;
             }
         }

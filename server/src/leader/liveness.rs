@@ -24,7 +24,7 @@ struct Inner {
 }
 
 /// The changes since the last [`Liveness::take`]. No node is in both fields.
-pub(crate) struct Signs {
+pub(crate) struct LivenessChanges {
     pub(crate) heard: BTreeSet<NodeId>,
     /// Nodes whose connection ended, and when, ms.
     pub(crate) ended: BTreeMap<NodeId, u64>,
@@ -59,7 +59,7 @@ impl Liveness {
     }
 
     /// Returns and clears the recorded changes.
-    pub(crate) fn take(&self, now_ms: u64) -> Signs {
+    pub(crate) fn take(&self, now_ms: u64) -> LivenessChanges {
         let mut inner = self.lock();
         let gone = |last: &u64| last + SERVER_SILENCE_MS <= now_ms;
         while let Some((server, last)) = inner.reported.iter().find(|(_, last)| gone(last)) {
@@ -70,7 +70,7 @@ impl Liveness {
                 inner.end(node, last);
             }
         }
-        Signs { heard: std::mem::take(&mut inner.heard), ended: std::mem::take(&mut inner.ended) }
+        LivenessChanges { heard: std::mem::take(&mut inner.heard), ended: std::mem::take(&mut inner.ended) }
     }
 
     /// The server that holds a node's session, as far as the leader knows.

@@ -66,7 +66,7 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
                 id: lock.id,
             };
             if let Err(error) = app.propose(Command::Operate { operation }).await {
-                tracing::debug!(%error, "a lock could not be ended yet");
+                tracing::debug!(namespace = variable.namespace, path = variable.path, %error, "failed to expire variable lock; will retry");
             }
         }
     }

@@ -19,7 +19,7 @@ const LAUNCHES_MAX: usize = 64;
 const IDLE: Duration = Duration::from_secs(1);
 
 /// How long job changes are collected into one batch.
-const TOGETHER: Duration = Duration::from_millis(20);
+const BATCH_WINDOW: Duration = Duration::from_millis(20);
 
 /// Runs until it is dropped with its tenure.
 pub(crate) async fn run(app: Arc<App>, tenure: u64) {
@@ -33,22 +33,22 @@ async fn follow(app: &Arc<App>, tenure: u64) {
     let mut batches = app.raft.subscribe(CAPACITY);
     let mut clocks = Clocks::new(batches.start(), app.clock.now_ns());
     // A fixed deadline, so that a steady flow of batches cannot postpone the check.
-    let mut next_look = Instant::now() + IDLE;
+    let mut next_check = Instant::now() + IDLE;
     loop {
         let wait_ns = clocks.next_tick().map_or(i64::MAX, |at| at.saturating_sub(app.clock.now_ns()));
         let wait = Duration::from_nanos(wait_ns.max(0).unsigned_abs()).min(IDLE);
         tokio::select! {
             batch = batches.next() => {
                 let Ok(batch) = batch else { return };
-                batches.pause(TOGETHER);
+                batches.pause(BATCH_WINDOW);
                 for (_, event) in &batch.events {
                     if let Event::Job { key, .. } | Event::Launched(key) = event {
                         clocks.note(&batch.state, key, app.clock.now_ns());
                     }
                 }
             }
-            () = tokio::time::sleep_until(next_look.min(Instant::now() + wait)) => {
-                next_look = Instant::now() + IDLE;
+            () = tokio::time::sleep_until(next_check.min(Instant::now() + wait)) => {
+                next_check = Instant::now() + IDLE;
                 let due = clocks.tick(app.clock.now_ns(), LAUNCHES_MAX);
                 let launches = futures::stream::iter(due).map(|due| launch(app, tenure, due));
                 launches.buffer_unordered(LAUNCHES_MAX).collect::<()>().await;
@@ -69,10 +69,12 @@ async fn launch(app: &App, tenure: u64, due: Launch) {
     match app.propose(Command::OperateJob { operation }).await {
         Ok(committed) => match committed.outcome {
             Outcome::Job { .. } => tracing::debug!(job = %due.job.id(), "a periodic job launched a child"),
-            Outcome::Done => tracing::debug!(job = %due.job.id(), "a launch was skipped"),
-            other => tracing::debug!(job = %due.job.id(), ?other, "a launch was refused"),
+            Outcome::Done => tracing::debug!(job = %due.job.id(), "periodic launch skipped"),
+            other => tracing::debug!(job = %due.job.id(), ?other, "periodic launch refused"),
         },
-        Err(CommandError::Busy) => tracing::debug!(job = %due.job.id(), "a launch has to wait"),
+        Err(CommandError::Busy) => {
+            tracing::debug!(job = %due.job.id(), "periodic launch delayed: proposal queue is full")
+        }
         Err(error) => tracing::warn!(job = %due.job.id(), %error, "a periodic job could not launch a child"),
     }
 }

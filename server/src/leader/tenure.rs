@@ -27,7 +27,7 @@ const CAPACITY: usize = 16_384;
 const TICK: Duration = Duration::from_millis(100);
 /// Batching window for a burst of evaluations, because each wake-up takes CPU from the next request. One or two
 /// isolated evaluations are handled at once.
-const TOGETHER: Duration = Duration::from_millis(4);
+const BATCH_WINDOW: Duration = Duration::from_millis(4);
 /// If the process pauses or lacks a quorum for longer than this, heartbeat deadlines are extended.
 const STALL: Duration = Duration::from_millis(1_500);
 
@@ -71,12 +71,12 @@ async fn serve_term(app: &Arc<App>, term: u64) {
         match begin(app, term).await {
             Ok(tenure) => Tenure::run(app, tenure).await,
             Err(error) => {
-                tracing::warn!(%error, "a tenure could not begin");
+                tracing::warn!(%error, "failed to start the leader's controllers; will retry");
                 tokio::time::sleep(TICK).await;
                 continue;
             }
         }
-        tracing::warn!("the controllers have missed something and begin anew from a snapshot");
+        tracing::warn!("controllers missed events; rebuilding them from the current state");
     }
 }
 
@@ -101,7 +101,7 @@ async fn commit(app: Arc<App>, command: Command, what: &'static str) {
             Ok(_) | Err(CommandError::NotLeader) => return,
             Err(CommandError::Busy) => tokio::time::sleep(TICK).await,
             Err(error) => {
-                tracing::warn!(%error, what, "the leader could not do its work");
+                tracing::warn!(%error, what, "failed to commit controller command");
                 return;
             }
         }
@@ -151,8 +151,8 @@ impl<'a> Tenure<'a> {
                 batch = batches.next() => match batch {
                     Ok(batch) => {
                         tenure.on_batch(&batch);
-                        if tenure.broker.ready_count() > 0 && tenure.in_a_row() {
-                            batches.pause(TOGETHER);
+                        if tenure.broker.ready_count() > 0 && tenure.in_burst() {
+                            batches.pause(BATCH_WINDOW);
                         }
                     }
                     Err(_) => return,
@@ -243,9 +243,9 @@ impl<'a> Tenure<'a> {
     }
 
     /// Records that evaluations are ready. Returns true if others were ready just before.
-    fn in_a_row(&mut self) -> bool {
+    fn in_burst(&mut self) -> bool {
         let before = std::mem::replace(&mut self.last_ready, self.app.clock.ticks());
-        self.last_ready.since(before) < 2 * TOGETHER
+        self.last_ready.since(before) < 2 * BATCH_WINDOW
     }
 
     fn on_eval(&mut self, eval: &Arc<Evaluation>) {
@@ -267,7 +267,7 @@ impl<'a> Tenure<'a> {
         while let Some(evals) = evaluations::settle(&mut self.blocked, &mut self.broker, now_ms) {
             self.spawn_command(
                 Command::UpdateEvals { tenure: self.tenure, evals },
-                "wake or cancel evaluations",
+                "unblock or cancel evaluations",
             );
         }
     }
@@ -373,7 +373,7 @@ impl<'a> Tenure<'a> {
                     Command::Operate { operation: Operation::ChangeDeployment { id, action, eval_id } }
                 }
             };
-            self.spawn_command(command, "go on with a deployment");
+            self.spawn_command(command, "advance a deployment");
         }
     }
 

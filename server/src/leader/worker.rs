@@ -34,7 +34,7 @@ pub(crate) async fn process(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -
             // Not logged: this happens to every pending evaluation, and the next leader delivers them all.
             Err(CommandError::NotLeader) => Verdict::Again,
             Err(error) => {
-                tracing::warn!(eval = %eval.id, %error, "an evaluation will be delivered again");
+                tracing::warn!(eval = %eval.id, job = %eval.job_id, %error, "failed to process evaluation; it will be redelivered");
                 Verdict::Again
             }
         }
@@ -74,11 +74,11 @@ async fn attempt(app: &App, tenure: u64, state: &State, eval: &Evaluation) -> Re
     let (plan, evals) = decision.into_parts();
     let step = timers::CHECK_PLAN.time(|| plan_check::step(&app.state(), tenure, plan, evals));
     let Some(Step { command, trimmed }) = step else {
-        tracing::debug!("a plan no longer fits");
+        tracing::debug!(eval = %eval.id, job = %eval.job_id, "a plan no longer fits");
         return Ok(false);
     };
     if trimmed > 0 {
-        tracing::debug!(nodes = trimmed, "a plan no longer fits some nodes");
+        tracing::debug!(eval = %eval.id, job = %eval.job_id, nodes = trimmed, "a plan no longer fits some nodes");
     }
     let span = match &command {
         Command::ApplyPlan { plan, .. } => {

@@ -23,7 +23,7 @@ use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument;
 
 use super::peer::malformed;
-use super::questions::Questions;
+use super::template_data::Subscriptions;
 use crate::app::nodes::secret_hash;
 use crate::app::{App, CommandError};
 use crate::metrics::timers;
@@ -66,10 +66,10 @@ impl NodeAgent for AgentService {
         tokio::spawn(async move {
             let ended = tokio::select! {
                 () = cancel.cancelled() => Ok(()),
-                ended = hold(app, messages, sender) => ended,
+                ended = run_session(app, messages, sender) => ended,
             };
             if let Err(status) = ended {
-                tracing::debug!(%status, "an agent's session ended");
+                tracing::debug!(%status, "agent session failed");
             }
         });
         Ok(Response::new(ReceiverStream::new(receiver).map(Ok).boxed()))
@@ -77,7 +77,7 @@ impl NodeAgent for AgentService {
 }
 
 /// Runs one session until it ends.
-async fn hold(
+async fn run_session(
     app: Arc<App>,
     mut messages: Streaming<AgentMessage>,
     to_agent: mpsc::Sender<ServerMessage>,
@@ -85,7 +85,7 @@ async fn hold(
     let first = tokio::time::timeout(HELLO_LIMIT, messages.message()).await;
     let hello = match first.map_err(|_| Status::deadline_exceeded("no hello"))?? {
         Some(AgentMessage { body: Some(FromAgent::Hello(hello)), .. }) => hello,
-        _ => return Err(Status::invalid_argument("a session begins with hello")),
+        _ => return Err(Status::invalid_argument("the first message of a session must be Hello")),
     };
     let epoch = app.raft.epoch();
     // After a backup is restored into a new cluster, agents keep their old cluster id.
@@ -107,22 +107,22 @@ async fn hold(
         signs: true,
     };
     send(&to_agent, ToAgent::Welcome(welcome)).await?;
-    let seat = Sessions::enter(&app, agent.node_id, to_agent.clone());
+    let session_guard = Sessions::enter(&app, agent.node_id, to_agent.clone());
     if app.raft.epoch() != epoch {
         return Err(Status::unavailable("a snapshot was restored meanwhile"));
     }
-    tracing::info!(node = %agent.node_id, "an agent's session begins");
-    let pushing = push_desired(&app, &agent, &seat, &to_agent);
-    let questions = Questions::default();
-    let answering = questions.answer(&app, &to_agent);
-    let reading = read(&app, &agent, &mut messages, &to_agent, &questions);
+    tracing::info!(node = %agent.node_id, "agent session opened");
+    let pushing = push_desired(&app, &agent, &session_guard, &to_agent);
+    let subscriptions = Subscriptions::default();
+    let answering = subscriptions.answer(&app, &to_agent);
+    let reading = read(&app, &agent, &mut messages, &to_agent, &subscriptions);
     let ended = tokio::select! {
         ended = pushing => ended,
         ended = answering => ended,
         ended = reading => ended,
-        () = seat.ended.cancelled() => Err(Status::unavailable("the agent has to begin another session")),
+        () = session_guard.ended.cancelled() => Err(Status::unavailable("the agent must reconnect")),
     };
-    tracing::info!(node = %agent.node_id, "an agent's session ends");
+    tracing::info!(node = %agent.node_id, "agent session closed");
     ended
 }
 
@@ -136,7 +136,7 @@ async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
     let refuse = |reason: String, fatal: bool| Refused { reason, fatal };
     let node_id: NodeId = hello.node_id.parse().map_err(|error| refuse(format!("node id: {error}"), true))?;
     if hello.secret.len() < 16 {
-        return Err(refuse("a node's secret has at least 16 characters".to_owned(), true));
+        return Err(refuse("the node secret must have at least 16 characters".to_owned(), true));
     }
     let secret_hash = secret_hash(&hello.secret);
     // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
@@ -181,13 +181,13 @@ fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Re
 async fn push_desired(
     app: &Arc<App>,
     agent: &Agent,
-    seat: &SessionGuard,
+    session_guard: &SessionGuard,
     to_agent: &mpsc::Sender<ServerMessage>,
 ) -> Result<(), Status> {
     app.raft.read_barrier().await.map_err(|error| Status::unavailable(error.to_string()))?;
     let mut last: Option<Vec<AllocRef>> = None;
     loop {
-        let woken = seat.wake.notified();
+        let woken = session_guard.wake.notified();
         let state = app.state();
         let (allocs, traceparent) = desired(&state, agent.node_id);
         if last.as_ref() != Some(&allocs) {
@@ -221,12 +221,14 @@ async fn read(
     agent: &Agent,
     messages: &mut Streaming<AgentMessage>,
     to_agent: &mpsc::Sender<ServerMessage>,
-    questions: &Questions,
+    subscriptions: &Subscriptions,
 ) -> Result<(), Status> {
     let silence = Duration::from_millis(app.options.heartbeats.ttl_ms) * SILENCE_TTLS;
     loop {
         let next = tokio::time::timeout(silence, messages.message()).await;
-        let Some(message) = next.map_err(|_| Status::deadline_exceeded("the agent fell silent"))?? else {
+        let Some(message) =
+            next.map_err(|_| Status::deadline_exceeded("timed out waiting for a message from the agent"))??
+        else {
             return Ok(());
         };
         app.sessions.heard(agent.node_id);
@@ -240,7 +242,7 @@ async fn read(
             }
             Some(FromAgent::InputAck(ack)) => app.sessions.acknowledged(agent.node_id, &ack),
             Some(FromAgent::Node(update)) => re_register(app, agent, &update.node).await?,
-            Some(FromAgent::Ask(ask)) => questions.take(ask)?,
+            Some(FromAgent::Ask(ask)) => subscriptions.take(ask)?,
             Some(FromAgent::Sign(asked)) => {
                 let signed = app.sign_identities(agent.node_id, &asked).await;
                 send(to_agent, ToAgent::Signed(signed)).await?;
@@ -313,17 +315,17 @@ async fn send_bodies(
 pub(super) async fn send(to_agent: &mpsc::Sender<ServerMessage>, body: ToAgent) -> Result<(), Status> {
     let traceparent = runtime::trace::current_traceparent();
     let message = ServerMessage { traceparent, body: Some(body) };
-    to_agent.send(message).await.map_err(|_| Status::cancelled("the agent went away"))
+    to_agent.send(message).await.map_err(|_| Status::cancelled("the agent disconnected"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::app::nodes::{reply, settled};
+    use crate::app::nodes::{from_reply, reply};
 
     #[test]
     fn only_a_wrong_secret_is_a_fatal_refusal() {
-        let fatal_at_a_follower = |error| not_registered(&settled(reply(Err(error))).unwrap_err()).fatal;
+        let fatal_at_a_follower = |error| not_registered(&from_reply(reply(Err(error))).unwrap_err()).fatal;
         assert!(!fatal_at_a_follower(CommandError::Unknown("not committed in time".into())));
         assert!(!fatal_at_a_follower(CommandError::Busy));
         assert!(fatal_at_a_follower(CommandError::Refused(Refusal::WrongNodeSecret.to_string())));

@@ -63,9 +63,9 @@ impl PeerService {
     }
 
     /// Serves forwarded requests on a peer connection until either server stops.
-    pub(super) async fn converse(self, peer: TcpStream) {
+    pub(super) async fn serve_connection(self, peer: TcpStream) {
         let stop = self.stop.clone();
-        let conversation = peer_connection::serve(peer, move |question| {
+        let stream = peer_connection::serve(peer, move |question| {
             let service = self.clone();
             async move {
                 // Spawned, so that the request completes even if the sender disconnects.
@@ -74,7 +74,7 @@ impl PeerService {
             }
         });
         // Neither way of ending needs reporting.
-        let _ = stop.run_until_cancelled_owned(conversation).await;
+        let _ = stop.run_until_cancelled_owned(stream).await;
     }
 
     /// Answers one request from a peer connection with a single message.
@@ -151,11 +151,11 @@ impl Server for PeerService {
         let mut messages = request.into_inner();
         let first = messages.message().await?.and_then(|first| first.request);
         let first = incoming(first.ok_or_else(|| Status::invalid_argument("no request"))?)?;
-        let conversation = match forwarded::open_exec_stream(&self.app, &first).await {
-            Ok(conversation) => conversation,
+        let stream = match forwarded::open_exec_stream(&self.app, &first).await {
+            Ok(stream) => stream,
             Err(error) => return Ok(Response::new(refusal(error))),
         };
-        let ExecStream { status, input, output } = conversation;
+        let ExecStream { status, input, output } = stream;
         tokio::spawn(async move {
             loop {
                 let next = tokio::select! {

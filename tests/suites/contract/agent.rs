@@ -11,7 +11,7 @@ use super::tap::{Exchange, Tap};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_drover-under-test");
 /// How long a stream is read.
-const MOMENT: Duration = Duration::from_secs(2);
+const STREAM_READ_TIME: Duration = Duration::from_secs(2);
 
 pub(crate) struct Agent {
     agent: agent::Agent,
@@ -21,15 +21,15 @@ pub(crate) struct Agent {
 impl Agent {
     /// A server without a client.
     pub(crate) fn server() -> Self {
-        Agent::overheard(agent::Agent::server(Path::new(PROGRAM)))
+        Agent::with_tap(agent::Agent::server(Path::new(PROGRAM)))
     }
 
     /// Server and client in one, with a node that is ready.
     pub(crate) fn dev() -> Self {
-        Agent::overheard(agent::Agent::dev(Path::new(PROGRAM)))
+        Agent::with_tap(agent::Agent::dev(Path::new(PROGRAM)))
     }
 
-    fn overheard(agent: agent::Agent) -> Self {
+    fn with_tap(agent: agent::Agent) -> Self {
         Agent { tap: Tap::before(agent.port()), agent }
     }
 
@@ -46,16 +46,17 @@ impl Agent {
     /// Reads a stream briefly and returns everything received, including the headers.
     pub(crate) fn listen(&self, path: &str) -> String {
         let mut stream = TcpStream::connect(("127.0.0.1", self.tap.port())).unwrap();
-        stream.set_read_timeout(Some(MOMENT)).unwrap();
+        stream.set_read_timeout(Some(STREAM_READ_TIME)).unwrap();
         stream.write_all(format!("GET {path} HTTP/1.1\r\nHost: agent\r\n\r\n").as_bytes()).unwrap();
-        let (mut heard, mut buffer, end) = (Vec::new(), vec![0; 64 << 10], Instant::now() + MOMENT);
+        let (mut recorded, mut buffer, end) =
+            (Vec::new(), vec![0; 64 << 10], Instant::now() + STREAM_READ_TIME);
         while Instant::now() < end {
             match stream.read(&mut buffer) {
-                Ok(length) if length > 0 => heard.extend_from_slice(&buffer[..length]),
+                Ok(length) if length > 0 => recorded.extend_from_slice(&buffer[..length]),
                 _ => break,
             }
         }
-        String::from_utf8_lossy(&heard).into_owned()
+        String::from_utf8_lossy(&recorded).into_owned()
     }
 
     /// The address of the tap, for the checker.

@@ -8,8 +8,7 @@ use serde_json::{Map, Value, json};
 use super::tap::Exchange;
 
 /// Responses that are empty although the document describes a body.
-const EMPTY: &[(&str, &str)] =
-    &[("get /v1/plugins", "of an unknown type: the original answers nothing at all")];
+const EMPTY: &[(&str, &str)] = &[("get /v1/plugins", "Nomad sends an empty body for an unknown type")];
 
 /// Parameters that recorded requests send but the route ignores.
 const IGNORED: &[(&str, &str)] = &[
@@ -48,37 +47,38 @@ impl Described {
     }
 
     /// Returns how an exchange violates the document. Unknown methods and paths are skipped.
-    pub(crate) fn fault(&mut self, heard: &Exchange) -> Option<String> {
-        let (method, template) = self.find(heard)?;
+    pub(crate) fn fault(&mut self, recorded: &Exchange) -> Option<String> {
+        let (method, template) = self.find(recorded)?;
         let name = format!("{method} {template}");
         let say = |fault: &str| {
-            let shown: String = String::from_utf8_lossy(&heard.body).chars().take(300).collect();
-            let Exchange { method, target, status, content_type, .. } = heard;
+            let shown: String = String::from_utf8_lossy(&recorded.body).chars().take(300).collect();
+            let Exchange { method, target, status, content_type, .. } = recorded;
             Some(format!("{method} {target} ({name}): {status} {content_type:?}: {fault}\n    {shown}"))
         };
-        if heard.status < 300 {
+        if recorded.status < 300 {
             self.answered.insert(name.clone());
-            if let Some(fault) = self.question_fault(heard, &method, &template) {
+            if let Some(fault) = self.request_fault(recorded, &method, &template) {
                 return say(&fault);
             }
         }
-        let Some(response) = self.response(&method, &template, heard.status) else {
+        let Some(response) = self.response(&method, &template, recorded.status) else {
             return say("the document does not have this status");
         };
         let Some(contents) = response["content"].as_object() else {
-            return if heard.body.is_empty() { None } else { say("the document has no body here") };
+            return if recorded.body.is_empty() { None } else { say("the document has no body here") };
         };
-        if heard.body.is_empty() && EMPTY.iter().any(|(known, _)| *known == name) {
+        if recorded.body.is_empty() && EMPTY.iter().any(|(known, _)| *known == name) {
             return None;
         }
-        let kind = [heard.content_type.as_str(), "*/*"].into_iter().find(|kind| contents.contains_key(*kind));
+        let kind =
+            [recorded.content_type.as_str(), "*/*"].into_iter().find(|kind| contents.contains_key(*kind));
         let Some(kind) = kind else { return say("the document does not have this content type") };
         let content = contents[kind].clone();
-        let values = match values(&content, kind, &heard.body) {
+        let values = match values(&content, kind, &recorded.body) {
             Ok(values) => values,
             Err(fault) => return say(&fault),
         };
-        let key = format!("{name} {} {kind}", heard.status);
+        let key = format!("{name} {} {kind}", recorded.status);
         let validator =
             self.validators.entry(key).or_insert_with(|| validator(&self.document, &content["schema"]));
         let faults = values.iter().flat_map(|value| validator.iter_errors(value)).take(3);
@@ -97,9 +97,9 @@ impl Described {
     }
 
     /// Returns how a successful request violates the document.
-    fn question_fault(&mut self, heard: &Exchange, method: &str, template: &str) -> Option<String> {
+    fn request_fault(&mut self, recorded: &Exchange, method: &str, template: &str) -> Option<String> {
         let operation = &self.document["paths"][template][method];
-        let query = heard.target.split_once('?').map_or("", |(_, query)| query);
+        let query = recorded.target.split_once('?').map_or("", |(_, query)| query);
         let documented = |name: &str| {
             let mut all = operation["parameters"].as_array().into_iter().flatten();
             all.any(|parameter| parameter["name"] == name)
@@ -112,10 +112,10 @@ impl Described {
             }
         }
         let content = &operation["requestBody"]["content"]["application/json"];
-        if content.is_null() || heard.asked.is_empty() {
+        if content.is_null() || recorded.asked.is_empty() {
             return None;
         }
-        let body: Value = serde_json::Deserializer::from_slice(&heard.asked).into_iter().next()?.ok()?;
+        let body: Value = serde_json::Deserializer::from_slice(&recorded.asked).into_iter().next()?.ok()?;
         let schema = content["schema"].clone();
         let validator = self
             .validators
@@ -126,13 +126,13 @@ impl Described {
     }
 
     /// Finds a request's operation: the matching path with the most literal segments.
-    fn find(&self, heard: &Exchange) -> Option<(String, String)> {
-        let path = api::query::percent_decode(heard.target.split('?').next()?, false);
+    fn find(&self, recorded: &Exchange) -> Option<(String, String)> {
+        let path = api::query::percent_decode(recorded.target.split('?').next()?, false);
         let fitting =
             self.document["paths"].as_object()?.iter().filter(|(template, _)| fits(template, &path));
         let fixed = |template: &str| template.split('/').filter(|part| !part.starts_with('{')).count();
         let (template, methods) = fitting.max_by_key(|(template, _)| fixed(template))?;
-        let method = heard.method.to_lowercase();
+        let method = recorded.method.to_lowercase();
         methods.get(&method).map(|_| (method, template.clone()))
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! `open.txt` lists the steps that do not match yet, with what they need and why. An unlisted mismatch fails the suite,
 //! and so does a listed step that matches, unless it is marked `timing`.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 mod agent;
 mod described;
@@ -51,14 +51,14 @@ fn replay(agent: &Agent, needs: &str, only: &str) -> Vec<(String, String)> {
         command.args(["--only", only]);
     }
     let output = command.env("CONTRACT_PATIENCE", "1").output().unwrap();
-    let told = String::from_utf8_lossy(&output.stdout).into_owned();
-    let summary = told.lines().last().unwrap_or_default();
+    let report = String::from_utf8_lossy(&output.stdout).into_owned();
+    let summary = report.lines().last().unwrap_or_default();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(summary.contains("steps match, "), "the replay broke off: {told}{errors}");
+    assert!(summary.contains("steps match, "), "the replay broke off: {report}{errors}");
     println!("{needs} {only}: {summary}");
     let mut scenario = String::new();
     let mut different = Vec::new();
-    for line in told.lines() {
+    for line in report.lines() {
         match line.strip_prefix("    ") {
             Some(difference) => different.push((scenario.clone(), difference.to_owned())),
             None => scenario = line.split(": ").next().unwrap_or_default().to_owned(),
@@ -90,18 +90,18 @@ fn check(needs: &'static str, start: fn() -> Agent) {
     assert!(unknown.is_empty(), "differs from the recording:\n{}\n{}", unknown.join("\n"), agent.log());
     let matching = open.iter().enumerate().filter(|(at, open)| !open.sometimes && !hit.contains(at));
     let matching: Vec<_> = matching.map(|(_, open)| format!("{}: {}", open.scenario, open.step)).collect();
-    assert!(matching.is_empty(), "matches by now, and is to be taken off open.txt:\n{}", matching.join("\n"));
+    assert!(matching.is_empty(), "now matches; remove from open.txt:\n{}", matching.join("\n"));
     as_described(agent);
 }
 
 /// Asserts that every recorded exchange matches the agent's OpenAPI document.
 fn as_described(agent: &Agent) {
     let mut described = Described::new(&agent.get("/v1/openapi.json").unwrap());
-    let heard = agent.exchanges();
-    assert!(heard.len() > 50, "only {} answers were heard", heard.len());
-    let faults: Vec<String> = heard.iter().filter_map(|heard| described.fault(heard)).collect();
+    let recorded = agent.exchanges();
+    assert!(recorded.len() > 50, "only {} responses were recorded", recorded.len());
+    let faults: Vec<String> = recorded.iter().filter_map(|recorded| described.fault(recorded)).collect();
     let (answered, all) = (&described.answered, described.operations());
-    println!("{} answers, {} of {} operations", heard.len(), answered.len(), all.len());
+    println!("{} answers, {} of {} operations", recorded.len(), answered.len(), all.len());
     println!("not answered: {:?}", all.difference(answered).collect::<Vec<_>>());
     let (count, shown) = (faults.len(), faults.iter().take(40).cloned().collect::<Vec<_>>().join("\n"));
     assert!(faults.is_empty(), "{count} answers are not as the document describes them:\n{shown}");

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
 /// Maximum bytes recorded in each direction of a connection.
-const KEPT: usize = 8 << 20;
+const RECORDED_BYTES_MAX: usize = 8 << 20;
 
 /// One request and its answer.
 pub(crate) struct Exchange {
@@ -22,7 +22,7 @@ pub(crate) struct Exchange {
 
 pub(crate) struct Tap {
     port: u16,
-    heard: Arc<Mutex<Vec<Exchange>>>,
+    recorded: Arc<Mutex<Vec<Exchange>>>,
 }
 
 impl Tap {
@@ -31,19 +31,19 @@ impl Tap {
     pub(crate) fn before(agent: u16) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = listener.local_addr().unwrap().port();
-        let heard: Arc<Mutex<Vec<Exchange>>> = Arc::default();
-        let hears = heard.clone();
+        let recorded: Arc<Mutex<Vec<Exchange>>> = Arc::default();
+        let recorder = recorded.clone();
         thread::spawn(move || {
             for client in listener.incoming().flatten() {
-                let hears = hears.clone();
+                let recorder = recorder.clone();
                 thread::spawn(move || {
                     // An exchange is not recorded if the client disconnects early.
                     let Some(exchange) = pass_on(client, agent) else { return };
-                    hears.lock().unwrap_or_else(PoisonError::into_inner).push(exchange);
+                    recorder.lock().unwrap_or_else(PoisonError::into_inner).push(exchange);
                 });
             }
         });
-        Tap { port, heard }
+        Tap { port, recorded }
     }
 
     pub(crate) fn port(&self) -> u16 {
@@ -52,7 +52,7 @@ impl Tap {
 
     /// Returns and clears the recorded exchanges.
     pub(crate) fn take(&self) -> Vec<Exchange> {
-        std::mem::take(&mut *self.heard.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.recorded.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
@@ -73,7 +73,7 @@ fn pump(mut from: TcpStream, mut to: TcpStream) -> Vec<u8> {
         if piece.is_empty() || to.write_all(piece).is_err() {
             break;
         }
-        if kept.len() < KEPT {
+        if kept.len() < RECORDED_BYTES_MAX {
             kept.extend_from_slice(piece);
         }
     }

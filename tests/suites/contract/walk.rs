@@ -9,10 +9,10 @@ use tests::job::raw_exec;
 use super::agent::Agent;
 
 /// How long the job may take to start.
-const PATIENCE: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The requests in order, as `METHOD path` and body. `{…}` is replaced by an id. All must succeed.
-fn questions() -> Vec<(&'static str, Value)> {
+fn requests() -> Vec<(&'static str, Value)> {
     let none = || Value::Null;
     vec![
         ("GET /v1/job/walk/explain", none()),
@@ -66,7 +66,7 @@ fn questions() -> Vec<(&'static str, Value)> {
         ("GET /v1/agent/schedulers", none()),
         ("GET /v1/agent/schedulers/config", none()),
         ("PUT /v1/agent/join?address=127.0.0.1:1", none()),
-        ("PUT /v1/agent/force-leave?node=nobody", none()),
+        ("PUT /v1/agent/force-leave?node=unknown", none()),
         ("GET /v1/metrics", none()),
         ("GET /v1/openapi.json", none()),
         ("GET /ui/", none()),
@@ -113,7 +113,7 @@ pub(crate) fn ask_everything(agent: &Agent) -> Vec<String> {
     job["Job"]["TaskGroups"][0]["Services"] = json!([{ "Name": "walk", "Provider": "nomad", "Tags": ["t"] }]);
     let (status, body) = agent.ask("PUT", "/v1/jobs", &job.to_string()).unwrap();
     assert_eq!(status, 200, "{body}");
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + START_TIMEOUT;
     let alloc = loop {
         let (_, body) = agent.ask("GET", "/v1/job/walk/allocations", "").unwrap();
         let all: Value = serde_json::from_str(&body).unwrap();
@@ -131,12 +131,12 @@ pub(crate) fn ask_everything(agent: &Agent) -> Vec<String> {
     let filled = |text: &str| ids.iter().fold(text.to_owned(), |text, (name, id)| text.replace(name, id));
     let mut refused = Vec::new();
     for path in STREAMS {
-        let heard = agent.listen(path);
-        if !heard.contains("HTTP/1.1 200") || !heard.contains("{") {
-            refused.push(format!("GET {path}: {heard}"));
+        let recorded = agent.listen(path);
+        if !recorded.contains("HTTP/1.1 200") || !recorded.contains("{") {
+            refused.push(format!("GET {path}: {recorded}"));
         }
     }
-    for (question, body) in questions() {
+    for (question, body) in requests() {
         let (method, path) = question.split_once(' ').unwrap();
         let body = if body.is_null() { String::new() } else { filled(&body.to_string()) };
         match agent.ask(method, &filled(path), &body) {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::noun::Noun;
+use super::block::Block;
 use super::{ADDED, DELETED, EDITED, FieldDiff, NONE, ObjectDiff, object};
 
 type Pair<'a> = (Option<&'a Value>, Option<&'a Value>);
@@ -79,17 +79,17 @@ pub(super) fn texts(
     Some(ObjectDiff { name, kind, fields: Some(fields), objects: None })
 }
 
-fn all(name: &str, noun: &Noun, pairs: Vec<Pair<'_>>) -> Vec<ObjectDiff> {
-    pairs.into_iter().filter_map(|(old, new)| object(name, noun, old, new, true)).collect()
+fn all(name: &str, block: &Block, pairs: Vec<Pair<'_>>) -> Vec<ObjectDiff> {
+    pairs.into_iter().filter_map(|(old, new)| object(name, block, old, new, true)).collect()
 }
 
 /// Matches elements by equality, so an edit appears as one deletion and one addition.
-pub(super) fn set(name: &str, noun: &Noun, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
+pub(super) fn set(name: &str, block: &Block, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
     let (old, new) = (items(old), items(new));
     let added = new.iter().filter(|item| !old.contains(item)).map(|item| (None, Some(item)));
     let deleted = old.iter().filter(|item| !new.contains(item)).map(|item| (Some(item), None));
     let sorted = |pairs: Vec<Pair<'_>>| {
-        let mut found = all(name, noun, pairs);
+        let mut found = all(name, block, pairs);
         found.sort_by_cached_key(|object| format!("{:?}", object.fields));
         found
     };
@@ -101,7 +101,7 @@ pub(super) fn set(name: &str, noun: &Noun, old: Option<&Value>, new: Option<&Val
 /// Matches elements by a key field.
 pub(super) fn keyed(
     name: &str,
-    noun: &Noun,
+    block: &Block,
     key: &str,
     old: Option<&Value>,
     new: Option<&Value>,
@@ -114,8 +114,8 @@ pub(super) fn keyed(
     let found = |list: &'_ [Value], wanted: &str| list.iter().rposition(|value| key_of(value) == wanted);
     let pairs =
         keys.iter().map(|key| (found(old, key).map(|at| &old[at]), found(new, key).map(|at| &new[at])));
-    let mut found = all(name, noun, pairs.collect());
-    if noun.added_first {
+    let mut found = all(name, block, pairs.collect());
+    if block.added_first {
         found.sort_by(|a, b| a.kind.cmp(&b.kind));
     }
     found
@@ -124,7 +124,7 @@ pub(super) fn keyed(
 /// Matches elements whose name may change: first by name, then the rest by position.
 pub(super) fn paired(
     name: &str,
-    noun: &Noun,
+    block: &Block,
     key: &str,
     old: Option<&Value>,
     new: Option<&Value>,
@@ -144,15 +144,15 @@ pub(super) fn paired(
         pairs.push((left.next(), Some(item)));
     }
     pairs.extend(left.map(|item| (Some(item), None)));
-    all(name, noun, pairs)
+    all(name, block, pairs)
 }
 
 /// Diffs a map of objects.
-pub(super) fn named(name: &str, noun: &Noun, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
+pub(super) fn named(name: &str, block: &Block, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
     let map = |value: Option<&'_ Value>| value.and_then(Value::as_object).cloned().unwrap_or_default();
     let (old, new) = (map(old), map(new));
     let mut keys: Vec<&String> = old.keys().chain(new.keys()).collect();
     keys.sort();
     keys.dedup();
-    keys.into_iter().filter_map(|key| object(name, noun, old.get(key), new.get(key), true)).collect()
+    keys.into_iter().filter_map(|key| object(name, block, old.get(key), new.get(key), true)).collect()
 }

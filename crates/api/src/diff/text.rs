@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::noun::Noun;
+use super::block::Block;
 
 /// An object's formatted fields, by name.
 #[derive(Debug, Default)]
@@ -12,22 +12,22 @@ pub(super) struct Texts(pub(super) BTreeMap<String, String>);
 
 impl Texts {
     /// Formats the fields of a block. A missing block has none.
-    pub(super) fn of(noun: &Noun, value: Option<&Value>) -> Self {
+    pub(super) fn of(block: &Block, value: Option<&Value>) -> Self {
         let mut texts = Texts::default();
         let Some(value) = value else { return texts };
-        for (member, name) in noun.fields {
+        for (member, name) in block.fields {
             texts.0.insert((*name).to_owned(), plain(value.get(member)));
         }
-        for (member, name) in noun.pointers {
+        for (member, name) in block.pointers {
             let text = value.get(member).filter(|value| !value.is_null());
             texts
                 .0
                 .insert((*name).to_owned(), text.map_or_else(|| "nil".to_owned(), |text| plain(Some(text))));
         }
-        for member in noun.optional.iter().filter(|member| !value[**member].is_null()) {
+        for member in block.optional.iter().filter(|member| !value[**member].is_null()) {
             texts.0.insert((*member).to_owned(), plain(value.get(member)));
         }
-        for member in noun.maps {
+        for member in block.maps {
             let map = value.get(member).and_then(Value::as_object);
             for (key, value) in map.into_iter().flatten() {
                 texts.0.insert(format!("{member}[{key}]"), plain(Some(value)));

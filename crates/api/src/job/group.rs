@@ -67,14 +67,14 @@ shape! {
 }
 
 /// Job-level blocks that act as defaults for each group.
-pub(super) struct OfJob {
+pub(super) struct JobDefaults {
     pub(super) update: Option<Update>,
     pub(super) reschedule: Option<Reschedule>,
     pub(super) migrate: Option<Migrate>,
 }
 
 impl TaskGroup {
-    pub(super) fn into_model(self, kind: &JobType, of_job: &OfJob) -> model::TaskGroup {
+    pub(super) fn into_model(self, kind: &JobType, of_job: &JobDefaults) -> model::TaskGroup {
         let job_update = of_job.update.as_ref();
         let reschedule = Reschedule::merged(self.reschedule_policy, of_job.reschedule.as_ref());
         let migrate = Migrate::merged(self.migrate, of_job.migrate.as_ref());
@@ -87,7 +87,7 @@ impl TaskGroup {
         let tasks = self.tasks.unwrap_or_default().into_iter();
         model::TaskGroup {
             name: self.name.unwrap_or_default(),
-            count: self.count.unwrap_or_else(|| least_of(self.scaling.as_ref())),
+            count: self.count.unwrap_or_else(|| default_count(self.scaling.as_ref())),
             // Keep a block that this job type does not support, so that validation can report it.
             update: (rolls || self.update.is_some() || job_update.is_some_and(|update| !update.is_empty()))
                 .then(|| -> UpdateStrategy {
@@ -127,7 +127,7 @@ impl TaskGroup {
 }
 
 /// The default count: the scaling policy's minimum, or 1.
-fn least_of(scaling: Option<&ScalingPolicy>) -> i64 {
+fn default_count(scaling: Option<&ScalingPolicy>) -> i64 {
     scaling.and_then(|policy| policy.min).unwrap_or(1)
 }
 

@@ -4,25 +4,25 @@ use serde_json::Value;
 
 /// Every free-form value, with the reason that it has no type.
 pub const FREE: &[(&str, &str)] = &[
-    ("api.agent.AgentSelf.config", "the configuration of an agent, as its file and flags made it"),
+    ("api.agent.AgentSelf.config", "the agent's merged configuration"),
     ("get /v1/openapi.json", "this document, which OpenAPI itself describes"),
-    ("api.job.task.Task.Config", "what a task tells its driver"),
-    ("api.job_actions.ScaleRequest.Meta", "what an autoscaler wants to remember"),
-    ("api.job_actions.ScalingPolicyAnswer.Policy", "what a policy tells an autoscaler"),
-    ("model.job.connect.Proxy.Config", "what a service tells its proxy"),
-    ("model.job.connect.SidecarTask.Config", "what a task tells its driver"),
-    ("model.job.connect.Upstream.Config", "what a service tells its proxy"),
-    ("model.job.gateway.GatewayProxy.Config", "what a gateway tells its proxy"),
-    ("model.job.identity.Secret.Config", "what a task tells its provider of secrets"),
-    ("model.job.scaling.ScalingPolicy.Policy", "what a policy tells an autoscaler"),
-    ("model.job.scaling.ScalingEvent.Meta", "what an autoscaler wants to remember"),
+    ("api.job.task.Task.Config", "driver-specific configuration"),
+    ("api.job_actions.ScaleRequest.Meta", "autoscaler-specific metadata"),
+    ("api.job_actions.ScalingPolicyAnswer.Policy", "autoscaler-specific policy"),
+    ("model.job.connect.Proxy.Config", "proxy-specific configuration"),
+    ("model.job.connect.SidecarTask.Config", "driver-specific configuration"),
+    ("model.job.connect.Upstream.Config", "proxy-specific configuration"),
+    ("model.job.gateway.GatewayProxy.Config", "proxy-specific configuration"),
+    ("model.job.identity.Secret.Config", "provider-specific configuration"),
+    ("model.job.scaling.ScalingPolicy.Policy", "autoscaler-specific policy"),
+    ("model.job.scaling.ScalingEvent.Meta", "autoscaler-specific metadata"),
 ];
 
 /// The locations of a document's free-form values, named as in [`FREE`].
 pub fn free_form(document: &Value) -> Vec<String> {
     let mut found = Vec::new();
     for (name, schema) in document["components"]["schemas"].as_object().into_iter().flatten() {
-        look(schema, name.strip_prefix("request.").unwrap_or(name), &mut found);
+        visit(schema, name.strip_prefix("request.").unwrap_or(name), &mut found);
     }
     for (path, methods) in document["paths"].as_object().into_iter().flatten() {
         for (method, operation) in methods.as_object().into_iter().flatten() {
@@ -38,7 +38,7 @@ fn in_operation(operation: &Value, at: &str, found: &mut Vec<String>) {
     let answers = operation["responses"].as_object().into_iter().flatten().map(|(_, answer)| answer);
     for body in answers.chain([&operation["requestBody"]]) {
         for (_, content) in body["content"].as_object().into_iter().flatten() {
-            look(&content["schema"], at, found);
+            visit(&content["schema"], at, found);
         }
     }
     if operation["responses"].as_object().is_none_or(serde_json::Map::is_empty) {
@@ -47,16 +47,16 @@ fn in_operation(operation: &Value, at: &str, found: &mut Vec<String>) {
 }
 
 /// Visits a schema and all schemas nested in it.
-fn look(schema: &Value, at: &str, found: &mut Vec<String>) {
+fn visit(schema: &Value, at: &str, found: &mut Vec<String>) {
     for (name, inside) in schema["properties"].as_object().into_iter().flatten() {
-        look(inside, &format!("{at}.{name}"), found);
+        visit(inside, &format!("{at}.{name}"), found);
     }
     for several in ["anyOf", "oneOf"] {
-        schema[several].as_array().into_iter().flatten().for_each(|one| look(one, at, found));
+        schema[several].as_array().into_iter().flatten().for_each(|one| visit(one, at, found));
     }
     for inside in ["items", "additionalProperties"] {
         if let Some(inside) = schema.get(inside) {
-            look(inside, at, found);
+            visit(inside, at, found);
         }
     }
     let named = |what: &str| match &schema["type"] {

@@ -1,10 +1,10 @@
 //! The parameters, body and responses of a route, as written in the server's route table.
 
-use model::openapi_schema::Book;
+use model::openapi_schema::SchemaRegistry;
 use serde_json::Value;
 
 /// A type's `Described::schema` function.
-pub type Schema = fn(&mut Book) -> Value;
+pub type Schema = fn(&mut SchemaRegistry) -> Value;
 
 /// The format of a body.
 #[derive(Clone, Copy)]
@@ -31,14 +31,14 @@ pub struct Operation {
     pub(super) status: Option<u16>,
     pub(super) answer: &'static [Content],
     /// Additional error statuses with a plain-text body.
-    pub(super) also: &'static [u16],
+    pub(super) may_fail_with: &'static [u16],
     /// Error statuses with another kind of body.
     pub(super) other: &'static [(u16, Content)],
 }
 
 /// An operation with the given query parameters, no request body and an empty 200 response.
 pub const fn query(query: &'static str) -> Operation {
-    Operation { query, body: None, status: Some(200), answer: &[], also: &[], other: &[] }
+    Operation { query, body: None, status: Some(200), answer: &[], may_fail_with: &[], other: &[] }
 }
 
 /// Like [`query`], with only the parameters that every request accepts.
@@ -47,10 +47,12 @@ pub const fn no_query() -> Operation {
 }
 
 impl Operation {
+    /// Sets a required JSON request body.
     pub const fn takes(self, body: Schema) -> Self {
         Operation { body: Some((Content::Json(body), true)), ..self }
     }
 
+    /// Sets an optional JSON request body.
     pub const fn may_take(self, body: Schema) -> Self {
         Operation { body: Some((Content::Json(body), false)), ..self }
     }
@@ -59,6 +61,7 @@ impl Operation {
         Operation { body: Some((Content::Bytes, false)), ..self }
     }
 
+    /// Sets the possible formats of a successful response.
     pub const fn answers(self, answer: &'static [Content]) -> Self {
         Operation { answer, ..self }
     }
@@ -68,15 +71,15 @@ impl Operation {
     }
 
     /// Marks a route that always fails.
-    pub const fn refused(self) -> Self {
+    pub const fn always_fails(self) -> Self {
         Operation { status: None, ..self }
     }
 
-    pub const fn also(self, also: &'static [u16]) -> Self {
-        Operation { also, ..self }
+    pub const fn may_fail_with(self, may_fail_with: &'static [u16]) -> Self {
+        Operation { may_fail_with, ..self }
     }
 
-    pub const fn or_else(self, other: &'static [(u16, Content)]) -> Self {
+    pub const fn other_responses(self, other: &'static [(u16, Content)]) -> Self {
         Operation { other, ..self }
     }
 }

@@ -24,19 +24,19 @@ pub(crate) struct Source {
 }
 
 #[derive(Debug)]
-pub(crate) struct Unmade(String);
+pub(crate) struct GenerateError(String);
 
-impl fmt::Display for Unmade {
+impl fmt::Display for GenerateError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl std::error::Error for Unmade {}
+impl std::error::Error for GenerateError {}
 
-impl de::Error for Unmade {
+impl de::Error for GenerateError {
     fn custom<T: fmt::Display>(text: T) -> Self {
-        Unmade(text.to_string())
+        GenerateError(text.to_string())
     }
 }
 
@@ -47,7 +47,7 @@ pub(crate) fn value<T: DeserializeOwned>(seed: u64, size: usize) -> T {
         T::deserialize(&mut source)
     };
     // Types with byte fields reject unusual strings, so fall back to base64.
-    make(seed.is_multiple_of(2)).or_else(|_| make(true)).expect("something can be made of every type")
+    make(seed.is_multiple_of(2)).or_else(|_| make(true)).expect("every type can be generated")
 }
 
 impl Source {
@@ -93,7 +93,7 @@ impl Source {
 
 macro_rules! numbers {
     ($($method:ident $visit:ident $ty:ty),+ $(,)?) => {
-        $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+        $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
             let negative = <$ty>::MIN != 0 && self.below(4) == 1;
             let number = self.number(<$ty>::MAX as u64) as $ty;
             visitor.$visit(if negative { (0 as $ty).wrapping_sub(number) } else { number })
@@ -102,10 +102,10 @@ macro_rules! numbers {
 }
 
 impl<'de> de::Deserializer<'de> for &mut Source {
-    type Error = Unmade;
+    type Error = GenerateError;
 
     /// A type that accepts several kinds of value is recognised by its `expecting` text.
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         match Expected(&visitor).to_string().as_str() {
             "bool" => self.deserialize_bool(visitor),
             "time.Duration" => self.deserialize_i64(visitor),
@@ -128,48 +128,48 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         deserialize_u32 visit_u32 u32, deserialize_u64 visit_u64 u64,
     }
 
-    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         visitor.visit_f32(self.below(1000) as f32 / 8.0)
     }
 
-    fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         // Eighths are exact in both binary and decimal.
         visitor.visit_f64(self.below(1 << 30) as f64 / 8.0 - 1000.0)
     }
 
-    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         visitor.visit_bool(self.below(2) == 1)
     }
 
-    fn deserialize_char<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_char<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         visitor.visit_char('c')
     }
 
     /// Only ids are deserialized this way.
-    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         let (high, low) = (self.draw(), self.draw());
         let digits = format!("{high:016x}{low:016x}");
         visitor.visit_string(digits)
     }
 
-    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         visitor.visit_string(self.text())
     }
 
-    fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         self.deserialize_byte_buf(visitor)
     }
 
-    fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         visitor.visit_byte_buf((0..self.below(9)).map(|_| self.draw() as u8).collect())
     }
 
-    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         // Optional values are usually present.
         if self.depth > DEPTH || self.below(4) == 0 { visitor.visit_none() } else { visitor.visit_some(self) }
     }
 
-    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         visitor.visit_unit()
     }
 
@@ -177,7 +177,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         self,
         _: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Unmade> {
+    ) -> Result<V::Value, GenerateError> {
         visitor.visit_unit()
     }
 
@@ -185,16 +185,20 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         self,
         _: &'static str,
         visitor: V,
-    ) -> Result<V::Value, Unmade> {
+    ) -> Result<V::Value, GenerateError> {
         visitor.visit_newtype_struct(self)
     }
 
-    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         let left = self.count();
         visitor.visit_seq(Parts::of(self, left, &[]))
     }
 
-    fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_tuple<V: Visitor<'de>>(
+        self,
+        length: usize,
+        visitor: V,
+    ) -> Result<V::Value, GenerateError> {
         visitor.visit_seq(Parts::of(self, length as u64, &[]))
     }
 
@@ -203,11 +207,11 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         _: &'static str,
         length: usize,
         visitor: V,
-    ) -> Result<V::Value, Unmade> {
+    ) -> Result<V::Value, GenerateError> {
         self.deserialize_tuple(length, visitor)
     }
 
-    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Unmade> {
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, GenerateError> {
         let left = self.count();
         visitor.visit_map(Parts::of(self, left, &[]))
     }
@@ -217,7 +221,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         _: &'static str,
         fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unmade> {
+    ) -> Result<V::Value, GenerateError> {
         visitor.visit_map(Parts::of(self, fields.len() as u64, fields))
     }
 
@@ -226,7 +230,7 @@ impl<'de> de::Deserializer<'de> for &mut Source {
         _: &'static str,
         variants: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unmade> {
+    ) -> Result<V::Value, GenerateError> {
         let chosen = variants[self.below(variants.len() as u64) as usize];
         visitor.visit_enum(Chosen { source: self, chosen })
     }
@@ -255,7 +259,10 @@ impl<'a> Parts<'a> {
         Parts { source, left, fields }
     }
 
-    fn deeper<T>(&mut self, make: impl FnOnce(&mut Source) -> Result<T, Unmade>) -> Result<T, Unmade> {
+    fn deeper<T>(
+        &mut self,
+        make: impl FnOnce(&mut Source) -> Result<T, GenerateError>,
+    ) -> Result<T, GenerateError> {
         self.source.depth += 1;
         let made = make(self.source);
         self.source.depth -= 1;
@@ -264,9 +271,12 @@ impl<'a> Parts<'a> {
 }
 
 impl<'de> SeqAccess<'de> for Parts<'_> {
-    type Error = Unmade;
+    type Error = GenerateError;
 
-    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Unmade> {
+    fn next_element_seed<T: DeserializeSeed<'de>>(
+        &mut self,
+        seed: T,
+    ) -> Result<Option<T::Value>, GenerateError> {
         if self.left == 0 {
             return Ok(None);
         }
@@ -276,9 +286,9 @@ impl<'de> SeqAccess<'de> for Parts<'_> {
 }
 
 impl<'de> MapAccess<'de> for Parts<'_> {
-    type Error = Unmade;
+    type Error = GenerateError;
 
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Unmade> {
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, GenerateError> {
         if self.left == 0 {
             return Ok(None);
         }
@@ -292,7 +302,7 @@ impl<'de> MapAccess<'de> for Parts<'_> {
         }
     }
 
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Unmade> {
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, GenerateError> {
         self.deeper(|source| seed.deserialize(source))
     }
 }
@@ -304,27 +314,27 @@ struct Chosen<'a> {
 }
 
 impl<'de> EnumAccess<'de> for Chosen<'_> {
-    type Error = Unmade;
+    type Error = GenerateError;
     type Variant = Self;
 
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), Unmade> {
-        let variant = seed.deserialize(de::value::StrDeserializer::<Unmade>::new(self.chosen))?;
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), GenerateError> {
+        let variant = seed.deserialize(de::value::StrDeserializer::<GenerateError>::new(self.chosen))?;
         Ok((variant, self))
     }
 }
 
 impl<'de> VariantAccess<'de> for Chosen<'_> {
-    type Error = Unmade;
+    type Error = GenerateError;
 
-    fn unit_variant(self) -> Result<(), Unmade> {
+    fn unit_variant(self) -> Result<(), GenerateError> {
         Ok(())
     }
 
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Unmade> {
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, GenerateError> {
         seed.deserialize(self.source)
     }
 
-    fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, Unmade> {
+    fn tuple_variant<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value, GenerateError> {
         de::Deserializer::deserialize_tuple(self.source, length, visitor)
     }
 
@@ -332,7 +342,7 @@ impl<'de> VariantAccess<'de> for Chosen<'_> {
         self,
         fields: &'static [&'static str],
         visitor: V,
-    ) -> Result<V::Value, Unmade> {
+    ) -> Result<V::Value, GenerateError> {
         de::Deserializer::deserialize_struct(self.source, "", fields, visitor)
     }
 }

@@ -28,14 +28,14 @@ fn through_json<T: Serialize + DeserializeOwned + Debug>(seed: u64, size: usize)
         let bytes = api::json::to_vec(&value, pretty).expect("it can be written");
         let back: T = api::json::from_slice(&bytes)
             .unwrap_or_else(|error| panic!("{error}: {}", String::from_utf8_lossy(&bytes)));
-        assert_eq!(told(&back), told(&value));
+        assert_eq!(debug_text(&back), debug_text(&value));
         let again = api::json::to_vec(&back, pretty).expect("it can be written");
         assert_eq!(String::from_utf8_lossy(&again), String::from_utf8_lossy(&bytes));
     }
 }
 
 /// The debug text of a value, treating `Some(())` and `Some(Null)` as `None` because JSON encodes all as `null`.
-fn told(value: &impl Debug) -> String {
+fn debug_text(value: &impl Debug) -> String {
     format!("{value:?}").replace("Some(())", "None").replace("Some(Null)", "None")
 }
 
@@ -139,10 +139,10 @@ proptest! {
         if let Ok(job) = given.into_model() {
             let bytes = api::json::to_vec(&api::job::Job::from(&job), false).expect("it can be written");
             let read: api::job::Job = api::json::from_slice(&bytes).expect("what was written can be read");
-            let again = read.into_model().expect("what was honoured once is honoured again");
+            let again = read.into_model().expect("a canonical job converts again");
             let shown = |job: &model::Job| serde_json::to_value(api::job::Job::from(job)).expect("JSON");
             let found = difference(&shown(&job), &shown(&again), "");
-            prop_assert!(found.is_none(), "it became another: {}", found.unwrap_or_default());
+            prop_assert!(found.is_none(), "the job changed: {}", found.unwrap_or_default());
         }
     }
 }

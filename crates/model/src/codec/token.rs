@@ -21,19 +21,19 @@ pub(super) enum Token<'a> {
 
 #[derive(Debug, PartialEq, thiserror::Error)]
 pub(super) enum ReadError {
-    #[error("it ends within a value")]
+    #[error("unexpected end of input")]
     Short,
-    #[error("{found} in place of {wanted}")]
+    #[error("expected {wanted}, found {found}")]
     Unexpected { wanted: &'static str, found: &'static str },
-    #[error("a variant without what it holds")]
+    #[error("enum variant is missing its payload")]
     Hollow,
-    #[error("{0} elements more than are known")]
+    #[error("{0} unexpected trailing elements")]
     Left(u32),
     #[error("values are nested too deeply")]
     Deep,
-    #[error("a kind of value that is never written")]
+    #[error("unsupported MessagePack type")]
     Foreign,
-    #[error("a text that is not UTF-8")]
+    #[error("string is not valid UTF-8")]
     Text(#[from] std::str::Utf8Error),
     #[error("{0}")]
     Custom(String),

@@ -40,14 +40,14 @@ fn length(len: Option<usize>) -> Result<u32, WriteError> {
 }
 
 /// Converts the result of a write to a `Vec`, which cannot fail.
-fn sure<T, E: std::fmt::Debug>(written: Result<T, E>) -> Written {
+fn infallible<T, E: std::fmt::Debug>(written: Result<T, E>) -> Written {
     written.map(drop).map_err(|error| WriteError::Custom(format!("{error:?}")))
 }
 
 impl<'a> Writer<'a> {
     fn variant(&mut self, name: &str) -> Written {
-        sure(encode::write_map_len(self.to, 1))?;
-        sure(encode::write_str(self.to, name))
+        infallible(encode::write_map_len(self.to, 1))?;
+        infallible(encode::write_str(self.to, name))
     }
 
     /// Always uses MAP16. It costs two extra bytes, but patching the count never moves data.
@@ -61,7 +61,7 @@ impl<'a> Writer<'a> {
 macro_rules! numbers {
     ($($method:ident($ty:ty) => $write:ident as $as:ty),+ $(,)?) => {
         $(fn $method(self, value: $ty) -> Written {
-            sure(encode::$write(self.to, <$as>::from(value)))
+            infallible(encode::$write(self.to, <$as>::from(value)))
         })+
     };
 }
@@ -92,15 +92,15 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_char(self, value: char) -> Written {
-        sure(encode::write_str(self.to, value.encode_utf8(&mut [0; 4])))
+        infallible(encode::write_str(self.to, value.encode_utf8(&mut [0; 4])))
     }
 
     fn serialize_str(self, value: &str) -> Written {
-        sure(encode::write_str(self.to, value))
+        infallible(encode::write_str(self.to, value))
     }
 
     fn serialize_bytes(self, value: &[u8]) -> Written {
-        sure(encode::write_bin(self.to, value))
+        infallible(encode::write_bin(self.to, value))
     }
 
     fn serialize_none(self) -> Written {
@@ -112,11 +112,11 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_unit(self) -> Written {
-        sure(encode::write_nil(self.to))
+        infallible(encode::write_nil(self.to))
     }
 
     fn serialize_unit_struct(self, _: &'static str) -> Written {
-        sure(encode::write_array_len(self.to, 0))
+        infallible(encode::write_array_len(self.to, 0))
     }
 
     fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Written {
@@ -139,7 +139,7 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_seq(self, len: Option<usize>) -> Result<Self, WriteError> {
-        sure(encode::write_array_len(self.to, length(len)?))?;
+        infallible(encode::write_array_len(self.to, length(len)?))?;
         Ok(self)
     }
 
@@ -163,7 +163,7 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_map(self, len: Option<usize>) -> Result<Self, WriteError> {
-        sure(encode::write_map_len(self.to, length(len)?))?;
+        infallible(encode::write_map_len(self.to, length(len)?))?;
         Ok(self)
     }
 
@@ -221,7 +221,7 @@ elements! {
 impl Fields<'_> {
     fn field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Written {
         self.count += 1;
-        sure(encode::write_str(self.to, name))?;
+        infallible(encode::write_str(self.to, name))?;
         value.serialize(Writer { to: self.to })
     }
 

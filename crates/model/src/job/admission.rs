@@ -92,15 +92,15 @@ impl TaskGroup {
             return;
         }
         // Connect sidecars and gateways handle their own delay.
-        let hasty = |task: &&Task| task.shutdown_delay_ns == 0 && !task.kind.starts_with("connect-");
+        let without_delay = |task: &&Task| task.shutdown_delay_ns == 0 && !task.kind.starts_with("connect-");
         if self.services.iter().any(|service| service.task_name.is_empty())
-            && self.tasks.iter().all(|task| hasty(&task))
+            && self.tasks.iter().all(|task| without_delay(&task))
         {
             warnings.push(format!(
                 "group \"{name}\" defines services, but neither the group nor any of its tasks have shutdown_delay set"
             ));
         }
-        for task in self.tasks.iter().filter(hasty) {
+        for task in self.tasks.iter().filter(without_delay) {
             if self.services.iter().any(|service| service.task_name == task.name) {
                 warnings.push(format!(
                     "group \"{name}\" references task \"{}\" in a service definition, but the task has no \

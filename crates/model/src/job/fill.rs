@@ -23,7 +23,7 @@ struct Names<'a> {
 impl Job {
     /// Fills unset fields in all nested blocks. Idempotent.
     pub fn fill_blocks(&mut self) {
-        weigh(&mut self.affinities, &mut self.spreads);
+        fill_weights(&mut self.affinities, &mut self.spreads);
         if let Some(periodic) = &mut self.periodic {
             periodic.enabled.get_or_insert(true);
             periodic.prohibit_overlap.get_or_insert(false);
@@ -44,7 +44,7 @@ impl Job {
 impl TaskGroup {
     fn fill_blocks(&mut self, names: Names<'_>) {
         let Names { id, name: job, namespace } = names;
-        weigh(&mut self.affinities, &mut self.spreads);
+        fill_weights(&mut self.affinities, &mut self.spreads);
         if let Some(consul) = &mut self.consul {
             fill(&mut consul.cluster, DEFAULT_CLUSTER);
         }
@@ -83,7 +83,7 @@ impl TaskGroup {
 impl Task {
     fn fill_blocks(&mut self, names: Names<'_>, group: &str) {
         let Names { id, name: job, namespace } = names;
-        weigh(&mut self.affinities, &mut []);
+        fill_weights(&mut self.affinities, &mut []);
         let base = format!("{job}-{group}-{}", self.name);
         let words = [("JOB", job), ("TASKGROUP", group), ("TASK", &self.name), ("BASE", &base)];
         for service in &mut self.services {
@@ -107,7 +107,7 @@ impl Task {
         }
         for device in &mut self.resources.devices {
             device.count.get_or_insert(1);
-            weigh(&mut device.affinities, &mut []);
+            fill_weights(&mut device.affinities, &mut []);
         }
         for policy in &mut self.scaling_policies {
             policy.enabled.get_or_insert(true);
@@ -236,7 +236,7 @@ impl Vault {
     }
 }
 
-fn weigh(affinities: &mut [Affinity], spreads: &mut [Spread]) {
+fn fill_weights(affinities: &mut [Affinity], spreads: &mut [Spread]) {
     for affinity in affinities {
         affinity.weight.get_or_insert(DEFAULT_WEIGHT);
     }

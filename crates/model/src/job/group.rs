@@ -57,7 +57,10 @@ impl TaskGroup {
     /// How long the group's allocations may stay disconnected before they are lost.
     pub fn lost_after_ns(&self) -> Option<i64> {
         let block = self.disconnect.as_ref().and_then(|block| block.lost_after);
-        block.or(self.max_client_disconnect).map(|patience| patience.0).filter(|&patience| patience > 0)
+        block
+            .or(self.max_client_disconnect)
+            .map(|lost_after| lost_after.0)
+            .filter(|&lost_after| lost_after > 0)
     }
 }
 

@@ -21,7 +21,7 @@ impl Tx<'_> {
             else {
                 continue;
             };
-            let alloc = reported(&old, update, self.index);
+            let alloc = with_update(&old, update, self.index);
             if let Some(services) = update.services.as_ref().filter(|_| !alloc.client_status.terminal()) {
                 self.set_services(&alloc, services);
             }
@@ -118,7 +118,7 @@ impl Tx<'_> {
 
 /// Applies an agent's update to an allocation. A lost allocation stays lost, and a terminal one never becomes
 /// non-terminal.
-fn reported(old: &Allocation, update: &AllocUpdate, index: u64) -> Allocation {
+fn with_update(old: &Allocation, update: &AllocUpdate, index: u64) -> Allocation {
     let mut alloc = old.clone();
     let resurrection = old.client_status.terminal() && !update.client_status.terminal();
     if !resurrection && old.client_status != ClientStatus::Lost {

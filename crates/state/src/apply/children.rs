@@ -30,7 +30,7 @@ impl Tx<'_> {
     }
 
     /// Restarts or stops a job's periodic schedule after its specification changed. Launches due earlier are dropped.
-    pub(super) fn set_clock(&mut self, key: &JobKey) {
+    pub(super) fn reset_schedule(&mut self, key: &JobKey) {
         match self.state.job(key) {
             Some(job) if job.is_clocked() => {
                 let changed = job.job_modify_index == self.index;

@@ -70,8 +70,8 @@ impl Tx<'_> {
         }
         for (key, incarnation, version) in versions {
             match self.state.job(&key) {
-                Some(job) if job.create_index == incarnation => self.forget_old_versions(&key),
-                _ => self.forget_version(&key, incarnation, version),
+                Some(job) if job.create_index == incarnation => self.prune_versions(&key),
+                _ => self.remove_unused_version(&key, incarnation, version),
             }
         }
     }

@@ -26,31 +26,31 @@ impl Tx<'_> {
         };
         let deployment = deployment.clone();
         if update.status == DeploymentStatus::Failed {
-            self.give_up(&deployment, &update.description);
+            self.fail_and_revert(&deployment, &update.description);
             return Outcome::Done;
         }
         self.change_deployment_status(update);
         if stable {
             self.mark_stable(&deployment);
         }
-        self.look_after_rest(&deployment);
+        self.evaluate_leftovers(&deployment);
         Outcome::Done
     }
 
     /// Fails a deployment, and reverts the job if an unfinished group has `auto_revert`.
-    fn give_up(&mut self, deployment: &Deployment, reason: &str) {
+    fn fail_and_revert(&mut self, deployment: &Deployment, reason: &str) {
         let open = |group: &&GroupDeployment| group.healthy_allocs < group.desired_total;
         let revert = deployment.task_groups.values().filter(open).any(|group| group.auto_revert);
         if self.fail_deployment(deployment, reason, revert).is_some() {
             self.evaluate_ended(deployment);
         } else {
-            self.look_after_rest(deployment);
+            self.evaluate_leftovers(deployment);
         }
     }
 
     /// Creates an evaluation if an ended deployment leaves work: failed allocations, whose reschedule policy now
     /// applies, or allocations of an older version on a node that joined meanwhile.
-    fn look_after_rest(&mut self, deployment: &Deployment) {
+    fn evaluate_leftovers(&mut self, deployment: &Deployment) {
         let waits = |alloc: &Allocation| {
             let failed = alloc.client_status == ClientStatus::Failed && alloc.next_allocation.is_nil();
             let outdated = !alloc.terminal() && alloc.job_version != deployment.job_version;

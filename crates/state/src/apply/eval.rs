@@ -48,8 +48,8 @@ impl Tx<'_> {
                 // Everything was placed, so blocked evaluations are obsolete.
                 let reason = format!("evaluation \"{}\" successful", eval.id);
                 // An evaluation for one node does not affect those blocked on other nodes.
-                let looked = |old: &Evaluation| !eval.waits_for_node() || same_wait(old, &eval);
-                self.cancel_blocked(&key, &reason, |old| old.previous_eval != eval.id && looked(old));
+                let covered = |old: &Evaluation| !eval.waits_for_node() || same_wait(old, &eval);
+                self.cancel_blocked(&key, &reason, |old| old.previous_eval != eval.id && covered(old));
             }
         }
         if eval.terminal() {

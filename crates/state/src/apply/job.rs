@@ -47,11 +47,11 @@ impl Tx<'_> {
         if let Some(refusal) = self.refuse_repeated_dispatch(&job) {
             return Outcome::Refused(refusal);
         }
-        self.registered(job, eval, existing.as_deref(), preserve_counts, submission)
+        self.apply_registration(job, eval, existing.as_deref(), preserve_counts, submission)
     }
 
     /// Applies a registration that has passed all checks.
-    pub(super) fn registered(
+    pub(super) fn apply_registration(
         &mut self,
         job: Job,
         eval: Evaluation,
@@ -70,8 +70,8 @@ impl Tx<'_> {
         }
         self.keep_submission(&key, submission);
         self.sync_summary_groups(&key);
-        self.forget_old_versions(&key);
-        self.set_clock(&key);
+        self.prune_versions(&key);
+        self.reset_schedule(&key);
         if launches_children {
             self.touched.push(key);
             return Outcome::Job { job_modify_index, eval_id: EvalId::NIL, eval_create_index: 0 };
@@ -99,7 +99,7 @@ impl Tx<'_> {
             job_modify_index: self.index,
             ..job
         };
-        name_policies(&mut job, existing, seed, self.index);
+        assign_policy_ids(&mut job, existing, seed, self.index);
         let Some(existing) = existing else {
             self.put_job(job);
             return self.index;
@@ -137,7 +137,7 @@ impl Tx<'_> {
 
     /// Removes versions beyond the tracked number, except tagged ones, the newest stable one and those with
     /// allocations.
-    pub(super) fn forget_old_versions(&mut self, key: &JobKey) {
+    pub(super) fn prune_versions(&mut self, key: &JobKey) {
         let Some(current) = self.state.job(key) else {
             return;
         };
@@ -150,13 +150,13 @@ impl Tx<'_> {
         let stable = versions.iter().rev().find(|job| job.stable).map(|job| job.version);
         for old in &versions[..versions.len() - tracked] {
             if Some(old.version) != stable && old.version_tag.is_none() {
-                self.forget_version(key, incarnation, old.version);
+                self.remove_unused_version(key, incarnation, old.version);
             }
         }
     }
 
     /// Removes a version unless an allocation still refers to it.
-    pub(super) fn forget_version(&mut self, key: &JobKey, incarnation: u64, version: u64) {
+    pub(super) fn remove_unused_version(&mut self, key: &JobKey, incarnation: u64, version: u64) {
         let mut allocs = self.state.allocs_of_job(key);
         if allocs.any(|alloc| alloc.job_create_index == incarnation && alloc.job_version == version) {
             return;
@@ -207,8 +207,8 @@ impl Tx<'_> {
             };
             self.put_job(stopped);
             self.keep_submission(key, None);
-            self.forget_old_versions(key);
-            self.set_clock(key);
+            self.prune_versions(key);
+            self.reset_schedule(key);
         }
         let job_modify_index = self.index;
         let eval_id = eval.id;
@@ -230,14 +230,14 @@ impl Tx<'_> {
             self.dirty.push(RowKey::scaling_events(key));
         }
         self.state.jobs.remove(key);
-        self.set_clock(key);
+        self.reset_schedule(key);
         self.dirty.push(RowKey::job(key, incarnation));
         self.dirty.push(RowKey::summary(key, incarnation));
         self.touch_table(Table::Jobs);
         self.touch_table(Table::JobSummaries);
         let versions: Vec<_> = self.state.jobs.versions_of(key, incarnation).map(|job| job.version).collect();
         for version in versions {
-            self.forget_version(key, incarnation, version);
+            self.remove_unused_version(key, incarnation, version);
         }
         self.events.push(Event::Job { key: key.clone(), job: None });
     }
@@ -286,7 +286,7 @@ fn launcher_changed(existing: &Job, job: &Job) -> Option<Refusal> {
 }
 
 /// Assigns ids to new scaling policies. Existing ones keep theirs.
-fn name_policies(job: &mut Job, existing: Option<&Job>, seed: Seed, index: u64) {
+fn assign_policy_ids(job: &mut Job, existing: Option<&Job>, seed: Seed, index: u64) {
     let known: Vec<ScalingPolicy> =
         existing.map(|job| job.scaling_policies().cloned().collect()).unwrap_or_default();
     let groups = job.task_groups.iter_mut();

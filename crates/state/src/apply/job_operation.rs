@@ -65,7 +65,7 @@ impl Tx<'_> {
         let incarnation = self.state.job(key).ok_or_else(unknown)?.create_index;
         let job = self.tagged_version(key, incarnation, name).ok_or_else(unknown)?;
         self.put_version(Job { version_tag: None, ..job });
-        self.forget_old_versions(key);
+        self.prune_versions(key);
         Ok(self.job_outcome(key, EvalId::NIL))
     }
 
@@ -140,7 +140,7 @@ impl Tx<'_> {
             let starts = !job.stop && !job.launches_children();
             self.put_job(job);
             self.keep_submission(key, None);
-            self.forget_old_versions(key);
+            self.prune_versions(key);
             if starts {
                 let trace = self.trace.to_owned();
                 self.put_eval(Evaluation { job_modify_index: self.index, trace, ..eval.clone() });

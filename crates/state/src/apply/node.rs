@@ -74,7 +74,8 @@ impl Tx<'_> {
         let Some(node) = self.state.node(id) else {
             return Outcome::Refused(Refusal::UnknownNode);
         };
-        let status = if status == NodeStatus::Down { self.how_silent(node) } else { status };
+        let status =
+            if status == NodeStatus::Down { self.status_after_missed_heartbeat(node) } else { status };
         if node.status == status {
             return Outcome::Done;
         }
@@ -89,7 +90,7 @@ impl Tx<'_> {
     }
 
     /// The status after a missed heartbeat: disconnected if an allocation on the node tolerates that, otherwise down.
-    fn how_silent(&self, node: &Node) -> NodeStatus {
+    fn status_after_missed_heartbeat(&self, node: &Node) -> NodeStatus {
         let waits = |alloc: &Allocation| {
             let alive = matches!(alloc.client_status, ClientStatus::Running | ClientStatus::Unknown);
             alive && !alloc.terminal() && alloc.group().is_some_and(|group| group.lost_after_ns().is_some())

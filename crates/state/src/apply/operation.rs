@@ -22,8 +22,12 @@ impl Tx<'_> {
             Operation::SetSchedulerConfiguration { config, cas } => self.set_scheduler(config, *cas),
             Operation::SetAutopilotConfiguration { config, cas } => self.set_autopilot(config, *cas),
             Operation::DrainNode { node_id, drain, mark_eligible, meta, accessor_id, seed } => {
-                let asked =
-                    drain::Asked { drain: drain.as_ref(), mark_eligible: *mark_eligible, meta, accessor_id };
+                let asked = drain::DrainRequest {
+                    drain: drain.as_ref(),
+                    mark_eligible: *mark_eligible,
+                    meta,
+                    accessor_id,
+                };
                 self.drain_node(*node_id, &asked, *seed)
             }
             Operation::EvaluateNode { node_id, seed } => self.evaluate_node_now(*node_id, *seed),

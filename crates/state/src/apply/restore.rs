@@ -15,13 +15,13 @@ use crate::table::Table;
 
 /// How far the index jumps past the highest known one. The source cluster may have advanced after the snapshot was
 /// saved, and none of its indexes may be reused.
-const LEAP: u64 = 1_000_000_000;
+const INDEX_JUMP: u64 = 1_000_000_000;
 
 impl Tx<'_> {
     pub(super) fn restore(&mut self, step: &RestoreStep) -> Outcome {
         let done = match step {
             RestoreStep::Begin { id } => {
-                self.forget_restore();
+                self.discard_restore();
                 self.keep_part(*id, 0, &[]);
                 Ok(())
             }
@@ -29,7 +29,7 @@ impl Tx<'_> {
             RestoreStep::Commit { id, parts, digest } => self.finish_restore(*id, *parts, digest),
             RestoreStep::Abandon { id } => {
                 if self.restoring(*id) {
-                    self.forget_restore();
+                    self.discard_restore();
                 }
                 Ok(())
             }
@@ -45,7 +45,7 @@ impl Tx<'_> {
         self.state.restore.get(&0).is_some_and(|part| part.id == Some(id))
     }
 
-    pub(super) fn forget_restore(&mut self) {
+    pub(super) fn discard_restore(&mut self) {
         for number in std::mem::take(&mut self.state.restore).keys() {
             self.dirty.push(RowKey::restore_part(*number));
         }
@@ -70,10 +70,10 @@ impl Tx<'_> {
         }
         let restored = restored_state(self.state, parts, digest);
         let mut restored = restored.map_err(|why| {
-            self.forget_restore();
+            self.discard_restore();
             Refusal::RestoreRefused { why }
         })?;
-        let index = self.index.max(restored.index).saturating_add(LEAP);
+        let index = self.index.max(restored.index).saturating_add(INDEX_JUMP);
         restored.index = index;
         restored.restored_index = index;
         restored.table_index = [index; Table::ALL.len()];
@@ -119,7 +119,7 @@ fn restored_state(now: &State, parts: u64, digest: &[u8]) -> Result<State, Strin
     }
     let sum = now.restore.values().fold(Vec::new(), |before, part| chain(&before, &part.rows));
     if sum != digest {
-        return Err("the parts are not those that were sent".to_owned());
+        return Err("the digest of the parts does not match".to_owned());
     }
     let rows = now.restore.values().flat_map(|part| &part.rows);
     let state = State::from_rows(rows.map(|row| (row.key(), row.value().to_vec())));

@@ -11,7 +11,7 @@ impl Tx<'_> {
         }
         self.state.tenure = tenure;
         // A restore in progress belongs to the previous tenure.
-        self.forget_restore();
+        self.discard_restore();
         self.ensure_built_ins();
         self.events.push(Event::Tenure(tenure));
         Outcome::Done

@@ -10,17 +10,17 @@ use model::NodeId;
 
 use crate::app::App;
 use crate::app::exec_stream::{next_hop, no_path};
-use crate::app::forward::Passed;
+use crate::app::forward::ForwardResult;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
-use crate::sessions::Question;
+use crate::sessions::AgentRequest;
 
 pub(super) async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     if app.sessions.holds(node) {
         return ask_here(app, request, node).await;
     }
     if let Some(next) = next_hop(app, node, request.hops)
-        && let Passed::Answer(response) = app.pass_on(&next, request).await?
+        && let ForwardResult::Answer(response) = app.forward_to(&next, request).await?
     {
         return Ok(response);
     }
@@ -34,8 +34,9 @@ async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
     let (app, method, target, payload) =
         (app.clone(), request.method.to_string(), request.target(), request.body.clone());
     tokio::spawn(async move {
-        let question = Question { method: &method, target: &target, body: payload, conversation: false };
-        let Some(mut answer) = app.sessions.ask(node, question).await else {
+        let agent_request =
+            AgentRequest { method: &method, target: &target, body: payload, conversation: false };
+        let Some(mut answer) = app.sessions.ask(node, agent_request).await else {
             return;
         };
         let Some(first) = answer.frames.recv().await else {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::openapi::Schema;
 use filter::Shapes;
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::Value;
 
 use super::differences::{API_ONLY, RETYPED, STORED_ONLY};
@@ -42,10 +42,10 @@ pub(super) fn shapes() -> Shapes {
 }
 
 fn api_types() -> FieldTypes {
-    let mut book = Book::default();
-    let roots: Vec<_> = ROOTS.iter().map(|(name, schema)| (*name, schema(&mut book))).collect();
+    let mut registry = SchemaRegistry::default();
+    let roots: Vec<_> = ROOTS.iter().map(|(name, schema)| (*name, schema(&mut registry))).collect();
     let mut types = FieldTypes::new();
-    for (name, schema) in &book.schemas {
+    for (name, schema) in &registry.schemas {
         for (field, schema) in schema["properties"].as_object().into_iter().flatten() {
             let go_type = match go_type(schema, &roots) {
                 // Nomad stores timestamps in nanoseconds as `int64`.
@@ -115,8 +115,8 @@ mod tests {
         for (name, fields, _) in STORED_ONLY {
             assert!(fields.iter().all(|field| derived(name, field).is_none()), "{name} {fields:?}");
         }
-        for (name, fields, stored) in RETYPED {
-            let differs = |field: &&str| derived(name, field).is_some_and(|derived| derived != stored);
+        for (name, fields, filter_view) in RETYPED {
+            let differs = |field: &&str| derived(name, field).is_some_and(|derived| derived != filter_view);
             assert!(fields.iter().all(differs), "{name} {fields:?}");
         }
     }

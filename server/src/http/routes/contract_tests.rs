@@ -5,7 +5,7 @@ use super::*;
 const CONTRACT: &str = include_str!("../../../../tests/contract/routes.txt");
 
 /// Prefixes of Nomad's routes that are not served yet, with the reason.
-const LACKING: &[(&str, &str)] = &[
+const NOT_SERVED: &[(&str, &str)] = &[
     ("PUT /v1/acl/bootstrap", "access control is off"),
     ("GET /v1/acl/policies", "access control is off"),
     ("GET /v1/acl/policy/:policy", "access control is off"),
@@ -37,18 +37,18 @@ const LACKING: &[(&str, &str)] = &[
 ];
 
 /// Rows that the contract does not have, with the reason.
-const OURS: &[(&str, &str)] = &[
+const EXTENSIONS: &[(&str, &str)] = &[
     ("GET /v1/openapi.json", "the document of this interface"),
     ("GET /v1/job/*job/explain", "why a job is where it is"),
     ("GET /v1/evaluation/:eval/explain", "what an evaluation saw"),
     ("PUT /v1/operator/whatif", "what would move"),
-    ("PUT /v1/client/volume", "how the leader has a node make a host volume"),
-    ("DELETE /v1/client/volume/:volume", "how the leader has a node delete a host volume"),
-    ("GET /v1/allocation/:alloc/:what", "refuses in a way of its own"),
-    ("GET /v1/client/fs/:what", "refuses in a way of its own"),
-    ("GET /v1/client/allocation/:alloc/:what", "refuses in a way of its own"),
-    ("PUT /v1/client/allocation/:alloc/:what", "refuses in a way of its own"),
-    ("GET /v1/client/allocation/:alloc", "refuses in a way of its own"),
+    ("PUT /v1/client/volume", "the leader asks a node to create a host volume"),
+    ("DELETE /v1/client/volume/:volume", "the leader asks a node to delete a host volume"),
+    ("GET /v1/allocation/:alloc/:what", "returns a special error"),
+    ("GET /v1/client/fs/:what", "returns a special error"),
+    ("GET /v1/client/allocation/:alloc/:what", "returns a special error"),
+    ("PUT /v1/client/allocation/:alloc/:what", "returns a special error"),
+    ("GET /v1/client/allocation/:alloc", "returns a special error"),
 ];
 
 fn contract() -> impl Iterator<Item = &'static str> {
@@ -71,16 +71,16 @@ fn row_of(line: &str) -> Option<&'static Row> {
 
 #[test]
 fn the_table_has_every_route_of_the_contract() {
-    assert!(contract().count() > 150, "the list of routes is too short to be true");
+    assert!(contract().count() > 150, "routes.txt is unexpectedly short");
     for line in contract() {
-        let lacking = LACKING.iter().find(|(begin, _)| line.starts_with(begin));
+        let lacking = NOT_SERVED.iter().find(|(begin, _)| line.starts_with(begin));
         match (row_of(line), lacking) {
             (Some(_), None) | (None, Some(_)) => {}
             (None, None) => panic!("{line} is not served"),
             (Some(row), Some(_)) => panic!("{line} is served by {}, and listed as lacking", named(row)),
         }
     }
-    for (begin, reason) in LACKING {
+    for (begin, reason) in NOT_SERVED {
         assert!(
             !reason.is_empty() && contract().any(|line| line.starts_with(begin)),
             "{begin} names nothing"
@@ -91,15 +91,15 @@ fn the_table_has_every_route_of_the_contract() {
 #[test]
 fn routes_beyond_the_contract_are_listed() {
     let served: Vec<String> = contract().filter_map(row_of).map(named).collect();
-    let ours: Vec<&str> = OURS.iter().map(|(row, _)| *row).collect();
+    let ours: Vec<&str> = EXTENSIONS.iter().map(|(row, _)| *row).collect();
     for row in table::all().filter(|row| row.verb != Verb::Other) {
         let name = named(row);
         let (known, own) = (served.contains(&name), ours.contains(&name.as_str()));
-        assert!(known || own, "{name} is not of the contract, and not named as ours");
-        assert!(!(known && own), "{name} is of the contract, and named as ours");
+        assert!(known || own, "{name} is neither in routes.txt nor in EXTENSIONS");
+        assert!(!(known && own), "{name} is both in routes.txt and in EXTENSIONS");
     }
-    for (name, reason) in OURS {
+    for (name, reason) in EXTENSIONS {
         let there = table::all().any(|row| named(row) == *name);
-        assert!(there && !reason.is_empty(), "{name} is no row");
+        assert!(there && !reason.is_empty(), "{name} is not in the route table");
     }
 }

@@ -84,7 +84,7 @@ fn recorded_responses_match_their_schemas() {
         }
     }
     assert!(found.is_empty(), "{}", found.join("\n"));
-    assert!(seen > 2, "only {seen} answers were looked at");
+    assert!(seen > 2, "only {seen} responses were checked");
 }
 
 #[test]
@@ -106,9 +106,9 @@ fn free_form_values_are_listed_with_a_reason() {
     let found = api::openapi::free_form(&openapi_document());
     let listed: Vec<String> = api::openapi::FREE.iter().map(|(place, _)| (*place).to_owned()).collect();
     let unlisted: Vec<_> = found.iter().filter(|place| !listed.contains(place)).collect();
-    assert!(unlisted.is_empty(), "no type says what stands there: {unlisted:#?}");
+    assert!(unlisted.is_empty(), "free-form values missing from FREE: {unlisted:#?}");
     let typed: Vec<_> = listed.iter().filter(|place| !found.contains(place)).collect();
-    assert!(typed.is_empty(), "has a type by now, and is to be taken off the list: {typed:#?}");
+    assert!(typed.is_empty(), "now typed; remove from FREE: {typed:#?}");
     assert!(api::openapi::FREE.iter().all(|(_, why)| !why.is_empty()));
 }
 

@@ -28,7 +28,7 @@ fn unknown_paths_wrong_methods_and_unimplemented_routes_differ() {
     assert_eq!(refused(&Method::DELETE, "/v1/jobs"), ApiError::MethodNotAllowed);
     assert!(matches!(
         refused(&Method::GET, "/v1/operator/upgrade-check/vault-workload-identity"),
-        ApiError::NotBuilt(_)
+        ApiError::NotImplemented(_)
     ));
 }
 
@@ -36,9 +36,9 @@ fn unknown_paths_wrong_methods_and_unimplemented_routes_differ() {
 fn rows_of_one_path_are_adjacent_and_no_row_shadows_another() {
     let mut seen: Vec<(&str, Verb)> = Vec::new();
     for row in table::all() {
-        assert!(!seen.contains(&(row.path, row.verb)), "{:?} {} stands twice", row.verb, row.path);
+        assert!(!seen.contains(&(row.path, row.verb)), "{:?} {} is listed twice", row.verb, row.path);
         if let Some(at) = seen.iter().rposition(|(path, _)| *path == row.path) {
-            assert_eq!(at, seen.len() - 1, "rows of {} stand apart", row.path);
+            assert_eq!(at, seen.len() - 1, "rows of {} are not adjacent", row.path);
         }
         let example: String =
             row.path.split('/').map(|part| part.trim_start_matches([':', '*'])).collect::<Vec<_>>().join("/");

@@ -6,7 +6,7 @@ use crate::job::canonicalize::SECOND_NS;
 use crate::job::gateway::{BindAddress, Gateway, GatewayProxy};
 use crate::wire::{Map, Ns};
 
-const EVERYWHERE: &str = "0.0.0.0";
+const ANY_ADDRESS: &str = "0.0.0.0";
 const GATEWAY_IMAGE: &str = "${meta.connect.gateway_image}";
 
 impl TaskGroup {
@@ -52,7 +52,7 @@ impl Gateway {
     fn fill_proxy(&mut self, bridged: bool) {
         let mut addresses = Map::default();
         let mut listen = |name: &str, port: i64| {
-            let address = BindAddress { address: EVERYWHERE.to_owned(), port, ..BindAddress::default() };
+            let address = BindAddress { address: ANY_ADDRESS.to_owned(), port, ..BindAddress::default() };
             addresses.insert(name.to_owned(), address);
         };
         for listener in self.ingress.iter().flat_map(|ingress| &ingress.listeners) {

@@ -11,7 +11,7 @@ use crate::job::{
 
 const MINIMUM_INTERVAL_NS: i64 = 15_000_000_000;
 /// Upper bound on the attempts that are simulated. No interval fits more.
-const ATTEMPTS_LOOKED_AT: i64 = 100_000;
+const SIMULATED_ATTEMPTS_MAX: i64 = 100_000;
 const MINIMUM_NS: i64 = 5 * SECOND_NS;
 const HEALTH_CHECKS: [&str; 3] = ["checks", "task_states", "manual"];
 
@@ -121,7 +121,7 @@ impl ReschedulePolicy {
             return self.possible_doublings();
         }
         let (mut possible, mut before, mut last, mut capped) = (0, 0_i64, 0_i64, false);
-        for number in 0..self.attempts.min(ATTEMPTS_LOOKED_AT) {
+        for number in 0..self.attempts.min(SIMULATED_ATTEMPTS_MAX) {
             let next = match (number, capped) {
                 (0 | 1, _) => self.delay_ns,
                 (_, true) => last.saturating_add(self.max_delay_ns),
@@ -139,7 +139,7 @@ impl ReschedulePolicy {
     /// messages.
     fn possible_doublings(&self) -> (i64, i64) {
         let (mut possible, mut needed) = (0, 0_i64);
-        for number in 0..self.attempts.min(ATTEMPTS_LOOKED_AT) {
+        for number in 0..self.attempts.min(SIMULATED_ATTEMPTS_MAX) {
             let factor = if number < 63 { 1_i64 << number } else { i64::MIN };
             let delay = factor.wrapping_mul(self.delay_ns);
             needed = if delay > self.max_delay_ns { needed.wrapping_add(self.max_delay_ns) } else { delay };

@@ -14,7 +14,7 @@ const NOTES_MAX: usize = 255;
 const ON_UPDATE: [&str; 3] = ["require_healthy", "ignore_warnings", "ignore"];
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "CONNECT", "OPTIONS", "TRACE"];
 
-/// Validates a group's services and their checks, adding one entry for each of the two.
+/// Validates a group's services and their checks.
 pub(super) fn of_group(group: &TaskGroup, faults: &mut Faults) {
     let mut inner = Faults::default();
     let mut seen = BTreeSet::new();

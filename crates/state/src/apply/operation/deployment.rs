@@ -41,11 +41,11 @@ impl Tx<'_> {
                 reverted = self.fail_deployment(&deployment, FAILED, asks);
             }
             DeploymentAction::Pause => {
-                self.hold_deployment(&deployment, DeploymentStatus::Paused, PAUSED);
+                self.set_paused(&deployment, DeploymentStatus::Paused, PAUSED);
                 return Ok(Answer::Deployment { eval_id: EvalId::NIL, reverted });
             }
             DeploymentAction::Resume => {
-                self.hold_deployment(&deployment, DeploymentStatus::Running, RUNNING);
+                self.set_paused(&deployment, DeploymentStatus::Running, RUNNING);
             }
             DeploymentAction::Promote { all, groups } => self.promote(&deployment, *all, groups)?,
             DeploymentAction::SetHealth { healthy, unhealthy } => {
@@ -56,7 +56,7 @@ impl Tx<'_> {
         Ok(Answer::Deployment { eval_id, reverted })
     }
 
-    fn hold_deployment(&mut self, deployment: &Deployment, status: DeploymentStatus, description: &str) {
+    fn set_paused(&mut self, deployment: &Deployment, status: DeploymentStatus, description: &str) {
         let mut held = Deployment { status, status_description: description.into(), ..deployment.clone() };
         // Time spent paused does not count against the progress deadline.
         for (_, group) in held.task_groups.iter_mut().filter(|(_, group)| group.progress_deadline_ns > 0) {
@@ -90,7 +90,7 @@ impl Tx<'_> {
         let job = target?;
         let current = self.state.job(&job.key()).cloned();
         self.write_registration((*job).clone(), current.as_deref(), false, Seed(deployment.id.0));
-        self.forget_old_versions(&job.key());
+        self.prune_versions(&job.key());
         Some(job.version)
     }
 

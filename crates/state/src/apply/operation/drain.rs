@@ -15,7 +15,7 @@ use crate::outcome::answer::Answer;
 use crate::row::RowKey;
 use crate::table::Table;
 
-pub(super) struct Asked<'a> {
+pub(super) struct DrainRequest<'a> {
     pub(super) drain: Option<&'a DrainStrategy>,
     pub(super) mark_eligible: bool,
     pub(super) meta: &'a BTreeMap<String, String>,
@@ -26,7 +26,7 @@ impl Tx<'_> {
     pub(super) fn drain_node(
         &mut self,
         id: NodeId,
-        asked: &Asked<'_>,
+        asked: &DrainRequest<'_>,
         seed: Seed,
     ) -> Result<Answer, Refusal> {
         let Some(old) = self.state.node(id).cloned() else {
@@ -63,7 +63,7 @@ impl Tx<'_> {
         })
     }
 
-    fn note_drain(&self, node: &mut Node, old: &Node, asked: &Asked<'_>) {
+    fn note_drain(&self, node: &mut Node, old: &Node, asked: &DrainRequest<'_>) {
         let mut last = match (&old.drain, &old.last_drain) {
             (Some(_), Some(last)) => last.clone(),
             _ if asked.drain.is_some() => LastDrain { started_at_ns: self.now_ns, ..LastDrain::default() },

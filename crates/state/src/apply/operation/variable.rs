@@ -22,12 +22,15 @@ impl Tx<'_> {
         let old = self.state.variable(&variable.namespace, &variable.path).cloned();
         let given = variable.lock.as_ref().map(|lock| lock.id);
         if held_by_other(old.as_deref(), given) || (acquire && self.delayed(old.as_deref())) {
-            return Ok(hidden(variable));
+            return Ok(redacted_conflict(variable));
         }
         if let Some(cas) = cas
             && cas != old.as_ref().map_or(0, |old| old.modify_index)
         {
-            return Ok(old.map_or_else(|| hidden(variable), |old| Answer::Conflict(Box::new((*old).clone()))));
+            return Ok(old.map_or_else(
+                || redacted_conflict(variable),
+                |old| Answer::Conflict(Box::new((*old).clone())),
+            ));
         }
         let mut fresh = Variable {
             create_index: self.index,
@@ -64,12 +67,13 @@ impl Tx<'_> {
         let old = self.state.variable(namespace, path).cloned();
         let none = Variable { namespace: namespace.into(), path: path.into(), ..Variable::default() };
         if held_by_other(old.as_deref(), None) {
-            return Ok(hidden(&none));
+            return Ok(redacted_conflict(&none));
         }
         if let Some(cas) = cas
             && cas != old.as_ref().map_or(0, |old| old.modify_index)
         {
-            return Ok(old.map_or_else(|| hidden(&none), |old| Answer::Conflict(Box::new((*old).clone()))));
+            return Ok(old
+                .map_or_else(|| redacted_conflict(&none), |old| Answer::Conflict(Box::new((*old).clone()))));
         }
         if old.is_some() {
             self.state.variables.remove(namespace, path);
@@ -90,7 +94,7 @@ impl Tx<'_> {
         };
         let Some(lock) = &old.lock else { return Err(Refusal::NotLocked) };
         if lock.id != id {
-            return Ok(hidden(&old));
+            return Ok(redacted_conflict(&old));
         }
         let free = Variable { lock: None, modify_index: self.index, ..(*old).clone() };
         self.write_variable(free.clone());
@@ -131,7 +135,7 @@ fn held_by_other(variable: Option<&Variable>, given: Option<LockId>) -> bool {
 }
 
 /// A conflict response that reveals only the variable's name, for a caller without the lock.
-fn hidden(variable: &Variable) -> Answer {
+fn redacted_conflict(variable: &Variable) -> Answer {
     let (namespace, path) = (variable.namespace.clone(), variable.path.clone());
     Answer::Conflict(Box::new(Variable { namespace, path, ..Variable::default() }))
 }

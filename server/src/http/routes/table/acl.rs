@@ -14,7 +14,7 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().answers(&[Json(Token::schema)]);
     Other "/v1/acl/token/self" Local "" => unsupported::acl();
     Get "/v1/acl/policy/self" Local "" => unsupported::acl_policy_self(),
-        no_query().refused().also(&[403]);
+        no_query().always_fails().may_fail_with(&[403]);
     Other "/v1/acl/policy/self" Local "" => unsupported::acl();
     Put "/v1/acl/identity/client-introduction-token" Local "node:write" => keyring::introduction(),
         no_query().takes(IntroductionRequest::schema).answers(&[Json(Introduction::schema)]);

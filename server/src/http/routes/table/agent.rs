@@ -31,9 +31,9 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/agent/members" Local "node:read" => agent::members(),
         no_query().answers(&[Json(Members::schema)]);
     Get "/v1/agent/servers" Local "agent:read" => agent_actions::servers(),
-        no_query().answers(&[Json(Vec::<String>::schema)]).also(&[501]);
+        no_query().answers(&[Json(Vec::<String>::schema)]).may_fail_with(&[501]);
     Put "/v1/agent/servers" Local "agent:write" => agent_actions::set_servers(),
-        query("address").refused().also(&[501]);
+        query("address").always_fails().may_fail_with(&[501]);
     Put "/v1/agent/join" Local "agent:write" => agent_actions::join(),
         query("address").answers(&[Json(Joined::schema)]);
     Put "/v1/agent/force-leave" Write "agent:write" => agent_actions::force_leave(),
@@ -46,17 +46,17 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(SchedulersConfig::schema).answers(&[Json(SchedulersConfig::schema)]);
     Other "/v1/agent/keyring/*rest" Local "" => unsupported::gossip_keyring();
     Get "/v1/agent/monitor/export" Local "agent:read" => monitor::export(),
-        query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]).also(&[501]);
+        query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]).may_fail_with(&[501]);
     Get "/v1/agent/monitor" Local "agent:read" => monitor::stream(),
-        query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]).also(&[501]);
+        query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]).may_fail_with(&[501]);
     Get "/v1/agent/host" Local "agent:read" => unsupported::profiling(),
-        no_query().refused().also(&[403]);
+        no_query().always_fails().may_fail_with(&[403]);
     Get "/v1/agent/pprof/*rest" Local "agent:read" => unsupported::profiling(),
-        no_query().refused().also(&[403]);
+        no_query().always_fails().may_fail_with(&[403]);
     Get "/v1/event/stream" Local "" => events::stream(),
         query("index topic namespace").answers(&[Lines(Batch::schema)]);
     Get "/ui/*rest" Local "" => unsupported::ui(),
         no_query().answers(&[Html]);
     Get "/v1/metrics" Local "" => operator::metrics(),
-        query("format").answers(&[Json(Metrics::schema), Text]).also(&[415]);
+        query("format").answers(&[Json(Metrics::schema), Text]).may_fail_with(&[415]);
 };

@@ -9,7 +9,7 @@ use api::client::{
 use api::openapi::Content::{Bytes, Json, Lines, Text};
 use api::openapi::{no_query, query};
 use model::node::DynamicVolume;
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use super::rows;
@@ -21,8 +21,8 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace task type plain @frames").answers(&[Lines(Frame::schema), Text]);
     Get "/v1/client/fs/:what/:alloc" Session "read-fs" => client::fs(what, alloc),
         query("namespace path limit @frames").answers(&[Json(files), Text, Bytes]);
-    Get "/v1/client/fs/:what" Session "read-fs" => client::fs_of_nothing(what),
-        no_query().refused().or_else(&[(200, Text)]);
+    Get "/v1/client/fs/:what" Session "read-fs" => client::fs_without_alloc(what),
+        no_query().always_fails().other_responses(&[(200, Text)]);
     Get "/v1/client/stats" Session "node:read" => client::stats(),
         query("@node").answers(&[Json(HostStats::schema)]);
     Act "/v1/client/gc" Session "node:write" => client::of_node(),
@@ -53,14 +53,14 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace");
     Get "/v1/client/allocation/:alloc/snapshot" Session "management" => client::of_alloc(alloc),
         query("namespace").answers(&[Bytes]);
-    Put "/v1/client/allocation/:alloc/pause" Session "submit-job" => client::not_built(),
-        no_query().refused().also(&[501]);
+    Put "/v1/client/allocation/:alloc/pause" Session "submit-job" => client::not_implemented(),
+        no_query().always_fails().may_fail_with(&[501]);
     Get "/v1/client/allocation/:alloc/:what" Local "" => client::no_resource(),
-        no_query().refused();
+        no_query().always_fails();
     Put "/v1/client/allocation/:alloc/:what" Local "" => client::no_resource(),
-        no_query().refused();
+        no_query().always_fails();
     Get "/v1/client/allocation/:alloc" Local "" => client::no_resource(),
-        no_query().refused();
+        no_query().always_fails();
     Put "/v1/client/volume" Session "management" => client::of_node(),
         query("@node").takes(DynamicVolume::schema);
     Delete "/v1/client/volume/:volume" Session "management" => client::of_node(),
@@ -70,6 +70,6 @@ pub(super) const ROWS: &[Row] = rows! {
 type Checks = Option<BTreeMap<String, CheckStatus>>;
 
 /// `ls` returns a list of files, `stat` one file and `stream` frames.
-fn files(book: &mut Book) -> Value {
-    json!({ "anyOf": [Vec::<FileInfo>::schema(book), FileInfo::schema(book), Frame::schema(book)] })
+fn files(registry: &mut SchemaRegistry) -> Value {
+    json!({ "anyOf": [Vec::<FileInfo>::schema(registry), FileInfo::schema(registry), Frame::schema(registry)] })
 }

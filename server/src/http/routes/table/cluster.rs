@@ -11,7 +11,7 @@ use api::openapi::{no_query, query};
 use api::search::{FuzzyResponse, FuzzySearchRequest, SearchRequest, SearchResponse};
 use api::services::{NamespaceServices, ServiceRegistration};
 use api::variables::VariableDecrypted;
-use model::openapi_schema::{Book, Described};
+use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use super::rows;
@@ -67,7 +67,7 @@ pub(super) const ROWS: &[Row] = rows! {
         query("namespace");
     Put "/v1/search" Read "" => search::by_prefix(),
         query("@read").takes(SearchRequest::schema).answers(&[Json(SearchResponse::schema)]);
-    Put "/v1/search/fuzzy" Read "" => fuzzy::anywhere(),
+    Put "/v1/search/fuzzy" Read "" => fuzzy::search(),
         query("@read").takes(FuzzySearchRequest::schema).answers(&[Json(FuzzyResponse::schema)]);
     Get "/v1/vars" Read "" => variables::list(),
         query("@read @page").answers(&[Json(Vec::<VariableDecrypted>::schema)]);
@@ -75,13 +75,13 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(VariableDecrypted::schema)]);
     Put "/v1/var/*variable" Write "variables:write" => variables::put(variable),
         query("namespace cas lock-acquire lock-renew lock-release").takes(VariableDecrypted::schema)
-            .answers(&[Json(VariableDecrypted::schema)]).or_else(&[(409, JsonAsText(conflict))]);
+            .answers(&[Json(VariableDecrypted::schema)]).other_responses(&[(409, JsonAsText(conflict))]);
     Delete "/v1/var/*variable" Write "variables:destroy" => variables::delete(variable),
-        query("namespace cas").with_status(204).or_else(&[(409, JsonAsText(conflict))]);
+        query("namespace cas").with_status(204).other_responses(&[(409, JsonAsText(conflict))]);
     Other "/v1/var/*variable" Local "" => variables::unknown_method();
 };
 
 /// The body of a conflicting variable write: the current variable, or a message.
-fn conflict(book: &mut Book) -> Value {
-    json!({ "anyOf": [VariableDecrypted::schema(book), { "type": "string" }] })
+fn conflict(registry: &mut SchemaRegistry) -> Value {
+    json!({ "anyOf": [VariableDecrypted::schema(registry), { "type": "string" }] })
 }

@@ -26,9 +26,9 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/operator/license" Local "" => unsupported::license(),
         no_query().with_status(204);
     Put "/v1/operator/license" Local "" => unsupported::enterprise(),
-        no_query().refused().also(&[501]);
+        no_query().always_fails().may_fail_with(&[501]);
     Put "/v1/operator/utilization" Local "" => unsupported::enterprise(),
-        no_query().refused().also(&[501]);
+        no_query().always_fails().may_fail_with(&[501]);
     Put "/v1/system/gc" Write "management" => system::gc(),
         no_query();
     Put "/v1/system/reconcile/summaries" Write "management" => system::reconcile(),
@@ -54,11 +54,11 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/.well-known/jwks.json" Read "" => keyring::jwks(),
         query("@read").answers(&[Json(Jwks::schema)]);
     Get "/.well-known/openid-configuration" Local "" => keyring::discovery(),
-        no_query().refused();
+        no_query().always_fails();
     Get "/v1/operator/keyring/keys" Read "management" => keyring::list(),
         query("@read").answers(&[Json(Vec::<RootKey>::schema)]);
     Put "/v1/operator/keyring/rotate" Write "management" => keyring::rotate(),
-        query("full").answers(&[Json(Rotated::schema)]).also(&[501]);
+        query("full").answers(&[Json(Rotated::schema)]).may_fail_with(&[501]);
     Delete "/v1/operator/keyring/key/:key" Write "management" => keyring::delete(key),
         no_query();
     Other "/v1/operator/keyring/*rest" Local "" => unsupported::wrong_method();

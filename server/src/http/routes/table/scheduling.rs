@@ -34,7 +34,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/allocation/:alloc/checks" Session "read-job" => allocations::checks(alloc),
         query("namespace").answers(&[Json(Option::<BTreeMap<String, CheckStatus>>::schema)]);
     Get "/v1/allocation/:alloc/:what" Local "" => client::no_resource(),
-        no_query().refused();
+        no_query().always_fails();
     Get "/v1/evaluations" Read "read-job" => evaluations::list(),
         query("@read @page job status").answers(&[Json(Vec::<Evaluation>::schema)]);
     Delete "/v1/evaluations" Write "management" => eval_actions::delete(),

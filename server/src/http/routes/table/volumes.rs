@@ -14,13 +14,13 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/volumes" Read "" => volumes::list(),
         query("@read @page type node_id node_pool").answers(&[Json(Vec::<DynamicVolume>::schema)]);
     Put "/v1/volumes" Local "" => unsupported::put_volumes(),
-        query("namespace").takes(VolumesRequest::schema).refused();
+        query("namespace").takes(VolumesRequest::schema).always_fails();
     Get "/v1/volume/csi/:volume" Read "" => unsupported::volume(),
-        query("@read").refused();
+        query("@read").always_fails();
     Put "/v1/volume/csi/:volume" Local "" => unsupported::put_volumes(),
-        query("namespace").takes(VolumesRequest::schema).refused();
+        query("namespace").takes(VolumesRequest::schema).always_fails();
     Delete "/v1/volume/csi/:volume" Local "" => unsupported::delete_volume(volume),
-        query("namespace").refused();
+        query("namespace").always_fails();
     Put "/v1/volume/host/create" Write "host-volume-create" => volumes::create(),
         query("namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]);
     Put "/v1/volume/host/register" Write "host-volume-register" => volumes::register(),
@@ -33,5 +33,5 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/plugins" Read "" => unsupported::plugins(),
         query("@read @page type").answers(&[Json(Vec::<()>::schema)]);
     Get "/v1/plugin/csi/:plugin" Read "" => unsupported::plugin(),
-        query("@read").refused();
+        query("@read").always_fails();
 };

@@ -18,11 +18,11 @@ const FILES: &str = "/v1/client/fs/";
 /// Rejects a cross-site request that may change state.
 pub(super) fn admit(method: &Method, path: &str, headers: &HeaderMap) -> Result<(), ApiError> {
     // Look up the route only for cross-site requests, which are rare.
-    admit_page(headers).or_else(|refusal| if changes(method, path) { Err(refusal) } else { Ok(()) })
+    require_same_origin(headers).or_else(|refusal| if changes(method, path) { Err(refusal) } else { Ok(()) })
 }
 
 /// Rejects any cross-site request.
-pub(super) fn admit_page(headers: &HeaderMap) -> Result<(), ApiError> {
+pub(super) fn require_same_origin(headers: &HeaderMap) -> Result<(), ApiError> {
     let text = |name: &HeaderName| headers.get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
     let (site, origin) = (text(&SEC_FETCH_SITE), text(&ORIGIN));
     let own = match (&site, &origin) {
@@ -52,13 +52,13 @@ fn is_at(origin: &str, host: &str) -> bool {
 }
 
 /// True if the path returns content written by a task.
-pub(super) fn is_tasks_file(path: &str) -> bool {
+pub(super) fn is_task_output(path: &str) -> bool {
     path.starts_with(FILES)
         || (path.contains('%') && api::query::percent_decode(path, false).starts_with(FILES))
 }
 
 /// Stops a browser from running task output as a page of this origin.
-pub(super) fn confine(headers: &mut HeaderMap) {
+pub(super) fn sandbox(headers: &mut HeaderMap) {
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     // Append, so that a policy configured for all responses also applies.
     headers.append(CONTENT_SECURITY_POLICY, HeaderValue::from_static("default-src 'none'; sandbox"));
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn cross_site_writes_are_rejected() {
-        let foreign = [("sec-fetch-site", "cross-site"), ("origin", "http://evil.example")];
+        let cross_site = [("sec-fetch-site", "cross-site"), ("origin", "http://evil.example")];
         for (method, path) in [
             ("POST", "/v1/jobs"),
             ("PUT", "/v1/search"),
@@ -88,11 +88,11 @@ mod tests {
             ("GET", "/v1/client/allocation/8f2c/restart"),
             ("GET", "/v1/client/allocation/8f2c/gc"),
         ] {
-            assert!(!asked(method, path, &foreign), "{method} {path}");
-            assert!(!asked(method, path, &foreign[1..]), "{method} {path} without Sec-Fetch-Site");
+            assert!(!asked(method, path, &cross_site), "{method} {path}");
+            assert!(!asked(method, path, &cross_site[1..]), "{method} {path} without Sec-Fetch-Site");
             assert!(asked(method, path, &[]), "{method} {path} of a program");
         }
-        assert!(asked("GET", "/v1/jobs", &foreign));
+        assert!(asked("GET", "/v1/jobs", &cross_site));
     }
 
     #[test]
@@ -116,11 +116,11 @@ mod tests {
 
     #[test]
     fn task_files_are_sandboxed() {
-        assert!(!is_tasks_file("/v1/jobs"));
-        assert!(is_tasks_file("/v1/client/fs/cat/8f2c"));
-        assert!(is_tasks_file("/v1/client/%66s/cat/8f2c"));
+        assert!(!is_task_output("/v1/jobs"));
+        assert!(is_task_output("/v1/client/fs/cat/8f2c"));
+        assert!(is_task_output("/v1/client/%66s/cat/8f2c"));
         let mut headers = HeaderMap::new();
-        confine(&mut headers);
+        sandbox(&mut headers);
         assert_eq!(headers[X_CONTENT_TYPE_OPTIONS], "nosniff");
         assert!(headers[CONTENT_SECURITY_POLICY].to_str().unwrap().contains("sandbox"));
     }

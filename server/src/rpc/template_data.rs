@@ -24,49 +24,49 @@ use crate::app::App;
 
 const TABLES: [Table; 2] = [Table::Variables, Table::Services];
 /// Maximum number of subscriptions per agent.
-const QUESTIONS_MOST: usize = 100_000;
+const SUBSCRIPTIONS_MAX: usize = 100_000;
 /// Maximum size of one result, in bytes.
-const ANSWER_MOST: usize = 8 << 20;
+const RESULT_BYTES_MAX: usize = 8 << 20;
 /// Changes within this window are sent together.
-const GATHER: Duration = Duration::from_millis(20);
+const BATCH_WINDOW: Duration = Duration::from_millis(20);
 /// Delay before retrying a failed query, for example when a root key has not arrived yet.
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum wait for a change before the results are checked anyway.
-const PATIENCE: Duration = Duration::from_secs(300);
+const WAIT_MAX: Duration = Duration::from_secs(300);
 
 /// The subscriptions of one session.
 #[derive(Default)]
-pub(super) struct Questions {
-    asked: Mutex<BTreeMap<u64, Asked>>,
+pub(super) struct Subscriptions {
+    subscribed: Mutex<BTreeMap<u64, Subscription>>,
     more: Notify,
 }
 
-struct Asked {
+struct Subscription {
     question: DataQuestion,
     /// Digest of the last result sent; `None` before the first.
-    told: Option<u64>,
+    sent_digest: Option<u64>,
 }
 
-impl Questions {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Asked>> {
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner)
+impl Subscriptions {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Subscription>> {
+        self.subscribed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Adds new subscriptions and removes cancelled ones.
     pub(super) fn take(&self, ask: Ask) -> Result<(), Status> {
-        let mut asked = self.lock();
+        let mut subscribed = self.lock();
         for number in ask.enough {
-            asked.remove(&number);
+            subscribed.remove(&number);
         }
         for question in ask.questions {
-            asked.insert(question.number, Asked { question, told: None });
+            subscribed.insert(question.number, Subscription { question, sent_digest: None });
         }
-        if asked.len() > QUESTIONS_MOST {
+        if subscribed.len() > SUBSCRIPTIONS_MAX {
             return Err(Status::resource_exhausted(format!(
-                "more than {QUESTIONS_MOST} questions of templates"
+                "more than {SUBSCRIPTIONS_MAX} template queries"
             )));
         }
-        drop(asked);
+        drop(subscribed);
         self.more.notify_one();
         Ok(())
     }
@@ -90,27 +90,27 @@ impl Questions {
             let state = app.state();
             let mut failed = false;
             for (question, digest) in self.due(&state) {
-                let told = tell(app, &state, &question).await;
-                failed |= !told.error.is_empty();
-                if let Some(asked) = self.lock().get_mut(&question.number) {
-                    asked.told = if told.error.is_empty() { Some(digest) } else { None };
+                let result = run_query(app, &state, &question).await;
+                failed |= !result.error.is_empty();
+                if let Some(subscribed) = self.lock().get_mut(&question.number) {
+                    subscribed.sent_digest = if result.error.is_empty() { Some(digest) } else { None };
                 }
-                send(to_agent, ToAgent::Told(told)).await?;
+                send(to_agent, ToAgent::Told(result)).await?;
             }
-            let until = Instant::now() + if failed { AGAIN } else { PATIENCE };
+            let until = Instant::now() + if failed { RETRY_DELAY } else { WAIT_MAX };
             tokio::select! {
                 () = self.more.notified() => {}
-                () = app.tables.changed(&TABLES, state.index(), until) => tokio::time::sleep(GATHER).await,
+                () = app.tables.changed(&TABLES, state.index(), until) => tokio::time::sleep(BATCH_WINDOW).await,
             }
         }
     }
 
     /// The queries whose result differs from the one last sent.
     fn due(&self, state: &State) -> Vec<(DataQuestion, u64)> {
-        let asked = self.lock();
-        let digests = asked.values().map(|asked| (asked, digest(state, &asked.question)));
-        let due = digests.filter(|(asked, digest)| asked.told != Some(*digest));
-        due.map(|(asked, digest)| (asked.question.clone(), digest)).collect()
+        let subscribed = self.lock();
+        let digests = subscribed.values().map(|subscribed| (subscribed, digest(state, &subscribed.question)));
+        let due = digests.filter(|(subscribed, digest)| subscribed.sent_digest != Some(*digest));
+        due.map(|(subscribed, digest)| (subscribed.question.clone(), digest)).collect()
     }
 }
 
@@ -152,8 +152,8 @@ fn of_namespace<'s>(
     state.services().filter(move |found| found.namespace == namespace)
 }
 
-async fn tell(app: &Arc<App>, state: &State, question: &DataQuestion) -> Told {
-    let mut told = Told { number: question.number, ..Told::default() };
+async fn run_query(app: &Arc<App>, state: &State, question: &DataQuestion) -> Told {
+    let mut result = Told { number: question.number, ..Told::default() };
     let namespace = &question.namespace;
     match &question.about {
         Some(About::Variable(path)) => {
@@ -162,28 +162,28 @@ async fn tell(app: &Arc<App>, state: &State, question: &DataQuestion) -> Told {
                 match app.open(found) {
                     Ok(items) => {
                         let items = items.into_iter().collect();
-                        told.variables.push(VariableFound { items, ..variable(found) });
+                        result.variables.push(VariableFound { items, ..variable(found) });
                     }
-                    Err(error) => told.error = format!("{error:?}"),
+                    Err(error) => result.error = format!("{error:?}"),
                 }
             }
         }
         Some(About::Variables(prefix)) => {
             let found = state.variables_with_prefix(Some(namespace), prefix);
-            told.variables = found.into_iter().map(|found| variable(found)).collect();
+            result.variables = found.into_iter().map(|found| variable(found)).collect();
         }
         Some(About::Service(name)) => {
-            told.instances =
+            result.instances =
                 state.services_named(namespace, name).map(|found| instance(state, found)).collect();
         }
-        Some(About::Services(_)) => told.instances = names(state, namespace),
-        None => "this server does not know such questions".clone_into(&mut told.error),
+        Some(About::Services(_)) => result.instances = names(state, namespace),
+        None => "this server does not support this kind of template query".clone_into(&mut result.error),
     }
-    if told.encoded_len() > ANSWER_MOST {
-        let error = format!("the answer is longer than {} MiB", ANSWER_MOST >> 20);
+    if result.encoded_len() > RESULT_BYTES_MAX {
+        let error = format!("the answer is longer than {} MiB", RESULT_BYTES_MAX >> 20);
         return Told { number: question.number, error, ..Told::default() };
     }
-    told
+    result
 }
 
 fn variable(found: &Variable) -> VariableFound {
