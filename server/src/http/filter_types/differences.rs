@@ -65,6 +65,7 @@ pub(super) const RETYPED: &[TypedFields] = &[
     ("Job", &["Update"], "api.job.block.Update"),
     // Signed integers, which can be compared with negative numbers.
     ("api.allocations.PortMapping", &["Value"], "int"),
+    ("api.allocations.legacy.Port", &["Value"], "int"),
     ("api.evaluations.Metric", &["CoalescedFailures", "NodesInPool"], "int"),
     ("api.evaluations.Metric", &["NodesEvaluated", "NodesExhausted", "NodesFiltered"], "int"),
     ("api.evaluations.Metric", &["ClassExhausted", "DimensionExhausted"], "map[string]int"),
@@ -74,6 +75,7 @@ pub(super) const RETYPED: &[TypedFields] = &[
     ("Node", &["CSIControllerPlugins", "CSINodePlugins"], "map[string]any"),
     ("NodePool", &["Hash"], "[]uint8"),
     ("api.nodes.resources.NodeDevice", &["Attributes"], "map[string]any"),
+    ("api.nodes.resources.NodeResources", &["Networks"], "[]*api.job.group.Network"),
     ("api.nodes.resources.NodeResources", &["Processors"], "any"),
     ("api.variables.VariableLock", &["LockDelay", "TTL"], "time.Duration"),
     // Integer widths, which show in Nomad's error messages.
