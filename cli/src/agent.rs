@@ -18,7 +18,7 @@ mod sockets;
 
 pub(crate) use client::{END_TASKS_WITH_AGENT, client_faults};
 
-use crate::args::AgentArgs;
+use crate::command::agent::AgentArgs;
 use crate::console::Console;
 use data_dir::DataDir;
 use error::AgentError;
@@ -29,7 +29,7 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 /// Run an agent until it is told to end. Gives the exit status.
-pub async fn run(args: &AgentArgs) -> u8 {
+pub(crate) async fn run(args: &AgentArgs) -> u8 {
     let console = Console::plain();
     client_agent::raise_open_files();
     match until_ended(args, console).await {

@@ -7,7 +7,6 @@ pub mod install;
 mod line;
 mod values;
 
-use crate::args;
 use crate::console::Console;
 use line::Half;
 use std::collections::BTreeSet;
@@ -35,13 +34,15 @@ pub async fn run(line: &str) -> u8 {
 }
 
 async fn candidates(line: &str) -> BTreeSet<String> {
-    let grammar = args::grammar();
-    let half = line::read(&grammar, line);
+    let root = crate::command::root();
+    let half = line::read(&root, line);
     let all: Vec<String> = match &half {
-        Half::Command { group, path, .. } => args::spellings(group, path),
+        Half::Command { group, .. } => group.subcommand_names(),
         Half::Flag { command, .. } => line::flags(command),
         Half::Value { flag, words, last } => values::of_flag(flag, words, last).await,
-        Half::Argument { path, words, first, last } => values::of_argument(path, words, *first, last).await,
+        Half::Argument { found, first, last } => {
+            values::of_argument(found.command.completion, &found.rest, *first, last).await
+        }
         Half::Nothing => Vec::new(),
     };
     let last = half.last();

@@ -11,7 +11,7 @@ mod picture;
 mod process;
 mod screen;
 
-use crate::args::DemoArgs;
+use crate::command::demo::DemoArgs;
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
 use cluster::Cluster;
@@ -28,7 +28,7 @@ const LIMIT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(400);
 
 /// Run the demonstration until it is interrupted, or with `-exit` until all runs. Gives the exit status.
-pub async fn run(args: &DemoArgs) -> u8 {
+pub(crate) async fn run(args: &DemoArgs) -> u8 {
     let console = Console::of(&crate::args::General::default());
     let shutdown = Shutdown::new();
     let hangups = shutdown::reloads();

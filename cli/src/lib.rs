@@ -9,6 +9,7 @@ pub mod command;
 pub mod complete;
 pub mod console;
 
+mod definition;
 pub mod demo;
 pub mod find;
 pub mod frames;
@@ -21,7 +22,6 @@ pub mod view;
 
 pub use client_agent::detach_below;
 
-use args::{Command, Invocation};
 use console::Console;
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -43,7 +43,12 @@ pub fn run(words: impl Iterator<Item = OsString>) -> ExitCode {
             }
         };
     }
-    let Invocation { command, warning } = match args::parse(words) {
+    if words.first().is_some_and(|word| word == "supervisor") {
+        let status = client_agent::supervisor_main(words[1..].to_vec());
+        return ExitCode::from(u8::try_from(status).unwrap_or(1));
+    }
+    let root = command::root();
+    let invocation = match args::parse(&root, words) {
         Ok(invocation) => invocation,
         Err(refusal) => {
             let console = Console::plain();
@@ -56,18 +61,10 @@ pub fn run(words: impl Iterator<Item = OsString>) -> ExitCode {
             return ExitCode::from(refusal.exit);
         }
     };
-    if !warning.is_empty() {
-        Console::plain().error(warning.strip_suffix('\n').unwrap_or(&warning));
+    if let Some(warning) = &invocation.warning {
+        Console::plain().error(warning);
     }
-    match command {
-        Command::Supervisor(args) => {
-            let status = client_agent::supervisor_main(args.words);
-            ExitCode::from(u8::try_from(status).unwrap_or(1))
-        }
-        Command::Agent(args) => on_runtime(true, async move { agent::run(&args).await }),
-        Command::Demo(args) => on_runtime(false, async move { demo::run(&args).await }),
-        other => on_runtime(false, async move { command::run(&other).await }),
-    }
+    on_runtime(invocation.command.multi_threaded, command::run(&invocation))
 }
 
 /// Whether the first word of a line installs the completion of lines (`true`) or takes it away.

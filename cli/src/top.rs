@@ -6,7 +6,7 @@ mod keys;
 mod picture;
 mod screen;
 
-use crate::args::TopArgs;
+use crate::command::top::TopArgs;
 use crate::console::{Console, Failure, client};
 use crate::http::ApiClient;
 use crate::session::terminal::{self, Raw};
@@ -21,7 +21,7 @@ const ENTER: &str = "\u{1b}[?1049h\u{1b}[?25l";
 const LEAVE: &str = "\u{1b}[?25h\u{1b}[?1049l";
 
 /// Show it.
-pub async fn run(args: &TopArgs, console: Console) -> Result<u8, Failure> {
+pub(crate) async fn run(args: &TopArgs, console: Console) -> Result<u8, Failure> {
     let mut general = args.general.clone();
     if client(&general)?.connection().namespace.is_empty() {
         // Who does not say which wants to see all.

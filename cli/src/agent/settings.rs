@@ -1,7 +1,7 @@
 //! Configuration files and flags, laid over each other and checked. Also what SIGHUP reads again.
 
 use super::error::AgentError;
-use crate::args::AgentArgs;
+use crate::command::agent::AgentArgs;
 use runtime::{Config, config};
 use std::path::PathBuf;
 

@@ -5,7 +5,7 @@
 //! exist and which are boolean is asked of clap's grammar, so there is one list of flags.
 
 use super::go_value::{GoError, boolean};
-use super::{Refusal, help};
+use super::{Found, Refusal, help};
 use clap::error::{ContextKind, ContextValue};
 use clap::{Arg, ArgAction};
 use std::any::TypeId;
@@ -25,21 +25,17 @@ pub(crate) struct NormalLine {
 }
 
 /// Split the words behind a command into flags and arguments.
-pub(crate) fn read(
-    command: &clap::Command,
-    path: &[String],
-    words: Vec<String>,
-) -> Result<NormalLine, Refusal> {
+pub(crate) fn read(found: &Found<'_>, command: &clap::Command) -> Result<NormalLine, Refusal> {
     let refuse = |mut message: String| {
-        if path == ["status"] {
+        if found.command.repeats_flag_errors {
             // The original reads this command's flags in another place, which says it once more.
             message = format!("{message}\nError parsing arguments: {message:?}");
         }
-        Refusal::flags(message, help::text(command, path))
+        Refusal::flags(message, help::text(found))
     };
     let mut values: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let mut arguments = Vec::new();
-    let mut words = words.into_iter();
+    let mut words = found.rest.iter().cloned();
     while let Some(word) = words.next() {
         if word == "--" {
             break;
@@ -114,7 +110,7 @@ pub(crate) fn is_bool(flag: &Arg) -> bool {
 }
 
 /// What clap still can object to after the line is normalized: a value that its type does not accept.
-pub(crate) fn refuse(command: &clap::Command, path: &[String], error: &clap::Error) -> Refusal {
+pub(crate) fn refuse(found: &Found<'_>, error: &clap::Error) -> Refusal {
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => Some(text.clone()),
         _ => None,
@@ -129,5 +125,5 @@ pub(crate) fn refuse(command: &clap::Command, path: &[String], error: &clap::Err
         // Not reachable while arity.rs and the grammar agree; still an answer a user can act on.
         _ => error.kind().to_string(),
     };
-    Refusal::flags(message, help::text(command, path))
+    Refusal::flags(message, help::text(found))
 }

@@ -1,27 +1,29 @@
 //! Help texts, made from the grammar: usage line, what the command does, its subcommands or its flags.
 
-use super::{General, go_flags};
+use super::{Found, General, go_flags};
+use crate::definition::Kind;
 use clap::{Arg, Args};
 
 /// Text lines are broken before this column.
 const WIDTH: usize = 80;
 
 /// The help of a command.
-pub(crate) fn text(command: &clap::Command, path: &[String]) -> String {
-    let mut out = format!("Usage: {}\n", usage(command));
-    if let Some(about) = command.get_about().filter(|_| !path.is_empty()) {
+pub(crate) fn text(found: &Found<'_>) -> String {
+    let Found { command, path, .. } = found;
+    let mut out = format!("Usage: {}\n", usage(found));
+    if !path.is_empty() {
         out.push('\n');
-        wrap(&mut out, &about.to_string(), 2);
+        wrap(&mut out, command.about, 2);
     }
-    if command.has_subcommands() {
+    if matches!(command.kind, Kind::Group) {
         out.push_str(if path.is_empty() { "\nCommands:\n" } else { "\nSubcommands:\n" });
-        let listed: Vec<_> = command.get_subcommands().filter(|c| !c.is_hide_set()).collect();
-        let width = listed.iter().map(|c| c.get_name().len()).max().unwrap_or(0);
-        for subcommand in listed {
-            let about = subcommand.get_about().map(ToString::to_string).unwrap_or_default();
-            out.push_str(&format!("    {:width$}    {about}\n", subcommand.get_name()));
+        let width =
+            command.supported_subcommands().map(|subcommand| subcommand.name.len()).max().unwrap_or(0);
+        for subcommand in command.supported_subcommands() {
+            out.push_str(&format!("    {:width$}    {}\n", subcommand.name, subcommand.about));
         }
     }
+    let command = command.parser();
     let connection = <General as Args>::augment_args(clap::Command::new("general"));
     let has_connection = command.get_arguments().any(|arg| arg.get_long() == Some("address"));
     let is_general =
@@ -37,10 +39,9 @@ pub(crate) fn text(command: &clap::Command, path: &[String]) -> String {
     out
 }
 
-fn usage(command: &clap::Command) -> String {
-    // clap gives the overridden usage back with its own heading in front.
-    let text = command.clone().render_usage().to_string();
-    text.trim_start_matches("Usage:").trim().to_owned()
+fn usage(found: &Found<'_>) -> String {
+    let line = |form| format!("{} {form}", found.full_name()).trim_end().to_owned();
+    found.command.usage.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }
 
 fn section<'a>(out: &mut String, heading: &str, flags: impl Iterator<Item = &'a Arg>) {

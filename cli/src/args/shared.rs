@@ -14,6 +14,13 @@ pub struct Format {
     pub t: Option<String>,
 }
 
+impl Format {
+    /// Whether neither `-json` nor `-t` was given.
+    pub fn is_text(&self) -> bool {
+        !self.json && self.t.as_deref().unwrap_or_default().is_empty()
+    }
+}
+
 /// The part of a list that is wanted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Page {
@@ -88,7 +95,6 @@ impl Source {
 /// A command with connection and output options only.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Plain {
-    /// Connection and output options.
     #[command(flatten)]
     pub general: General,
 }
@@ -96,10 +102,8 @@ pub struct Plain {
 /// A command that shows something.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Shown {
-    /// Connection and output options.
     #[command(flatten)]
     pub general: General,
-    /// JSON or a template in place of text.
     #[command(flatten)]
     pub format: Format,
 }
@@ -107,13 +111,10 @@ pub struct Shown {
 /// A command that shows a list.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Listed {
-    /// Connection and output options.
     #[command(flatten)]
     pub general: General,
-    /// JSON or a template in place of a table.
     #[command(flatten)]
     pub format: Format,
-    /// Which part of the list.
     #[command(flatten)]
     pub page: Page,
 }
@@ -121,7 +122,6 @@ pub struct Listed {
 /// A command about one thing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct One {
-    /// Connection and output options.
     #[command(flatten)]
     pub general: General,
     /// Its name, id or a prefix.
@@ -132,10 +132,8 @@ pub struct One {
 /// A command that shows one thing.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct ShownOne {
-    /// Connection and output options.
     #[command(flatten)]
     pub general: General,
-    /// JSON or a template in place of text.
     #[command(flatten)]
     pub format: Format,
     /// Its name, id or a prefix.
@@ -192,7 +190,6 @@ pub struct Part {
 /// A part that may be counted in bytes too.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Args)]
 pub struct PartInBytes {
-    /// Whether it goes on, and how many lines.
     #[command(flatten)]
     pub part: Part,
     /// With -tail: that many bytes

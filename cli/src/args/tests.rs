@@ -2,50 +2,32 @@
 
 use super::*;
 
-fn line(words: &str) -> Result<Invocation, Refusal> {
-    parse(words.split_whitespace().map(|w| OsString::from(if w == "''" { "" } else { w })))
+use crate::command::root;
+
+fn split(line: &str) -> impl Iterator<Item = OsString> {
+    line.split_whitespace().map(|word| OsString::from(if word == "''" { "" } else { word }))
 }
 
-fn command(words: &str) -> Command {
-    line(words).unwrap_or_else(|refusal| panic!("{words}: {refusal:?}")).command
+/// Parses a valid line into the arguments of its command.
+pub(crate) fn parsed<A: FromArgMatches>(line: &str) -> A {
+    A::from_arg_matches(&parse(&root(), split(line)).expect(line).matches).expect(line)
 }
 
-fn refused(words: &str) -> Refusal {
-    line(words).expect_err(words)
+fn refused(line: &str) -> Refusal {
+    parse(&root(), split(line)).map(drop).expect_err(line)
 }
 
 #[test]
-fn the_grammar_is_sound() {
-    <Line as clap::CommandFactory>::command().debug_assert();
-}
-
-#[test]
-fn flags_are_written_in_every_way_of_go() {
-    for words in [
-        "job run -address=http://x:1 -detach -eval-priority 7 -var a=b -var=c=d x.hcl",
-        "job run --address http://x:1 --detach=true --eval-priority=7 -var a=b --var c=d -- x.hcl",
-        "run -address=http://y -address http://x:1 -detach=1 -eval-priority=9 -eval-priority=7 -var=a=b -var=c=d x.hcl",
-    ] {
-        let Command::Job(JobCommand::Run(run)) = command(words) else { panic!("{words}") };
-        assert_eq!(
-            (run.general.address.as_deref(), run.detach, run.eval_priority),
-            (Some("http://x:1"), true, Some(7))
-        );
-        assert_eq!((run.source.var.join(" ").as_str(), run.path.as_str()), ("a=b c=d", "x.hcl"));
+fn every_command_has_a_valid_parser_and_a_unique_name() {
+    fn check(command: &Command) {
+        command.parser().debug_assert();
+        let mut names = std::collections::BTreeSet::new();
+        for subcommand in &command.subcommands {
+            assert!(names.insert(subcommand.name), "{} is listed twice", subcommand.name);
+            check(subcommand);
+        }
     }
-    let Command::Job(JobCommand::Run(run)) =
-        command("job run -detach -detach=false -hcl2-strict=f -address '' -")
-    else {
-        panic!("not a job run")
-    };
-    assert_eq!((run.detach, run.source.hcl2_strict, run.path.as_str()), (false, Some(false), "-"));
-    assert_eq!(run.general.connection(|_| None).address, "http://127.0.0.1:4646");
-    let Command::Alloc(AllocCommand::Logs(logs)) = command("alloc logs -tail -n 2 -c=-3 -f abc -x") else {
-        panic!("not alloc logs")
-    };
-    let part = logs.part.part;
-    assert_eq!((part.n, logs.part.c, part.f), (Some(2), Some(-3), true));
-    assert_eq!(logs.targets, ["abc", "-x"]);
+    check(&root());
 }
 
 #[test]
@@ -112,15 +94,6 @@ fn mistakes_are_said_in_the_words_of_go() {
 
 #[test]
 fn some_values_are_read_by_functions_with_words_of_their_own() {
-    let set = |words: &str| match command(&format!("operator scheduler set-config {words}")) {
-        Command::Operator(OperatorCommand::Scheduler(SchedulerCommand::SetConfig(args))) => args,
-        other => panic!("{words}: {other:?}"),
-    };
-    // A boolean of this kind takes the next word.
-    let args = set("-memory-oversubscription true -pause-eval-broker=F -scheduler-algorithm spread");
-    assert_eq!(args.memory_oversubscription, Some(GoBool(true)));
-    assert_eq!(args.pause_eval_broker, Some(GoBool(false)));
-    assert_eq!(args.preempt_batch_scheduler, None);
     for (words, stderr) in [
         (
             "operator scheduler set-config -pause-eval-broker maybe",
@@ -142,22 +115,6 @@ fn some_values_are_read_by_functions_with_words_of_their_own() {
 
 #[test]
 fn groups_take_their_arguments_as_the_original_does() {
-    let Command::Var(VarCommand::Lock(lock)) = command("var lock -ttl 1m app/x sleep -v 1") else {
-        panic!("not var lock")
-    };
-    assert_eq!((lock.ttl.as_deref(), lock.arguments.join(" ")), (Some("1m"), "app/x sleep -v 1".to_owned()));
-    let Command::Var(VarCommand::Put(put)) = command("var put -in hcl -force -") else {
-        panic!("not var put")
-    };
-    assert_eq!(
-        (put.input.as_deref(), put.force, put.arguments.as_slice()),
-        (Some("hcl"), true, &["-".to_owned()][..])
-    );
-    let Command::Operator(OperatorCommand::Api(api)) = command("operator api -X PUT -H A:b -H C:d /v1/x")
-    else {
-        panic!("not operator api")
-    };
-    assert_eq!((api.method.as_deref(), api.header.len(), api.path.as_str()), (Some("PUT"), 2, "/v1/x"));
     for (words, sentence, exit) in [
         ("job scale x", "Command requires at least two arguments and no more than three\n", 1),
         (
@@ -216,51 +173,32 @@ fn help_goes_to_standard_output() {
 }
 
 #[test]
-fn other_spellings() {
-    for words in ["version", "-v", "-version", "--version", "version x"] {
-        assert!(matches!(command(words), Command::Version(_)), "{words}");
+fn aliases_resolve_to_their_commands() {
+    let root = root();
+    let invocation = |line| parse(&root, split(line)).expect(line);
+    for (alias, line) in [
+        ("-v", "version"),
+        ("-version", "version"),
+        ("--version", "version x"),
+        ("node-status", "node status"),
+        ("alloc-status a", "alloc status a"),
+        ("logs a b", "alloc logs a b"),
+        ("inspect -version 3 a", "job inspect a"),
+        ("server-members", "server members"),
+    ] {
+        assert!(std::ptr::eq(invocation(alias).command, invocation(line).command), "{alias}");
     }
-    assert!(matches!(command("node-status"), Command::Node(NodeCommand::Status(_))));
-    assert!(matches!(command("alloc-status a"), Command::Alloc(AllocCommand::Status(_))));
-    assert!(matches!(command("logs a b"), Command::Alloc(AllocCommand::Logs(_))));
-    assert!(matches!(command("inspect -version 3 a"), Command::Job(JobCommand::Inspect(_))));
-    assert!(matches!(
-        command("operator raft list-peers -stale"),
-        Command::Operator(OperatorCommand::Raft(_))
-    ));
-    assert!(
-        matches!(command("status a b"), Command::Status(StatusArgs { identifiers, .. }) if identifiers.len() == 2)
-    );
-    assert!(matches!(command("demo -exit"), Command::Demo(DemoArgs { exit: true })));
-    let old = line("server-members -verbose").unwrap();
-    assert!(old.warning.starts_with("WARNING! The \"drover server-members\" command is deprecated."));
-    assert_eq!(line("server members").unwrap().warning, "");
-    let Command::Supervisor(supervisor) = command("supervisor --fd 3 -- -h") else {
-        panic!("not a supervisor")
-    };
-    assert_eq!(supervisor.words, ["--fd", "3", "--", "-h"]);
-}
-
-#[test]
-fn agent_flags_become_overrides() {
-    let words = "agent -dev -config a.hcl -config=b -server -client=false -bootstrap-expect 3 -meta a=b -meta c=d=e \
-                 -servers x:1,y:2 -servers z -join j -retry-join=r -dc west -node n -log-level debug -data-dir /d";
-    let Command::Agent(agent) = command(words) else { panic!("not an agent") };
-    assert!(agent.dev && agent.config.len() == 2);
-    let overrides = agent.overrides().unwrap();
-    assert_eq!(
-        (overrides.server, overrides.client, overrides.bootstrap_expect),
-        (Some(true), Some(false), Some(3))
-    );
-    assert_eq!(overrides.servers, ["x:1", "y:2", "z"]);
-    assert_eq!(overrides.meta["c"], "d=e");
-    assert_eq!((overrides.start_join.len(), overrides.retry_join.len()), (1, 1));
-    let overrides = |words| match command(words) {
-        Command::Agent(agent) => agent.overrides(),
-        _ => panic!("{words}"),
-    };
-    assert_eq!(overrides("agent -encrypt k"), Err("-encrypt is not supported yet".to_owned()));
-    assert_eq!(overrides("agent -meta x"), Err("Error parsing Client.Meta value: x".to_owned()));
+    for (line, name) in [
+        ("operator raft list-peers -stale", "list-peers"),
+        ("status a b", "status"),
+        ("demo -exit", "demo"),
+        ("monitor export", "export"),
+    ] {
+        assert_eq!(invocation(line).command.name, name);
+    }
+    let warning = invocation("server-members -verbose").warning.unwrap();
+    assert!(warning.starts_with("WARNING! The \"drover server-members\" command is deprecated."));
+    assert_eq!(invocation("server members").warning, None);
 }
 
 #[test]
@@ -318,7 +256,7 @@ fn random_lines_never_panic() {
     for _ in 0..1_000 {
         let line: Vec<OsString> =
             (0..mint.below(6)).map(|_| words[mint.below(words.len() as u64) as usize].into()).collect();
-        match parse(line.clone()) {
+        match parse(&root(), line.clone()) {
             Ok(_) => {}
             Err(refusal) => assert!(!(refusal.stdout.is_empty() && refusal.stderr.is_empty()), "{line:?}"),
         }

@@ -1,38 +1,57 @@
-//! `deployment list|status|fail|pause|resume|promote|unblock`.
+//! `deployment`: interact with deployments.
 
-use super::{decode, print_raw, raw, watched};
-use crate::args::{DeploymentAct, DeploymentList, DeploymentPromote, DeploymentStatus};
+mod fail;
+mod list;
+mod pause;
+mod promote;
+mod resume;
+pub(super) mod status;
+mod unblock;
+
+use crate::args::{General, Watch};
+use crate::command::shared::{decode, watched};
 use crate::console::{Console, Failure, client};
+use crate::definition::{Command, Completion};
 use crate::http::ApiClient;
 use crate::view;
 use api::deployments::Deployment;
+use clap::Args;
 use serde_json::{Value, json};
 
 const FINDING: &str = "Error retrieving deployment";
 
+#[derive(Debug, Args)]
+struct DeploymentAct {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    deployment: String,
+}
+
+pub(super) fn command() -> Command {
+    let subcommands = vec![
+        list::command(),
+        status::command(),
+        fail::command(),
+        pause::command(),
+        resume::command(),
+        promote::command(),
+        unblock::command(),
+    ];
+    Command::group("deployment", "Interact with deployments", subcommands)
+        .completes(Completion::Ids(&["deployment"]))
+}
+
 /// What is done to a deployment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Act {
+enum Act {
     Fail,
     Pause,
     Resume,
     Unblock,
-}
-
-pub(super) async fn list(args: &DeploymentList, console: Console) -> Result<u8, Failure> {
-    let raw = raw(&args.format)?;
-    let client = client(&args.general)?;
-    let page = args.page.query();
-    let query: Vec<_> = page.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let doing = "Error retrieving deployments";
-    let (answer, _) =
-        client.get::<Value>("/v1/deployments", &query).await.map_err(|e| Failure::because(doing, &e))?;
-    if let Some(raw) = &raw {
-        return print_raw(console, raw, &answer);
-    }
-    let all: Vec<Deployment> = decode(doing, &answer)?;
-    console.line(view::deployment::list(&all, args.verbose));
-    Ok(0)
 }
 
 /// The one deployment that a prefix means, as the API gives it.
@@ -55,36 +74,7 @@ async fn find(client: &ApiClient, prefix: &str, verbose: bool) -> Result<Value, 
     }
 }
 
-pub(super) async fn status(args: &DeploymentStatus, console: Console) -> Result<u8, Failure> {
-    let raw = raw(&args.format)?;
-    let client = client(&args.general)?;
-    let Some(prefix) = &args.deployment else {
-        let (answer, _) = client
-            .get::<Value>("/v1/deployments", &[])
-            .await
-            .map_err(|e| Failure::because("Error retrieving deployments", &e))?;
-        if let Some(raw) = &raw {
-            return print_raw(console, raw, &answer);
-        }
-        let all: Vec<Deployment> = decode("Error retrieving deployments", &answer)?;
-        console.line(view::deployment::list(&all, args.verbose));
-        return Ok(0);
-    };
-    let answer = find(&client, prefix, args.verbose).await?;
-    if let Some(raw) = &raw {
-        return print_raw(console, raw, &answer);
-    }
-    let deployment: Deployment = decode(FINDING, &answer)?;
-    if args.monitor {
-        let client = client.in_namespace(&deployment.namespace);
-        let well = crate::monitor::deployment(&client, console, &deployment.id, args.verbose).await?;
-        return Ok(u8::from(!well));
-    }
-    console.line(view::deployment::whole(console, &deployment, args.verbose));
-    Ok(0)
-}
-
-pub(super) async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Failure> {
+async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let answer = find(&client, &args.deployment, args.watch.verbose).await?;
     let deployment: Deployment = decode(FINDING, &answer)?;
@@ -110,20 +100,5 @@ pub(super) async fn act(args: &DeploymentAct, act: Act, console: Console) -> Res
     if !args.watch.detach {
         console.line("");
     }
-    watched(&client, console, &answer["EvalID"], args.watch, "").await
-}
-
-pub(super) async fn promote(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> {
-    let client = client(&args.general)?;
-    let answer = find(&client, &args.deployment, args.watch.verbose).await?;
-    let deployment: Deployment = decode(FINDING, &answer)?;
-    let client = client.in_namespace(&deployment.namespace);
-    let groups = (!args.group.is_empty()).then_some(&args.group);
-    let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
-    let path = format!("/v1/deployment/promote/{}", deployment.id);
-    let (answer, _) = client
-        .put::<_, Value>(&path, &[], &body)
-        .await
-        .map_err(|e| Failure::because("Error promoting deployment", &e))?;
     watched(&client, console, &answer["EvalID"], args.watch, "").await
 }

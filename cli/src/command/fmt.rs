@@ -1,35 +1,53 @@
-//! `fmt`: job files and configurations as they are usually laid out.
+//! `fmt`: rewrite job and configuration files in the canonical format.
 
-use super::misused;
-use crate::args::{FmtArgs, PROGRAM};
+use crate::args::PROGRAM;
+use crate::command::shared::misused;
 use crate::console::{Console, Failure};
+use crate::definition::{Command, Completion};
 use crate::view;
+use clap::Args;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
 /// The command's name, for its help.
 const NAME: &str = "fmt";
+
 /// How names end of files that are formatted.
 const SUFFIXES: [&str; 2] = [".nomad", ".hcl"];
+
 /// What diagnostics call standard input.
 const STDIN: &str = "<stdin>";
+
 /// Directories inside of each other.
 const DEPTH_MAX: usize = 64;
 
-/// What is to be done with each text.
-struct Work {
-    console: Console,
+/// `fmt`: without a connection, and so without general flags.
+#[derive(Debug, Args)]
+struct FmtArgs {
+    /// Change no file; the exit status is 1 if one is laid out otherwise. Overrides -write
+    #[arg(long)]
     check: bool,
-    list: bool,
-    write: bool,
+    /// List the files that are laid out otherwise. Default true
+    #[arg(long)]
+    list: Option<bool>,
+    /// Process the files of subdirectories too
+    #[arg(long)]
     recursive: bool,
-    /// A text was laid out otherwise, or was no text of the language.
-    failed: bool,
-    /// About paths, not about what is in files.
-    errors: Vec<String>,
+    /// Write the layout back to the files. Default true
+    #[arg(long)]
+    write: Option<bool>,
+    /// Files and directories; the current directory unless given. `-` is standard input.
+    #[arg(hide = true)]
+    paths: Vec<String>,
 }
 
-pub(super) fn run(args: &FmtArgs, console: Console) -> Result<u8, Failure> {
+pub(super) fn command() -> Command {
+    Command::new("fmt", "Rewrite job and configuration files in the canonical format", run)
+        .usage("[flags] paths ...")
+        .completes(Completion::Files)
+}
+
+async fn run(args: &FmtArgs, console: Console) -> Result<u8, Failure> {
     let mut work = Work {
         console,
         check: args.check,
@@ -54,6 +72,19 @@ pub(super) fn run(args: &FmtArgs, console: Console) -> Result<u8, Failure> {
     let noun = if work.errors.len() == 1 { "error" } else { "errors" };
     let list: String = work.errors.iter().map(|error| format!("\t* {error}\n")).collect();
     Err(misused(NAME, &format!("{} {noun} occurred:\n{list}\n", work.errors.len())))
+}
+
+/// What is to be done with each text.
+struct Work {
+    console: Console,
+    check: bool,
+    list: bool,
+    write: bool,
+    recursive: bool,
+    /// A text was laid out otherwise, or was no text of the language.
+    failed: bool,
+    /// About paths, not about what is in files.
+    errors: Vec<String>,
 }
 
 impl Work {
@@ -156,8 +187,8 @@ fn named_for_it(path: &Path) -> bool {
 mod tests {
     use super::*;
 
-    #[test]
-    fn directories_are_walked_and_only_their_job_files_changed() {
+    #[tokio::test]
+    async fn directories_are_walked_and_only_their_job_files_changed() {
         let dir = tempfile::tempdir().unwrap();
         let write = |name: &str, text: &str| {
             let path = dir.path().join(name);
@@ -176,23 +207,23 @@ mod tests {
             write: None,
             paths: vec![path.clone()],
         };
-        assert_eq!(run(&args(true, true), Console::plain()), Ok(1));
+        assert_eq!(run(&args(true, true), Console::plain()).await, Ok(1));
         assert_eq!(read("a.hcl"), "a=1");
-        assert_eq!(run(&args(false, false), Console::plain()), Ok(0));
+        assert_eq!(run(&args(false, false), Console::plain()).await, Ok(0));
         assert_eq!((read("a.hcl").as_str(), read("sub/b.nomad").as_str()), ("a = 1", "a=1"));
-        assert_eq!(run(&args(false, true), Console::plain()), Ok(0));
+        assert_eq!(run(&args(false, true), Console::plain()).await, Ok(0));
         assert_eq!(read("sub/b.nomad"), "a = 1");
         assert_eq!((read(".hidden/c.hcl").as_str(), read("note.txt").as_str()), ("a=1", "a=1"));
         write("sub/broken.hcl", "a {");
-        assert_eq!(run(&args(false, true), Console::plain()), Ok(1));
+        assert_eq!(run(&args(false, true), Console::plain()).await, Ok(1));
     }
 
-    #[test]
-    fn paths_that_cannot_be_formatted_are_listed() {
+    #[tokio::test]
+    async fn paths_that_cannot_be_formatted_are_listed() {
         let paths = ["no/such.hcl", "/dev/null"].map(str::to_owned).to_vec();
         let args = FmtArgs { check: false, list: None, recursive: false, write: None, paths };
         assert_eq!(
-            run(&args, Console::plain()).unwrap_err().message,
+            run(&args, Console::plain()).await.unwrap_err().message,
             "2 errors occurred:\n\t* No file or directory at no/such.hcl\n\t* Only .nomad and .hcl files can be processed \
              using drover fmt\n\n\nFor additional help try 'drover fmt -help'"
         );

@@ -1,24 +1,52 @@
-//! `status`: whatever an identifier names: a job, an allocation, a node, an evaluation, a deployment or a namespace.
+//! `status`: display the status of the resource with the given ID.
 
-use super::{alloc_status, deployment, eval, job_status, namespace, node_status, raw};
-use crate::args::{DeploymentStatus, EvalStatus, Format, ShownOne, StatusArgs};
+use crate::args::{Format, General, ShownOne};
+use crate::command::deployment::status::DeploymentStatus;
+use crate::command::eval::status::EvalStatus;
+use crate::command::shared::raw;
+use crate::command::{alloc, deployment, eval, job, namespace, node};
 use crate::console::{Console, Failure, client};
+use crate::definition::{Command, Completion};
 use crate::find;
+use clap::Args;
 use serde_json::Value;
 
-pub(super) async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
+#[derive(Debug, Args)]
+struct StatusArgs {
+    #[command(flatten)]
+    general: General,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    /// Output the status in JSON format
+    #[arg(long)]
+    json: bool,
+    /// Id or prefix of a job, allocation, node, evaluation or deployment; without one, jobs are listed. Of several the
+    /// last counts.
+    #[arg(hide = true)]
+    identifiers: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("status", "Display the status of the resource with the given ID", run)
+        .usage("[options] <identifier>")
+        .completes(Completion::Ids(&["jobs", "allocs", "nodes", "deployment", "evals"]))
+        .repeats_flag_errors()
+}
+
+async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
     let format = Format { json: args.json, t: None };
     let raw = raw(&format)?;
     let client = client(&args.general)?;
     let Some(asked) = args.identifiers.last() else {
-        return job_status::list(&client, console, raw.as_ref()).await;
+        return job::status::list(&client, console, raw.as_ref()).await;
     };
     let (context, id) = find::anything(&client, asked).await?;
     let (general, verbose, raw) = (args.general.clone(), args.verbose, raw.as_ref());
     match context.as_str() {
         "jobs" => {
             let job = find::job(&client, &id).await?;
-            job_status::of(&client, console, &job, &general, verbose, raw).await
+            job::status::of(&client, console, &job, &general, verbose, raw).await
         }
         "allocs" => {
             let (alloc, _) = client
@@ -26,12 +54,12 @@ pub(super) async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failu
                 .await
                 .map_err(|e| Failure::because("Error querying allocation", &e))?;
             let client = client.in_namespace(alloc["Namespace"].as_str().unwrap_or_default());
-            alloc_status::one(&client, console, &id, false, verbose, raw).await
+            alloc::status::one(&client, console, &id, false, verbose, raw).await
         }
-        "nodes" => node_status::of(&client, console, &id, verbose, raw).await,
+        "nodes" => node::status::of(&client, console, &id, verbose, raw).await,
         "evals" => {
             let args = EvalStatus { general, monitor: false, verbose, format, evaluation: id };
-            eval::status(&args, console).await
+            eval::status::run(&args, console).await
         }
         "deployment" => {
             let args = DeploymentStatus {
@@ -42,9 +70,9 @@ pub(super) async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failu
                 format,
                 deployment: Some(id),
             };
-            deployment::status(&args, console).await
+            deployment::status::run(&args, console).await
         }
-        "namespaces" => namespace::status(&ShownOne { general, format, name: id }, console).await,
+        "namespaces" => namespace::status::run(&ShownOne { general, format, name: id }, console).await,
         _ => Err(Failure::new(format!("Unable to resolve ID: {asked:?}"))),
     }
 }

@@ -1,15 +1,16 @@
-//! `system gc`, `system reconcile summaries`.
+//! `system`: run cluster maintenance tasks.
+
+mod gc;
+mod reconcile;
 
 use crate::args::Plain;
 use crate::console::{Failure, client};
+use crate::definition::Command;
 use serde_json::{Value, json};
 
-pub(super) async fn gc(args: &Plain) -> Result<u8, Failure> {
-    put(args, "/v1/system/gc", "Error running system garbage-collection").await
-}
-
-pub(super) async fn summaries(args: &Plain) -> Result<u8, Failure> {
-    put(args, "/v1/system/reconcile/summaries", "Error running system summary reconciliation").await
+pub(super) fn command() -> Command {
+    let subcommands = vec![gc::command(), reconcile::command()];
+    Command::group("system", "Run cluster maintenance tasks", subcommands)
 }
 
 async fn put(args: &Plain, path: &str, doing: &str) -> Result<u8, Failure> {

@@ -1,13 +1,36 @@
-//! `ui`: the web interface of the agent, opened in a browser.
+//! `ui`: open the web interface.
 
-use crate::args::Ui;
+use crate::args::General;
 use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
 use crate::find;
 use crate::http::path_segment;
+use clap::Args;
 use serde_json::Value;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
-pub(super) async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
+#[derive(Debug, Args)]
+struct Ui {
+    #[command(flatten)]
+    general: General,
+    /// Sign in with a token that can be used once
+    #[arg(long)]
+    authenticate: bool,
+    /// Print the URL in place of opening it
+    #[arg(long)]
+    show_url: bool,
+    /// Id or prefix of what is to be shown.
+    #[arg(hide = true)]
+    identifier: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("ui", "Open the web interface", run)
+        .usage("[options] <identifier>")
+        .arity(Arity::at_most(1, "This command takes no or one optional argument, [<identifier>]"))
+}
+
+async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
     if args.authenticate {
         return Err(Failure::new("ui -authenticate is not supported: there is no access control yet"));
     }
@@ -47,7 +70,7 @@ pub(super) async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
 
 fn open(url: &str) -> Result<(), Failure> {
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-    let opened = Command::new(program)
+    let opened = std::process::Command::new(program)
         .arg(url)
         .stdin(Stdio::null())
         .stdout(Stdio::null())

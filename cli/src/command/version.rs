@@ -1,8 +1,21 @@
-//! `version`: our own version, and that of the API.
+//! `version`: print the Drover version and the compatible Nomad API version.
 
 use crate::console::{Console, Failure};
+use crate::definition::Command;
+use clap::Args;
 
-pub(super) fn run(console: Console) -> Result<u8, Failure> {
+#[derive(Debug, Args)]
+struct VersionArgs {
+    /// Arguments are ignored, as the original does.
+    #[arg(hide = true)]
+    ignored: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("version", "Print the Drover version and the compatible Nomad API version", run).usage("")
+}
+
+async fn run(_args: &VersionArgs, console: Console) -> Result<u8, Failure> {
     console.line(format!(
         "Drover v{}\nAPI compatible with Nomad v{}",
         runtime::DROVER_VERSION,

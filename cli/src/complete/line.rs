@@ -1,17 +1,18 @@
 //! What a half-typed line is about to say.
 
-use crate::args;
+use crate::args::{self, Found};
+use crate::definition::{Command, Kind};
 
 /// What the last word is going to be.
 pub(super) enum Half<'a> {
     /// A command of a group.
-    Command { group: &'a clap::Command, path: Vec<String>, last: String },
+    Command { group: Found<'a>, last: String },
     /// A flag.
-    Flag { command: &'a clap::Command, last: String },
+    Flag { command: &'a Command, last: String },
     /// The value of a flag; `words` are all words behind the command.
     Value { flag: String, words: Vec<String>, last: String },
     /// An argument, the first one or another.
-    Argument { path: Vec<String>, words: Vec<String>, first: bool, last: String },
+    Argument { found: Found<'a>, first: bool, last: String },
     /// Nothing that is known.
     Nothing,
 }
@@ -30,32 +31,27 @@ impl Half<'_> {
 }
 
 /// Read a line that begins with the program's name.
-pub(super) fn read<'a>(grammar: &'a clap::Command, line: &str) -> Half<'a> {
+pub(super) fn read<'a>(root: &'a Command, line: &str) -> Half<'a> {
     let mut words: Vec<String> = line.split_whitespace().skip(1).map(str::to_owned).collect();
     let last =
         if line.ends_with(char::is_whitespace) { String::new() } else { words.pop().unwrap_or_default() };
-    let words = args::expanded(&words);
-    let (mut command, mut path, mut at) = (grammar, Vec::new(), 0);
-    while command.has_subcommands() {
-        let Some(word) = words.get(at) else {
-            return Half::Command { group: command, path, last };
-        };
-        let Some(next) = command.find_subcommand(word) else { return Half::Nothing };
-        path.push(next.get_name().to_owned());
-        (command, at) = (next, at + 1);
+    let found = args::resolve(root, &words);
+    match found.command.kind {
+        Kind::Group if found.rest.is_empty() => return Half::Command { group: found, last },
+        Kind::Group | Kind::Unsupported => return Half::Nothing,
+        Kind::Runnable { .. } => {}
     }
-    let words = words[at..].to_vec();
     // Behind the first argument there are no flags any more.
-    let (open, arguments) = scan(command, &words);
+    let (open, arguments) = scan(&found.command.parser(), &found.rest);
     match open {
-        Some(flag) => Half::Value { flag, words, last },
-        None if arguments == 0 && last.starts_with('-') => with_sign(command, words, last),
-        None => Half::Argument { path, words, first: arguments == 0, last },
+        Some(flag) => Half::Value { flag, words: found.rest, last },
+        None if arguments == 0 && last.starts_with('-') => with_sign(found.command, found.rest, last),
+        None => Half::Argument { found, first: arguments == 0, last },
     }
 }
 
 /// A flag, or behind its equals sign the value of it.
-fn with_sign(command: &clap::Command, words: Vec<String>, last: String) -> Half<'_> {
+fn with_sign(command: &Command, words: Vec<String>, last: String) -> Half<'_> {
     match last.trim_start_matches('-').split_once('=') {
         Some((flag, value)) => Half::Value { flag: flag.to_owned(), words, last: value.to_owned() },
         None => Half::Flag { command, last },
@@ -80,8 +76,9 @@ fn scan(command: &clap::Command, words: &[String]) -> (Option<String>, usize) {
 }
 
 /// The flags of a command.
-pub(super) fn flags(command: &clap::Command) -> Vec<String> {
-    let shown = command.get_arguments().filter(|arg| !arg.is_hide_set());
+pub(super) fn flags(command: &Command) -> Vec<String> {
+    let parser = command.parser();
+    let shown = parser.get_arguments().filter(|arg| !arg.is_hide_set());
     shown.filter_map(|arg| arg.get_long()).map(|name| format!("-{name}")).collect()
 }
 
@@ -90,12 +87,11 @@ mod tests {
     use super::*;
 
     fn told(line: &str) -> String {
-        let grammar = args::grammar();
-        match read(&grammar, line) {
-            Half::Command { path, last, .. } => format!("command of {path:?}: {last}"),
+        match read(&crate::command::root(), line) {
+            Half::Command { group, last } => format!("command of {:?}: {last}", group.path),
             Half::Flag { last, .. } => format!("flag: {last}"),
             Half::Value { flag, last, .. } => format!("value of {flag}: {last}"),
-            Half::Argument { path, words, first, last } => {
+            Half::Argument { found: Found { path, rest: words, .. }, first, last } => {
                 let which = if first { "first argument" } else { "argument" };
                 format!("{which} of {path:?} behind {words:?}: {last}")
             }

@@ -2,6 +2,7 @@
 
 use crate::args::General;
 use crate::console::client;
+use crate::definition::Completion;
 use api::search::SearchResponse;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -12,49 +13,20 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// Files that are offered at most.
 const FILES_MAX: usize = 1_000;
 
-/// What a command's arguments name.
-enum Named {
-    /// Ids of these contexts of a search; only the first argument.
-    Ids(&'static [&'static str]),
-    /// Job files.
-    Files,
-    Nothing,
-}
-
-/// Commands by the beginning of their path, the longer ones first.
-const ARGUMENTS: &[(&str, Named)] = &[
-    ("job run", Named::Files),
-    ("job plan", Named::Files),
-    ("job validate", Named::Files),
-    ("job init", Named::Nothing),
-    ("job action", Named::Nothing),
-    ("job", Named::Ids(&["jobs"])),
-    ("alloc", Named::Ids(&["allocs"])),
-    ("node pool", Named::Ids(&["node_pools"])),
-    ("node", Named::Ids(&["nodes"])),
-    ("deployment", Named::Ids(&["deployment"])),
-    ("eval list", Named::Nothing),
-    ("eval", Named::Ids(&["evals"])),
-    ("namespace", Named::Ids(&["namespaces"])),
-    ("status", Named::Ids(&["jobs", "allocs", "nodes", "deployment", "evals"])),
-    ("var", Named::Ids(&["vars"])),
-    ("scaling policy", Named::Ids(&["scaling_policy"])),
-    ("fmt", Named::Files),
-];
-
-pub(super) async fn of_argument(path: &[String], words: &[String], first: bool, last: &str) -> Vec<String> {
-    let path = path.join(" ");
-    let begins =
-        |start: &str| path.strip_prefix(start).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '));
-    let Some((_, named)) = ARGUMENTS.iter().find(|(start, _)| begins(start)) else { return Vec::new() };
-    match named {
-        Named::Files => files(last),
-        // With this flag an allocation is chosen by its job.
-        Named::Ids(_) if first && begins("alloc") && words.iter().any(|word| word == "-job") => {
+pub(super) async fn of_argument(
+    completion: Option<Completion>,
+    words: &[String],
+    first: bool,
+    last: &str,
+) -> Vec<String> {
+    match completion.unwrap_or(Completion::Nothing) {
+        Completion::Files => files(last),
+        // With `-job`, the argument names a job instead of an allocation.
+        Completion::Ids(["allocs"]) if first && words.iter().any(|word| word == "-job") => {
             ids(&["jobs"], words, last).await
         }
-        Named::Ids(contexts) if first => ids(contexts, words, last).await,
-        Named::Ids(_) | Named::Nothing => Vec::new(),
+        Completion::Ids(contexts) if first => ids(contexts, words, last).await,
+        Completion::Ids(_) | Completion::Nothing => Vec::new(),
     }
 }
 
@@ -156,8 +128,8 @@ mod tests {
     #[tokio::test]
     async fn without_a_cluster_there_are_no_ids() {
         let words = vec!["-address=http://127.0.0.1:1".to_owned()];
-        assert!(of_argument(&["job".to_owned(), "status".to_owned()], &words, true, "").await.is_empty());
-        let path = ["alloc".to_owned(), "exec".to_owned()];
-        assert!(of_argument(&path, &["abc".to_owned()], false, "/bin").await.is_empty());
+        let jobs = Some(Completion::Ids(&["jobs"]));
+        assert!(of_argument(jobs, &words, true, "").await.is_empty());
+        assert!(of_argument(jobs, &["abc".to_owned()], false, "/bin").await.is_empty());
     }
 }

@@ -1,33 +1,76 @@
-//! `var lock`: a command that runs only while a variable's lock is held.
+//! `var lock`: run a command while holding a variable's lock.
 //!
-//! The lock is waited for, then renewed while the command runs. When it is lost, the command is ended, because somebody
-//! else may hold the lock by then; when the command ends, the lock is given back.
+//! Waits for the lock, renews it while the child runs, and releases it when the child exits. If the lock is lost, the
+//! child is terminated, because another process may hold the lock by then.
 
 use super::spec::{self, is_reference};
 use super::{one_namespace, path_of, trimmed, usage};
-use crate::args::VarLock;
-use crate::console::{Console, Failure, client};
-use crate::http::{ApiClient, HttpError};
+use crate::args::General;
 use api::time::GoDuration;
+use crate::command::shared::decode;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::{ApiClient, HttpError};
 use api::variables::{VariableDecrypted, VariableLock};
+use clap::Args;
 use model::go_duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use std::process::ExitStatus;
 use std::time::Duration;
-use tokio::process::{Child, Command};
+use tokio::process::Child;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// How long a lock lasts, and rests after it was lost, unless flags say otherwise.
+/// Default of `-ttl` and `-delay`.
 const DEFAULT: &str = "15s";
-/// Pause before a lock that another holds is asked for again.
+
+/// Interval between attempts to acquire a held lock.
 const PAUSE: Duration = Duration::from_secs(1);
-/// Time that a command has between being asked to end and being ended.
+
+/// Time between SIGTERM and SIGKILL.
 const GRACE: Duration = Duration::from_secs(5);
+
 /// Failed renewals before the lock counts as lost.
 const RETRIES: u32 = 5;
 
-pub(super) async fn run(args: &VarLock, console: Console) -> Result<u8, Failure> {
+#[derive(Debug, Args)]
+struct VarLock {
+    #[command(flatten)]
+    general: General,
+    /// Format of input without a known file extension: hcl or json. Default json
+    #[arg(long = "in", value_name = "format")]
+    input: Option<String>,
+    /// Time after which the lock expires unless it is renewed. Default 15s
+    #[arg(long, value_name = "duration")]
+    ttl: Option<String>,
+    /// Time for which an expired lock cannot be acquired. Default 15s
+    #[arg(long, value_name = "duration")]
+    delay: Option<String>,
+    /// Run the command through a shell. Default true
+    #[arg(long)]
+    shell: Option<bool>,
+    /// Maximum number of retries of a failed renewal. Default 5
+    #[arg(long, value_name = "n")]
+    max_retry: Option<u32>,
+    /// Print progress to standard error
+    #[arg(long)]
+    verbose: bool,
+    /// A path or a file, then the command.
+    #[arg(hide = true, trailing_var_arg = true, allow_hyphen_values = true)]
+    arguments: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("lock", "Run a command while holding a variable's lock", run)
+        .usage(
+            "[options] <lock specification file reference> <child command>\n\
+                                [options] <path to store variable> <child command>",
+        )
+        .arity(Arity::at_least(1, "Not enough arguments (expected >2, got 0)"))
+        .arity(Arity::at_least(2, "Not enough arguments (expected >2, got 1)"))
+}
+
+async fn run(args: &VarLock, console: Console) -> Result<u8, Failure> {
     let duration = |flag: &Option<String>| {
         let text = flag.as_deref().filter(|text| !text.is_empty()).unwrap_or(DEFAULT);
         go_duration::parse(text)
@@ -58,7 +101,7 @@ pub(super) async fn run(args: &VarLock, console: Console) -> Result<u8, Failure>
     let ended = guarded(&client, &held, &mut child, args.max_retry.unwrap_or(RETRIES)).await;
     if ended.is_ok() {
         say("Releasing the lock");
-        // One that was lost in this moment is given back already.
+        // A failure is only printed: a lock that just expired needs no release.
         let released =
             client.put::<_, serde_json::Value>(&path_of(&held.path), &[("lock-release", "")], &held).await;
         if let Err(error) = released {
@@ -68,7 +111,7 @@ pub(super) async fn run(args: &VarLock, console: Console) -> Result<u8, Failure>
     Ok(exit(ended?))
 }
 
-/// The variable whose lock is wanted, and the words of the command.
+/// Splits the arguments into the variable and the child command.
 fn wanted<'a>(
     arguments: &'a [String],
     input: Option<&str>,
@@ -86,14 +129,14 @@ fn wanted<'a>(
     }
 }
 
-/// Wait until the lock is ours. Gives what renewing and releasing need.
+/// Waits for the lock. Returns the request body for renewing and releasing it.
 async fn acquired(client: &ApiClient, variable: &VariableDecrypted) -> Result<VariableDecrypted, Failure> {
     let path = path_of(&variable.path);
     loop {
         let asked = client.put::<_, serde_json::Value>(&path, &[("lock-acquire", "")], variable);
         match asked.await {
             Ok((answer, _)) => {
-                let got: VariableDecrypted = super::super::decode("Error acquiring the lock", &answer)?;
+                let got: VariableDecrypted = decode("Error acquiring the lock", &answer)?;
                 return Ok(VariableDecrypted { items: None, ..got });
             }
             Err(HttpError::Status { code: 409, .. }) => tokio::time::sleep(PAUSE).await,
@@ -102,15 +145,15 @@ async fn acquired(client: &ApiClient, variable: &VariableDecrypted) -> Result<Va
     }
 }
 
-/// The command, through a shell or as it is.
+/// Spawns the command, directly or through a shell.
 fn child(words: &[String], shell: bool) -> Result<Child, Failure> {
     let mut command = if shell {
         let shell = crate::console::environment("SHELL").filter(|shell| !shell.is_empty());
-        let mut command = Command::new(shell.unwrap_or_else(|| "/bin/sh".to_owned()));
+        let mut command = tokio::process::Command::new(shell.unwrap_or_else(|| "/bin/sh".to_owned()));
         command.arg("-c").arg(words.join(" "));
         command
     } else {
-        let mut command = Command::new(&words[0]);
+        let mut command = tokio::process::Command::new(&words[0]);
         command.args(&words[1..]);
         command
     };
@@ -118,7 +161,7 @@ fn child(words: &[String], shell: bool) -> Result<Child, Failure> {
     command.spawn().map_err(|error| Failure::new(format!("Error starting {:?}: {error}", words[0])))
 }
 
-/// Wait for the command's end and renew the lock meanwhile. Signals to this process are handed on.
+/// Renews the lock until the child exits. Forwards SIGTERM to the child.
 async fn guarded(
     client: &ApiClient,
     held: &VariableDecrypted,
@@ -161,7 +204,7 @@ async fn guarded(
 
 fn send(child: &Child, signal: Signal) {
     if let Some(id) = child.id().and_then(|id| i32::try_from(id).ok()) {
-        // One that has ended needs no signal.
+        // The child may have exited already.
         let _gone = kill(Pid::from_raw(id), signal);
     }
 }
@@ -182,10 +225,11 @@ fn exit(status: ExitStatus) -> u8 {
 
 #[cfg(test)]
 mod tests {
-    use super::wanted;
+    use super::*;
+    use crate::args::tests::parsed;
 
     #[test]
-    fn the_command_stands_behind_the_variable() {
+    fn the_command_follows_the_variable() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("s.hcl");
         std::fs::write(&file, "path = \"in/file\"\nitems {\n  k = \"v\"\n}\n").unwrap();
@@ -203,5 +247,14 @@ mod tests {
                 (path, command.iter().map(|w| (*w).to_owned()).collect::<Vec<_>>().as_slice())
             );
         }
+    }
+
+    #[test]
+    fn flags_after_the_path_belong_to_the_child() {
+        let lock: VarLock = parsed("var lock -ttl 1m app/x sleep -v 1");
+        assert_eq!(
+            (lock.ttl.as_deref(), lock.arguments.join(" ")),
+            (Some("1m"), "app/x sleep -v 1".to_owned())
+        );
     }
 }

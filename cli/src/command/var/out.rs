@@ -1,10 +1,21 @@
 //! In which form variables are printed.
 
-use crate::args::VarOut;
 use crate::console::{Console, Failure};
 use crate::{output, view};
 use api::variables::VariableDecrypted;
+use clap::Args;
 use serde_json::{Value, json};
+
+/// How a variable is shown.
+#[derive(Debug, Default, Args)]
+pub(super) struct VarOut {
+    /// hcl, json, none, table or go-template. Default table on a terminal, json elsewhere
+    #[arg(long, value_name = "format")]
+    pub(super) out: Option<String>,
+    /// The template, with -out go-template
+    #[arg(long, value_name = "template")]
+    pub(super) template: Option<String>,
+}
 
 /// A form.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,6 +31,7 @@ pub(super) enum Form {
 
 /// What `-out` may be for one variable.
 pub(super) const ONE: &[&str] = &["go-template", "hcl", "json", "none", "table"];
+
 /// And for a list.
 pub(super) const LISTS: &[&str] = &["go-template", "json", "table", "terse"];
 

@@ -1,12 +1,50 @@
-//! `var put`: a variable from a file, from standard input, from `key=value`, or from several of them.
+//! `var put`: create or update a variable.
 
+use super::out::{self, VarOut};
+use super::purge::conflict_or;
 use super::spec::{self, is_reference};
-use super::{conflict_or, one_namespace, out, path_of, trimmed, usage};
-use crate::args::VarPut;
+use super::{one_namespace, path_of, trimmed, usage};
+use crate::args::General;
+use crate::command::shared::{decode, parse_index};
 use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
 use api::variables::VariableDecrypted;
+use clap::Args;
 
-pub(super) async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
+#[derive(Debug, Args)]
+struct VarPut {
+    #[command(flatten)]
+    general: General,
+    /// Write only if the variable's modify index is this one; 0: only if there is none
+    #[arg(long, value_name = "index")]
+    check_index: Option<String>,
+    /// Write whatever the index is
+    #[arg(long)]
+    force: bool,
+    /// How standard input, or a file that does not say so, is written: hcl or json. Default json
+    #[arg(long = "in", value_name = "format")]
+    input: Option<String>,
+    #[command(flatten)]
+    out: VarOut,
+    /// Say on standard error what is done
+    #[arg(long)]
+    verbose: bool,
+    /// A path or a file, then items.
+    #[arg(hide = true)]
+    arguments: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("put", "Create or update a variable", run)
+        .usage(
+            "[options] <variable spec file reference>\n\
+                                [options] <path to store variable> [<variable spec file reference>] \
+                                [<key>=<value>]...",
+        )
+        .arity(Arity::at_least(1, "Not enough arguments (expected >1, got 0)"))
+}
+
+async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     if let [only] = args.arguments.as_slice()
         && !is_reference(only)
     {
@@ -15,7 +53,7 @@ pub(super) async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> 
     spec::Syntax::named(args.input.as_deref()).map_err(|why| usage(&why, "put"))?;
     let form = out::Form::of(&args.out, console, out::ONE).map_err(|why| usage(&why, "put"))?;
     let check = args.check_index.as_deref().filter(|text| !text.is_empty());
-    let check = check.map(|text| super::parse_index("check-index", text)).transpose()?;
+    let check = check.map(|text| parse_index("check-index", text)).transpose()?;
     let client = client(&args.general)?;
     one_namespace(&client)?;
     let mut variable = given(&args.arguments, args.input.as_deref()).map_err(Failure::new)?;
@@ -42,7 +80,7 @@ pub(super) async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> 
     if !warnings.is_empty() {
         console.error(warnings);
     }
-    let written: VariableDecrypted = super::super::decode("Error creating variable", &written)?;
+    let written: VariableDecrypted = decode("Error creating variable", &written)?;
     let done = format!("Created variable {path:?} with modify index {}", written.modify_index);
     if form == out::Form::None {
         console.line(done);
@@ -77,7 +115,8 @@ fn given(arguments: &[String], input: Option<&str>) -> Result<VariableDecrypted,
 
 #[cfg(test)]
 mod tests {
-    use super::given;
+    use super::*;
+    use crate::args::tests::parsed;
 
     #[test]
     fn a_path_and_items_are_laid_over_a_file() {
@@ -97,6 +136,15 @@ mod tests {
         assert_eq!(
             bad,
             "Failed to parse K=V data: invalid key/value pair \"novalue\": format must be key=value"
+        );
+    }
+
+    #[test]
+    fn a_dash_is_an_argument() {
+        let put: VarPut = parsed("var put -in hcl -force -");
+        assert_eq!(
+            (put.input.as_deref(), put.force, put.arguments.as_slice()),
+            (Some("hcl"), true, &["-".to_owned()][..])
         );
     }
 }

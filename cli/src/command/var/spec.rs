@@ -1,6 +1,6 @@
 //! A variable as a user writes it: a file in HCL or JSON, and `key=value` behind it.
 
-use super::super::spec;
+use crate::command::shared::spec;
 use api::variables::VariableDecrypted;
 use serde_json::{Map, Value};
 use std::path::Path;
@@ -16,6 +16,7 @@ const KEYS: [(&str, &str); 8] = [
     ("items", "Items"),
     ("lock", "Lock"),
 ];
+
 /// The keys of a lock in it.
 const LOCK_KEYS: [(&str, &str); 2] = [("ttl", "TTL"), ("lock_delay", "LockDelay")];
 

@@ -1,17 +1,14 @@
 //! The file that defines a host volume, in HCL or in HCL's form of JSON.
 
-use std::collections::BTreeMap;
-
+use crate::command::shared::spec::{self, Examples};
+use crate::console::Failure;
 use model::job::Constraint;
 use model::node::DynamicVolume;
 use model::node::volume::VolumeCapability;
 use serde_json::Value;
+use std::collections::BTreeMap;
 
-use crate::args::VolumeInit;
-use crate::command::spec::{self, Examples};
-use crate::console::Failure;
-
-const EXAMPLES: Examples = Examples {
+pub(super) const EXAMPLES: Examples = Examples {
     noun: "volume",
     name: "volume",
     hcl: r#"# `drover volume create` makes this directory on one node. A group mounts it with
@@ -31,11 +28,6 @@ parameters {
 "#,
     json: "{\n  \"type\": \"host\",\n  \"name\": \"data\",\n  \"plugin_id\": \"mkdir\"\n}\n",
 };
-
-pub(super) fn init(args: &VolumeInit) -> Result<u8, Failure> {
-    only_host(args.kind.as_deref().unwrap_or("host")).map_err(Failure::new)?;
-    spec::write(&args.example, &EXAMPLES)
-}
 
 pub(super) fn only_host(kind: &str) -> Result<(), String> {
     match kind {

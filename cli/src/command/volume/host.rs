@@ -1,17 +1,35 @@
 //! `volume create|register|delete`, and how host volumes are shown.
 
-use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
-use serde_json::Value;
-
 use super::{file, volumes};
-use crate::args::{VolumeDelete, VolumeWrite};
-use crate::command::{Raw, now_ns, of, print_raw};
+use crate::args::General;
+use crate::command::shared::{Raw, now_ns, print_raw};
 use crate::console::{Console, Failure, client};
 use crate::http::ApiClient;
 use crate::{output, view};
+use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+pub(super) struct VolumeWrite {
+    #[command(flatten)]
+    pub(super) general: General,
+    /// Update the volume with this id or prefix
+    #[arg(long, value_name = "id")]
+    pub(super) id: Option<String>,
+    /// Print only the line with the id
+    #[arg(long)]
+    pub(super) detach: bool,
+    /// Display the volume afterwards
+    #[arg(long)]
+    pub(super) verbose: bool,
+    /// The file, or `-`.
+    #[arg(hide = true)]
+    pub(super) input: String,
+}
 
 pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failure> {
-    let (client, console) = (client(&args.general)?, of(&args.general));
+    let (client, console) = (client(&args.general)?, Console::of(&args.general));
     let mut volume = file::read(&args.input)?;
     if let Some(prefix) = &args.id {
         volume.id = find(&client, prefix).await?;
@@ -33,19 +51,8 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
     Ok(0)
 }
 
-pub(super) async fn delete(args: &VolumeDelete) -> Result<u8, Failure> {
-    file::only_host(args.kind.as_deref().unwrap_or("csi"))
-        .map_err(|why| Failure::new(format!("Error deleting volume: {why}: use -type host")))?;
-    let client = client(&args.general)?;
-    let id = find(&client, &args.id).await?;
-    let deleted = client.delete::<Value>(&format!("/v1/volume/host/{id}"), &[]).await;
-    deleted.map_err(|e| Failure::because("Error deleting volume", &e))?;
-    of(&args.general).line(format!("Successfully deleted volume {id:?}!"));
-    Ok(0)
-}
-
 /// The id of the volume that is to be changed. The beginning of a name is not enough for that.
-async fn find(client: &ApiClient, prefix: &str) -> Result<String, Failure> {
+pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<String, Failure> {
     let mut found = volumes(client, "host", prefix, &[])
         .await
         .map_err(|e| Failure::because("Error listing host volumes", &e))?;

@@ -1,0 +1,14 @@
+//! `acl auth-method list`: list ACL auth methods.
+
+use crate::args::Shown;
+use crate::command::shared::passthrough::{Ask, ask};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("list", "List ACL auth methods", run).arity(Arity::none())
+}
+
+async fn run(args: &Shown, _console: Console) -> Result<u8, Failure> {
+    ask(&args.general, &args.format, Ask::Get, "/v1/acl/auth-methods", "Error listing ACL auth methods").await
+}

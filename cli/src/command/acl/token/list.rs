@@ -1,0 +1,15 @@
+//! `acl token list`: list tokens.
+
+use crate::args::Shown;
+use crate::command::shared::passthrough::{Ask, ask};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("list", "List tokens", run).arity(Arity::none())
+}
+
+async fn run(args: &Shown, _console: Console) -> Result<u8, Failure> {
+    let doing = "Error listing ACL tokens";
+    ask(&args.general, &args.format, Ask::Get, "/v1/acl/tokens", doing).await
+}

@@ -1,0 +1,36 @@
+//! `agent-info`: display status information about an agent.
+
+use crate::args::{Format, General};
+use crate::command::shared::{print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::view;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct AgentInfo {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    format: Format,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("agent-info", "Display status information about an agent", run).arity(Arity::none())
+}
+
+async fn run(args: &AgentInfo, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let (agent, _) = client(&args.general)?
+        .get::<Value>("/v1/agent/self", &[])
+        .await
+        .map_err(|e| Failure::because("Error querying agent info", &e))?;
+    match &raw {
+        Some(raw) => print_raw(console, raw, &agent),
+        None => {
+            console.line(view::operator::agent(&agent["stats"]));
+            Ok(0)
+        }
+    }
+}

@@ -1,0 +1,60 @@
+//! `alloc exec`: execute a command in a task.
+
+use crate::args::{General, OfJob, Talk};
+use crate::command::shared::alloc_target::{Target, check_task, only_task};
+use crate::command::shared::exec::{converse, failed};
+use crate::command::shared::misused;
+use crate::console::{Console, Failure, client};
+use crate::definition::Command;
+use crate::http::path_segment;
+use crate::session::{Manner, terminal};
+use clap::Args;
+
+/// The command's name, for its help.
+const NAME: &str = "alloc exec";
+
+#[derive(Debug, Args)]
+struct AllocExec {
+    #[command(flatten)]
+    general: General,
+    /// The task to run the command beside
+    #[arg(long, value_name = "task")]
+    task: Option<String>,
+    #[command(flatten)]
+    of: OfJob,
+    #[command(flatten)]
+    talk: Talk,
+    /// Allocation (or with -job the job), then the command with its arguments, flags included.
+    #[arg(hide = true)]
+    words: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("exec", "Execute a command in a task", run)
+        .usage("[options] <allocation> <command>")
+        .alias("exec")
+}
+
+async fn run(args: &AllocExec, console: Console) -> Result<u8, Failure> {
+    let Some((named, command)) = args.words.split_first().filter(|(named, _)| !named.is_empty()) else {
+        let what = if args.of.job { "A job ID is required" } else { "An allocation ID is required" };
+        return Err(misused(NAME, what));
+    };
+    if command.is_empty() {
+        return Err(misused(NAME, "A command is required"));
+    }
+    let manner = Manner::of(&args.talk, terminal::both_ways()).map_err(Failure::new)?;
+    let client = client(&args.general)?;
+    let target = Target { named, of_job: args.of.job, group: args.of.group.as_deref() };
+    let (client, alloc) = target.find(&client, false).await?;
+    let task = match args.task.as_deref().filter(|task| !task.is_empty()) {
+        Some(task) => {
+            check_task(&alloc, task)?;
+            task.to_owned()
+        }
+        None => only_task(&alloc)?,
+    };
+    let words = serde_json::to_string(command).map_err(|error| failed(&error.to_string()))?;
+    let path = format!("/v1/client/allocation/{}/exec", path_segment(&alloc.id));
+    converse(&client, console, &path, &[("task", &task), ("command", &words)], manner).await
+}

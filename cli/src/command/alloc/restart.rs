@@ -1,0 +1,44 @@
+//! `alloc restart`: restart a running allocation.
+
+use super::of;
+use crate::args::{General, TaskOf};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct AllocRestart {
+    #[command(flatten)]
+    general: General,
+    /// Restart all tasks, those that ended too
+    #[arg(long)]
+    all_tasks: bool,
+    #[command(flatten)]
+    of: TaskOf,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("restart", "Restart a running allocation", run)
+        .usage("[options] <allocation> <task>")
+        .arity(Arity::between(1, 2, "This command takes one or two arguments: <alloc-id> <task-name>"))
+}
+
+async fn run(args: &AllocRestart, _console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let task = args.of.name();
+    if args.all_tasks && !task.is_empty() {
+        return Err(Failure::new("The -all-tasks option is not allowed when restarting a specific task."));
+    }
+    let (client, stub) = of(&client, &args.of, task).await?;
+    let mut body = json!({ "AllTasks": args.all_tasks });
+    if !task.is_empty() {
+        body["TaskName"] = json!(task);
+    }
+    let path = format!("/v1/client/allocation/{}/restart", stub.id);
+    client
+        .put::<_, Value>(&path, &[], &body)
+        .await
+        .map_err(|e| Failure::because("Failed to restart allocation:\n\n", &e))?;
+    Ok(0)
+}

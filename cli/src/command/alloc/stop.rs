@@ -1,0 +1,46 @@
+//! `alloc stop`: stop and reschedule a running allocation.
+
+use crate::args::{General, Watch};
+use crate::command::shared::{now_ns, watched};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::find;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct AllocStop {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Ignore the shutdown_delay of the tasks
+    #[arg(long)]
+    no_shutdown_delay: bool,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    allocation: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("stop", "Stop and reschedule a running allocation", run)
+        .usage("[options] <allocation>")
+        .arity(Arity::one("<alloc-id>"))
+}
+
+async fn run(args: &AllocStop, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let stub = find::alloc(&client, &args.allocation, args.watch.verbose, now_ns()).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let query: &[(&str, &str)] = if args.no_shutdown_delay { &[("no_shutdown_delay", "true")] } else { &[] };
+    let path = format!("/v1/allocation/{}/stop", stub.id);
+    let (answer, _) = client
+        .put::<_, Value>(&path, query, &json!({}))
+        .await
+        .map_err(|e| Failure::because("Error stopping allocation", &e))?;
+    if args.watch.detach {
+        console.line(answer["EvalID"].as_str().unwrap_or_default());
+        return Ok(0);
+    }
+    watched(&client, console, &answer["EvalID"], args.watch, "").await
+}

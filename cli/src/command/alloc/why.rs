@@ -1,0 +1,80 @@
+//! `alloc why`: explain why an allocation was placed on its node.
+
+use crate::args::{Format, General};
+use crate::command::shared::{decode, now_ns, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::{find, output, view};
+use api::allocations::Allocation;
+use api::explain::EvaluationExplanation;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct AllocWhy {
+    #[command(flatten)]
+    general: General,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    #[command(flatten)]
+    format: Format,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    allocation: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("why", "Explain why an allocation was placed on its node", run)
+        .usage("[options] <allocation>")
+        .arity(Arity::one("<alloc-id>"))
+}
+
+async fn run(args: &AllocWhy, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let stub = find::alloc(&client, &args.allocation, args.verbose, now_ns()).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let failed = |e: &_| Failure::because("Error querying allocation", e);
+    let path = format!("/v1/allocation/{}", stub.id);
+    let (answer, _) = client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
+    // The evaluation may have been collected since; then the allocation's own word has to do.
+    let path = format!("/v1/evaluation/{}/explain", stub.eval_id);
+    let evaluation = match client.get::<Value>(&path, &[]).await {
+        Ok((evaluation, _)) => Some(evaluation),
+        Err(error) if error.is_not_found() => None,
+        Err(error) => return Err(Failure::because("Error explaining evaluation", &error)),
+    };
+    if let Some(raw) = &raw {
+        let whole = json!({ "Metrics": answer["Metrics"], "Evaluation": evaluation });
+        return print_raw(console, raw, &whole);
+    }
+    let alloc: Allocation = decode("Error querying allocation", &answer)?;
+    let evaluation: EvaluationExplanation = match &evaluation {
+        Some(evaluation) => decode("Error explaining evaluation", evaluation)?,
+        None => EvaluationExplanation::default(),
+    };
+    let placements = evaluation.groups.values().flat_map(|group| &group.placements);
+    let why = placements.filter(|placement| placement.id == alloc.id).map(|placement| placement.why.clone());
+    let id = |id: &str| output::id(id, args.verbose).to_owned();
+    console.line(output::key_values(&[
+        ("ID", id(&alloc.id)),
+        ("Name", alloc.name.clone()),
+        ("Node", format!("{} ({})", alloc.node_name, id(&alloc.node_id))),
+        ("Evaluation", id(&alloc.eval_id)),
+        ("Triggered By", evaluation.triggered_by),
+        ("Why", why.collect::<Vec<_>>().join("; ")),
+    ]));
+    let metric: api::evaluations::Metric = decode("Error querying allocation", &answer["Metrics"])?;
+    let seen = [
+        ("Nodes Evaluated", metric.nodes_evaluated.to_string()),
+        ("Nodes Filtered", metric.nodes_filtered.to_string()),
+        ("Nodes Exhausted", metric.nodes_exhausted.to_string()),
+    ];
+    console.line(format!("\n{}", output::key_values(&seen)));
+    for line in view::metric::lines(&metric, "") {
+        console.line(line);
+    }
+    console.line(format!("\nPlacement Metrics\n{}", view::explain::scores(&metric, args.verbose)));
+    Ok(0)
+}

@@ -1,0 +1,10 @@
+//! `config`: interact with agent configuration files.
+
+mod validate;
+
+use crate::definition::Command;
+
+pub(super) fn command() -> Command {
+    let subcommands = vec![validate::command()];
+    Command::group("config", "Interact with agent configuration files", subcommands)
+}

@@ -1,0 +1,130 @@
+//! `config validate`: check configuration files and directories.
+
+use crate::command::shared::job_file;
+use crate::console::{Console, Failure};
+use crate::definition::Command;
+use clap::Args;
+use runtime::config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
+use runtime::{ConfigError, config};
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Args)]
+struct ConfigValidate {
+    /// Files and directories.
+    #[arg(hide = true)]
+    paths: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("validate", "Check configuration files and directories", run)
+        .usage("[options] <config_path> [<config_path...>]")
+}
+
+async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
+    if args.paths.is_empty() {
+        return Err(Failure::new("Must specify at least one config file or directory"));
+    }
+    let mut faults = Vec::new();
+    for path in &args.paths {
+        // Each by itself, because an error names the argument that led to it.
+        let (_, errors) = config::load_all(&[PathBuf::from(path)], false);
+        faults.extend(errors.iter().map(|error| fault(path, error)));
+    }
+    let paths: Vec<PathBuf> = args.paths.iter().map(PathBuf::from).collect();
+    let (loaded, errors) = config::load_all(&paths, false);
+    if faults.is_empty() {
+        faults.extend(errors.iter().map(ToString::to_string));
+    }
+    let mut invalid = loaded.config.faults();
+    if !faults.is_empty() {
+        // What seems to be missing may stand in the part that could not be read.
+        invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir | ExpectWithoutServer));
+    }
+    faults.extend(invalid.iter().map(ToString::to_string));
+    faults.extend(loaded.tolerated);
+    faults.extend(crate::agent::client_faults(&loaded.config));
+    if let ([only], 1) = (invalid.as_slice(), faults.len()) {
+        return Err(Failure::new(only.to_string()));
+    }
+    none(&faults)?;
+    console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
+    let warnings = loaded.warnings.iter().cloned().chain(loaded.config.warnings());
+    warnings.for_each(|warning| console.error(format!("WARNING: {warning}")));
+    console.line("Configuration is valid!");
+    Ok(0)
+}
+
+/// Fails with a list of faults, if there are any.
+fn none(faults: &[String]) -> Result<(), Failure> {
+    if faults.is_empty() {
+        return Ok(());
+    }
+    let noun = if faults.len() == 1 { "error" } else { "errors" };
+    let list: String = faults.iter().map(|fault| format!("\t* {fault}\n")).collect();
+    Err(Failure::new(format!("{} {noun} occurred:\n{list}\n", faults.len())))
+}
+
+/// What is wrong with a file or directory, in Nomad's words where it has some.
+fn fault(path: &str, error: &ConfigError) -> String {
+    let loading = |file: &Path, why: String| {
+        format!("Error loading configuration from {path}: Error loading {}: {why}", file.display())
+    };
+    match error {
+        ConfigError::Read { file, source } => {
+            let why = job_file::reason(source);
+            format!("Error loading configuration from {path}: stat {}: {why}", file.display())
+        }
+        ConfigError::UnknownKey { file, key, block, .. } => {
+            let block = if block.is_empty() { String::new() } else { format!("{block} ") };
+            loading(file, format!("{block}unexpected keys {key}"))
+        }
+        other => format!("Error loading configuration from {path}: {other}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn faults_are_said_of_every_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = |name: &str, text: &str| {
+            let path = dir.path().join(name);
+            std::fs::write(&path, text).unwrap();
+            path.display().to_string()
+        };
+        let said = async |paths: Vec<String>| {
+            run(&ConfigValidate { paths }, Console::plain()).await.map_err(|failure| failure.message)
+        };
+        let (bad, good) = (
+            file("bad.hcl", "nosuch = 1\n"),
+            file("good.hcl", "server {\n  enabled = true\n}\ndata_dir = \"/d\"\n"),
+        );
+        assert_eq!(
+            said(vec![bad.clone()]).await,
+            Err(format!(
+                "1 error occurred:\n\t* Error loading configuration from {bad}: Error loading {bad}: unexpected keys nosuch\n\n"
+            ))
+        );
+        assert_eq!(
+            said(vec!["missing.hcl".to_owned()]).await,
+            Err("1 error occurred:\n\t* Error loading configuration from missing.hcl: stat missing.hcl: no such file or \
+                 directory\n\n".to_owned())
+        );
+        assert!(
+            said(vec![bad, "missing.hcl".to_owned()])
+                .await
+                .unwrap_err()
+                .starts_with("2 errors occurred:\n\t* ")
+        );
+        assert_eq!(
+            said(Vec::new()).await,
+            Err("Must specify at least one config file or directory".to_owned())
+        );
+        assert_eq!(said(vec![good]).await, Ok(0));
+        let text = "data_dir = \"/d\"\nserver {\n  enabled = true\n}\nplugin \"raw_exec\" {\n  config {\n    enabeld = true\n  }\n}\n";
+        let refused = said(vec![file("typo.hcl", text)]).await.unwrap_err();
+        assert!(refused.contains("plugin \"raw_exec\": unknown option \"enabeld\""), "{refused}");
+    }
+}

@@ -1,0 +1,15 @@
+//! `deployment pause`: pause a deployment.
+
+use super::{Act, DeploymentAct, act};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("pause", "Pause a deployment", run)
+        .usage("[options] <deployment id>")
+        .arity(Arity::one("<deployment id>"))
+}
+
+async fn run(args: &DeploymentAct, console: Console) -> Result<u8, Failure> {
+    act(args, Act::Pause, console).await
+}

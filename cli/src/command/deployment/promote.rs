@@ -1,0 +1,45 @@
+//! `deployment promote`: promote the canaries of a deployment.
+
+use super::{FINDING, find};
+use crate::args::{General, Watch};
+use crate::command::shared::{decode, watched};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use api::deployments::Deployment;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct DeploymentPromote {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Group to promote. May be repeated; all of them unless given
+    #[arg(long, value_name = "group")]
+    group: Vec<String>,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    deployment: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("promote", "Promote the canaries of a deployment", run)
+        .usage("[options] <deployment id>")
+        .arity(Arity::one("<deployment id>"))
+}
+
+async fn run(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let answer = find(&client, &args.deployment, args.watch.verbose).await?;
+    let deployment: Deployment = decode(FINDING, &answer)?;
+    let client = client.in_namespace(&deployment.namespace);
+    let groups = (!args.group.is_empty()).then_some(&args.group);
+    let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
+    let path = format!("/v1/deployment/promote/{}", deployment.id);
+    let (answer, _) = client
+        .put::<_, Value>(&path, &[], &body)
+        .await
+        .map_err(|e| Failure::because("Error promoting deployment", &e))?;
+    watched(&client, console, &answer["EvalID"], args.watch, "").await
+}

@@ -1,0 +1,66 @@
+//! `deployment status`: display the status of a deployment.
+
+use super::{FINDING, find};
+use crate::args::{Format, General};
+use crate::command::shared::{decode, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::view;
+use api::deployments::Deployment;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+pub(crate) struct DeploymentStatus {
+    #[command(flatten)]
+    pub(crate) general: General,
+    /// Display full information
+    #[arg(long)]
+    pub(crate) verbose: bool,
+    /// Watch the deployment until it ends
+    #[arg(long)]
+    pub(crate) monitor: bool,
+    /// Pause between two looks of -monitor
+    #[arg(long, value_name = "duration")]
+    pub(crate) wait: Option<String>,
+    #[command(flatten)]
+    pub(crate) format: Format,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    pub(crate) deployment: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("status", "Display the status of a deployment", run)
+        .usage("[options] <deployment id>")
+        .arity(Arity::at_most(1, "This command takes one argument: <deployment id>"))
+}
+
+pub(crate) async fn run(args: &DeploymentStatus, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let Some(prefix) = &args.deployment else {
+        let (answer, _) = client
+            .get::<Value>("/v1/deployments", &[])
+            .await
+            .map_err(|e| Failure::because("Error retrieving deployments", &e))?;
+        if let Some(raw) = &raw {
+            return print_raw(console, raw, &answer);
+        }
+        let all: Vec<Deployment> = decode("Error retrieving deployments", &answer)?;
+        console.line(view::deployment::list(&all, args.verbose));
+        return Ok(0);
+    };
+    let answer = find(&client, prefix, args.verbose).await?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &answer);
+    }
+    let deployment: Deployment = decode(FINDING, &answer)?;
+    if args.monitor {
+        let client = client.in_namespace(&deployment.namespace);
+        let well = crate::monitor::deployment(&client, console, &deployment.id, args.verbose).await?;
+        return Ok(u8::from(!well));
+    }
+    console.line(view::deployment::whole(console, &deployment, args.verbose));
+    Ok(0)
+}

@@ -1,0 +1,15 @@
+//! `deployment unblock`: unblock a deployment that waits for another region.
+
+use super::{Act, DeploymentAct, act};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("unblock", "Unblock a deployment that waits for another region", run)
+        .usage("[options] <deployment id>")
+        .arity(Arity::one("<deployment id>"))
+}
+
+async fn run(args: &DeploymentAct, console: Console) -> Result<u8, Failure> {
+    act(args, Act::Unblock, console).await
+}

@@ -1,0 +1,100 @@
+//! `eval status`: display the status of an evaluation.
+
+use crate::args::{Format, General};
+use crate::command::shared::{decode, hint, now_ns, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command, Hint};
+use crate::http::ApiClient;
+use crate::{monitor, view};
+use api::allocations::AllocStub;
+use api::evaluations::Evaluation;
+use clap::Args;
+use serde_json::Value;
+
+const FINDING: &str = "Error querying evaluation";
+
+#[derive(Debug, Args)]
+pub(crate) struct EvalStatus {
+    #[command(flatten)]
+    pub(crate) general: General,
+    /// Watch the evaluation until it ends
+    #[arg(long)]
+    pub(crate) monitor: bool,
+    /// Display full information
+    #[arg(long)]
+    pub(crate) verbose: bool,
+    #[command(flatten)]
+    pub(crate) format: Format,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    pub(crate) evaluation: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("status", "Display the status of an evaluation", run)
+        .usage("[options] <evaluation>")
+        .arity(Arity::exactly(1, "This command takes one argument"))
+        .alias("eval-status")
+        .hint(ui_hint)
+}
+
+pub(crate) async fn run(args: &EvalStatus, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let (id, namespace) = find(&client, &args.evaluation).await?;
+    let client = client.in_namespace(&namespace);
+    if args.monitor {
+        return monitor::evaluation(&client, console, &id, args.verbose).await;
+    }
+    let failed = |e: &_| Failure::because(FINDING, e);
+    let path = format!("/v1/evaluation/{id}");
+    let (answer, _) = client.get::<Value>(&path, &[("related", "true")]).await.map_err(|e| failed(&e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &answer);
+    }
+    let eval: Evaluation = decode(FINDING, &answer)?;
+    let path = format!("{path}/allocations");
+    let (allocs, _) = client.shape::<Vec<AllocStub>>(&path, &[]).await.map_err(|e| failed(&e))?;
+    console.line(view::eval::block(&eval, args.verbose, now_ns()));
+    if let Some(table) = view::eval::related(&eval, args.verbose) {
+        console.line(format!("\n{}\n{table}", console.heading("Related Evaluations")));
+    }
+    if let Some(table) = view::eval::annotations(&eval, args.verbose) {
+        console.line(format!("\n{}\n{table}", console.heading("Plan Annotations")));
+    }
+    if let Some(table) = view::eval::placed(&allocs, args.verbose, now_ns()) {
+        console.line(format!("\n{}\n{table}", console.heading("Placed Allocations")));
+    }
+    if let Some(lines) = view::eval::failed_placements(&eval, args.verbose) {
+        console.line(format!("\n{}\n{lines}", console.heading("Failed Placements")));
+    }
+    Ok(0)
+}
+
+/// Id and namespace of the one evaluation that a prefix means.
+async fn find(client: &ApiClient, prefix: &str) -> Result<(String, String), Failure> {
+    let (mut evals, _) = client
+        .shape::<Vec<Evaluation>>("/v1/evaluations", &[("prefix", prefix)])
+        .await
+        .map_err(|e| Failure::because(FINDING, &e))?;
+    match evals.len() {
+        0 => Err(Failure::new(format!("No evaluation(s) with prefix or id {prefix:?} found"))),
+        1 => {
+            let eval = evals.swap_remove(0);
+            Ok((eval.id, eval.namespace))
+        }
+        _ => {
+            let table = view::eval::table(&evals, false);
+            Err(Failure::new(format!("Prefix matched multiple evaluations\n\n{table}")))
+        }
+    }
+}
+
+async fn ui_hint(args: &EvalStatus, client: &ApiClient) -> Option<Hint> {
+    if !args.format.is_text() {
+        return None;
+    }
+    let evals = client.get::<Vec<Value>>("/v1/evaluations", &[("prefix", &args.evaluation)]).await.ok()?.0;
+    let id = evals.first()?["ID"].as_str()?;
+    hint::link("View evaluation details", format!("/evaluations?currentEval={id}"))
+}

@@ -1,0 +1,51 @@
+//! `job allocs`: list allocations of a job.
+
+use crate::args::{Format, General};
+use crate::command::shared::{decode, now_ns, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use crate::{find, view};
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct JobAllocs {
+    #[command(flatten)]
+    general: General,
+    /// Display allocations of earlier jobs of that name too
+    #[arg(long)]
+    all: bool,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    #[command(flatten)]
+    format: Format,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    job: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("allocs", "List allocations of a job", run)
+        .usage("[options] <job>")
+        .arity(Arity::one("<job>"))
+}
+
+async fn run(args: &JobAllocs, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let stub = find::job(&client, &args.job).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let doing = "Error retrieving allocations";
+    let path = format!("/v1/job/{}/allocations", path_segment(&stub.id));
+    let all = if args.all { "true" } else { "false" };
+    let (answer, _) =
+        client.get::<Value>(&path, &[("all", all)]).await.map_err(|e| Failure::because(doing, &e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &answer);
+    }
+    let allocs: Vec<api::allocations::AllocStub> = decode(doing, &answer)?;
+    console.line(view::alloc::list(&allocs, args.verbose, now_ns()));
+    Ok(0)
+}

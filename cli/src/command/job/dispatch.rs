@@ -1,0 +1,106 @@
+//! `job dispatch`: dispatch an instance of a parameterized job.
+
+use super::of_kind;
+use crate::args::{General, Watch};
+use crate::command::shared::job_file;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use crate::{monitor, output};
+use clap::Args;
+use serde_json::{Map, Value, json};
+use std::io::Read;
+
+/// More than this is not read; the servers refuse far less, and say how much.
+const READ_LIMIT: u64 = 1024 * 1024;
+
+#[derive(Debug, Args)]
+struct JobDispatch {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Meta of the new job, key=value. May be repeated
+    #[arg(long, value_name = "key=value")]
+    meta: Vec<String>,
+    /// Template of the beginning of the new id
+    #[arg(long, value_name = "template")]
+    id_prefix_template: Option<String>,
+    /// With the same token only one job is launched
+    #[arg(long, value_name = "token")]
+    idempotency_token: Option<String>,
+    /// Priority of the new job
+    #[arg(long, value_name = "priority")]
+    priority: Option<i32>,
+    /// The job, and the file with the payload; `-` is standard input.
+    #[arg(hide = true)]
+    arguments: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("dispatch", "Dispatch an instance of a parameterized job", run)
+        .usage("[options] <parameterized job> [input source]")
+        .arity(Arity::between(
+            1,
+            2,
+            "This command takes one or two argument: <parameterized job> [input source]",
+        ))
+}
+
+async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
+    let prefix = args.arguments.first().map_or("", String::as_str);
+    let mut body = json!({ "Meta": meta(&args.meta)? });
+    if let Some(source) = args.arguments.get(1) {
+        body["Payload"] = json!(model::wire::Blob(payload(source)?));
+    }
+    if let Some(template) = &args.id_prefix_template {
+        body["IdPrefixTemplate"] = json!(template);
+    }
+    if let Some(priority) = args.priority {
+        body["Priority"] = json!(priority);
+    }
+    let client = client(&args.general)?;
+    let stub = of_kind(&client, prefix, "parameterized", |job| job.parameterized_job).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let token = args.idempotency_token.as_deref().filter(|token| !token.is_empty());
+    let query: Vec<_> = token.map(|token| ("idempotency_token", token)).into_iter().collect();
+    let path = format!("/v1/job/{}/dispatch", path_segment(&stub.id));
+    let (answer, _) = client
+        .put::<_, Value>(&path, &query, &body)
+        .await
+        .map_err(|e| Failure::because("Failed to dispatch job", &e))?;
+    let text = |name: &str| answer[name].as_str().unwrap_or_default().to_owned();
+    let eval = text("EvalID");
+    let mut pairs = vec![("Dispatched Job ID", text("DispatchedJobID"))];
+    if !eval.is_empty() {
+        pairs.push(("Evaluation ID", output::id(&eval, args.watch.verbose).to_owned()));
+    }
+    console.line(output::key_values(&pairs));
+    if args.watch.detach || eval.is_empty() {
+        return Ok(0);
+    }
+    console.line("");
+    monitor::evaluation(&client, console, &eval, args.watch.verbose).await
+}
+
+fn meta(given: &[String]) -> Result<Map<String, Value>, Failure> {
+    let pair = |text: &String| match text.split_once('=') {
+        Some((key, value)) => Ok((key.to_owned(), json!(value))),
+        None => Err(Failure::new(format!("Error parsing meta value: {text}"))),
+    };
+    given.iter().map(pair).collect()
+}
+
+fn payload(source: &str) -> Result<Vec<u8>, Failure> {
+    let mut bytes = Vec::new();
+    let read = if source == "-" {
+        std::io::stdin().lock().take(READ_LIMIT).read_to_end(&mut bytes).map_err(|e| e.to_string())
+    } else {
+        let told = |e: std::io::Error| format!("open {source}: {}", job_file::reason(&e));
+        std::fs::File::open(source)
+            .map_err(told)
+            .and_then(|file| file.take(READ_LIMIT).read_to_end(&mut bytes).map_err(|e| e.to_string()))
+    };
+    read.map_err(|why| Failure::new(format!("Error reading input data: {why}")))?;
+    Ok(bytes)
+}

@@ -1,0 +1,48 @@
+//! `job eval`: force an evaluation for the job.
+
+use crate::args::{General, Watch};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::find;
+use crate::http::path_segment;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct JobEval {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Reschedule failed allocations even if it is not their time
+    #[arg(long)]
+    force_reschedule: bool,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    job: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("eval", "Force an evaluation for the job", run)
+        .usage("[options] <job>")
+        .arity(Arity::one("<job>"))
+}
+
+async fn run(args: &JobEval, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let stub = find::job(&client, &args.job).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let body = json!({ "JobID": stub.id, "EvalOptions": { "ForceReschedule": args.force_reschedule } });
+    let path = format!("/v1/job/{}/evaluate", path_segment(&stub.id));
+    let (answer, _) = client
+        .put::<_, Value>(&path, &[], &body)
+        .await
+        .map_err(|e| Failure::because("Error evaluating job", &e))?;
+    let id = answer["EvalID"].as_str().unwrap_or_default();
+    if args.watch.detach {
+        let id = crate::output::id(id, args.watch.verbose);
+        console.line(format!("Created eval ID: {id:?} "));
+        return Ok(0);
+    }
+    crate::monitor::evaluation(&client, console, id, args.watch.verbose).await
+}

@@ -1,0 +1,47 @@
+//! `job explain`: explain a job's placements and placement failures.
+
+use crate::args::{Format, General};
+use crate::command::shared::{decode, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use crate::{find, view};
+use api::explain::JobExplanation;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct JobExplain {
+    #[command(flatten)]
+    general: General,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    #[command(flatten)]
+    format: Format,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    job: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("explain", "Explain a job's placements and placement failures", run)
+        .usage("[options] <job>")
+        .arity(Arity::one("<job>"))
+}
+
+async fn run(args: &JobExplain, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let stub = find::job(&client, &args.job).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let doing = "Error explaining job";
+    let path = format!("/v1/job/{}/explain", path_segment(&stub.id));
+    let (answer, _) = client.get::<Value>(&path, &[]).await.map_err(|e| Failure::because(doing, &e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &answer);
+    }
+    let explanation: JobExplanation = decode(doing, &answer)?;
+    console.line(view::explain::job(&explanation, args.verbose));
+    Ok(0)
+}

@@ -1,0 +1,105 @@
+//! `job init`: create an example job file.
+
+mod job_template;
+
+use crate::args::General;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command, Completion};
+use clap::Args;
+use std::io::Write;
+
+const EXAMPLE: &str = r#"# A job runs groups of tasks; each group is placed on one node as a whole.
+job "example" {
+  # service runs until it is stopped, batch until it is done, system once on every node.
+  type = "service"
+
+  group "greeter" {
+    # How many of this group run.
+    count = 1
+
+    # How a change is rolled out: one after the other, each of them healthy for so long before the next.
+    update {
+      max_parallel     = 1
+      min_healthy_time = "2s"
+    }
+
+    task "greet" {
+      # A container. Without Docker, write "raw_exec" for a plain process of the node, and delete the line with the image.
+      driver = "docker"
+
+      config {
+        image   = "busybox:1"
+        command = "/bin/sh"
+        # The first process of a container ends only at signals that it waits for.
+        args = ["-c", "trap exit INT TERM; while true; do echo \"$GREETING from $NOMAD_ALLOC_NAME\"; sleep 5 & wait; done"]
+      }
+
+      env {
+        GREETING = "Hello"
+      }
+
+      # What the task is given: MHz and MiB.
+      resources {
+        cpu    = 50
+        memory = 32
+      }
+    }
+  }
+}
+"#;
+
+#[derive(Debug, Args)]
+struct JobInit {
+    #[command(flatten)]
+    general: General,
+    /// Write a file without comments
+    #[arg(long)]
+    short: bool,
+    /// Write a file with a service mesh
+    #[arg(long)]
+    connect: bool,
+    /// Name of a template stored in a variable
+    #[arg(long, value_name = "name")]
+    template: Option<String>,
+    /// List the templates stored in variables
+    #[arg(long)]
+    list_templates: bool,
+    /// File to write; example.nomad.hcl unless given.
+    #[arg(hide = true)]
+    filename: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("init", "Create an example job file", run)
+        .usage("<filename>")
+        .arity(Arity::at_most(1, "This command takes either no arguments or one: <filename>"))
+        .alias("init")
+        .completes(Completion::Nothing)
+}
+
+async fn run(args: &JobInit, console: Console) -> Result<u8, Failure> {
+    if args.connect {
+        return Err(Failure::new("job init -connect is not supported: there is no service mesh"));
+    }
+    if args.list_templates {
+        return job_template::list(&args.general, console).await;
+    }
+    let template = match args.template.as_deref().filter(|name| !name.is_empty()) {
+        Some(name) => Some(job_template::text(&args.general, name).await?),
+        None => None,
+    };
+    let name = args.filename.as_deref().filter(|name| !name.is_empty()).unwrap_or("example.nomad.hcl");
+    let failed = |e: std::io::Error| match e.kind() {
+        std::io::ErrorKind::AlreadyExists => Failure::new(format!("Job '{name}' already exists")),
+        _ => Failure::new(format!("Failed to write '{name}': {e}")),
+    };
+    let example = || {
+        let lines = EXAMPLE.lines().filter(|line| !args.short || !line.trim_start().starts_with('#'));
+        lines.map(|line| format!("{line}\n")).collect()
+    };
+    let text: String = template.unwrap_or_else(example);
+    let mut file = std::fs::File::create_new(name).map_err(failed)?;
+    file.write_all(text.as_bytes()).map_err(failed)?;
+    console.line(format!("Example job file written to {name}"));
+    Ok(0)
+}

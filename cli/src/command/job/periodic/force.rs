@@ -1,0 +1,38 @@
+//! `job periodic force`: force the launch of a periodic job.
+
+use crate::args::{General, Watch};
+use crate::command::job::of_kind;
+use crate::command::shared::watched;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct JobPeriodicForce {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    job: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("force", "Force the launch of a periodic job", run)
+        .usage("<job id>")
+        .arity(Arity::one("<job id>"))
+}
+
+async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let stub = of_kind(&client, &args.job, "periodic", |job| job.periodic).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let path = format!("/v1/job/{}/periodic/force", path_segment(&stub.id));
+    let doing = format!("Error forcing periodic job {:?}", stub.id);
+    let (answer, _) =
+        client.put::<_, Value>(&path, &[], &json!({})).await.map_err(|e| Failure::because(&doing, &e))?;
+    watched(&client, console, &answer["EvalID"], args.watch, "Force periodic successful\n").await
+}

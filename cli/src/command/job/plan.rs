@@ -1,0 +1,141 @@
+//! `job plan`: dry-run a job update to determine its effects.
+//!
+//! Exit status: 0 for no changes, 1 if allocations would be created or destroyed, 255 for an error.
+
+use crate::args::{General, Source};
+use crate::command::shared::{decode, job_client, job_file, now_ns};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command, Completion};
+use crate::http::path_segment;
+use crate::output::{self, Color, Paint};
+use crate::view;
+use api::evaluations::Metric;
+use api::plan::PlanResponse;
+use clap::Args;
+use serde_json::{Value, json};
+
+/// Exit status for errors, because status 1 means that the plan has changes.
+const ERROR: u8 = 255;
+
+#[derive(Debug, Args)]
+struct JobPlan {
+    #[command(flatten)]
+    general: General,
+    /// Whether to show the difference to the running job. Default true
+    #[arg(long)]
+    diff: Option<bool>,
+    /// Override soft mandatory policies
+    #[arg(long)]
+    policy_override: bool,
+    /// Display the difference in full
+    #[arg(long)]
+    verbose: bool,
+    #[command(flatten)]
+    source: Source,
+    /// Path of the job file; `-` is standard input.
+    #[arg(hide = true)]
+    path: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("plan", "Dry-run a job update to determine its effects", run)
+        .usage("[options] <path>")
+        .arity(Arity::one("<path>"))
+        .alias("plan")
+        .completes(Completion::Files)
+        .error_status(ERROR)
+}
+
+async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
+    let job = job_file::read(&args.path, &args.source)?;
+    let client = job_client(&args.general, &job)?;
+    let shown = args.diff.unwrap_or(true);
+    let path = format!("/v1/job/{}/plan", path_segment(job_file::field(&job, "ID").unwrap_or_default()));
+    let system = matches!(job_file::field(&job, "Type"), Some("system" | "sysbatch"));
+    let body = json!({ "Diff": shown, "Job": job, "PolicyOverride": args.policy_override });
+    let (answer, _) = client
+        .put::<_, Value>(&path, &[], &body)
+        .await
+        .map_err(|e| Failure::because("Error during plan", &e))?;
+    let answer: PlanResponse = decode("Error during plan", &answer)?;
+    let paint = console.paint();
+    if let Some(diff) = answer.diff.as_ref().filter(|_| shown) {
+        console.line(format!("{}\n", view::diff::job(diff, args.verbose, paint)));
+    }
+    console.line(format!("{}\n{}\n", console.heading("Scheduler dry-run:"), dry_run(&answer, system, paint)));
+    if !answer.warnings.is_empty() {
+        let text = format!("Job Warnings:\n{}", answer.warnings);
+        console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
+    }
+    let index = answer.job_modify_index;
+    let flags = repeated(args);
+    let bold = paint.part(Color::Bold, &format!("Job Modify Index: {index}"));
+    console.line(format!("{}{bold}", paint.begin(Color::Reset)));
+    console.line(format!(
+        "To submit the job with version verification run:\n\ndrover job run -check-index {index} {flags}{}\n\n\
+         The job is then only run if it has not changed since: its Job Modify Index must\n\
+         still be {index}, so that what happens is what this plan says.",
+        args.path
+    ));
+    Ok(u8::from(changes(&answer)))
+}
+
+/// The flags with which the same file means the same job.
+fn repeated(args: &JobPlan) -> String {
+    let mut flags = String::new();
+    if args.source.json {
+        flags.push_str("-json ");
+    }
+    // In the order in which they were given, because the last value of a variable wins.
+    let source = &args.source;
+    for files in 0..=source.var_file.len() {
+        flags.extend(source.vars_behind(files).map(|value| format!("-var={value} ")));
+        flags.extend(source.var_file.get(files).map(|path| format!("-var-file={path} ")));
+    }
+    flags
+}
+
+fn dry_run(answer: &PlanResponse, system: bool, paint: Paint) -> String {
+    let failed: Vec<(&String, &Metric)> = answer.failed_tg_allocs.iter().flatten().collect();
+    let mut lines = Vec::new();
+    if failed.is_empty() {
+        lines.push(paint.sentence(Color::Green, "- All tasks successfully allocated."));
+    } else {
+        let what = if system { "allocations on all nodes" } else { "all allocations" };
+        lines.push(paint.sentence(Color::Yellow, &format!("- WARNING: Failed to place {what}.")));
+    }
+    for (number, (group, metric)) in failed.into_iter().enumerate() {
+        lines.extend((number > 0).then(String::new));
+        let count = metric.coalesced_failures + 1;
+        let noun = if count == 1 { "allocation" } else { "allocations" };
+        let mut text = vec![format!("  Task Group {group:?} (failed to place {count} {noun}):")];
+        text.extend(view::metric::lines(metric, "    "));
+        lines.push(paint.part(Color::Yellow, &text.join("\n")));
+    }
+    if let Some(next) = answer.next_periodic_launch.as_deref().filter(|next| !next.starts_with("0001-")) {
+        let next = match next
+            .parse::<jiff::Timestamp>()
+            .ok()
+            .and_then(|at| i64::try_from(at.as_nanosecond()).ok())
+        {
+            Some(at) => view::job::launch_at(at, now_ns()),
+            None => next.to_owned(),
+        };
+        let text = format!("- If submitted now, next periodic launch would be at {next}.");
+        lines.push(paint.part(Color::Green, &text));
+    }
+    let preempted = answer.annotations.iter().filter_map(|plan| plan.preempted_allocs.as_ref()).flatten();
+    let mut rows = vec![["Alloc ID", "Job ID", "Task Group"].map(str::to_owned)];
+    rows.extend(preempted.map(|alloc| [alloc.id.clone(), alloc.job_id.clone(), alloc.task_group.clone()]));
+    if rows.len() > 1 {
+        lines.push(format!("\nPreemptions:\n\n{}", output::list(&rows)));
+    }
+    lines.join("\n")
+}
+
+/// Whether allocations would be created or destroyed.
+fn changes(answer: &PlanResponse) -> bool {
+    let updates = answer.annotations.iter().flat_map(|plan| plan.desired_tg_updates.values());
+    let mut counts = updates.map(|u| u.place + u.stop + u.migrate + u.canary + u.destructive_update);
+    counts.any(|count| count > 0)
+}

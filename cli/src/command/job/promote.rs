@@ -1,0 +1,51 @@
+//! `job promote`: promote a job's canaries.
+
+use crate::args::{General, Watch};
+use crate::command::shared::watched;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::find;
+use crate::http::path_segment;
+use api::deployments::Deployment;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct JobPromote {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// Group to promote. May be repeated; all of them unless given
+    #[arg(long, value_name = "group")]
+    group: Vec<String>,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    job: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("promote", "Promote a job's canaries", run)
+        .usage("[options] <job id>")
+        .arity(Arity::one("<job id>"))
+}
+
+async fn run(args: &JobPromote, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let stub = find::job(&client, &args.job).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let path = format!("/v1/job/{}/deployment", path_segment(&stub.id));
+    let doing = format!("Error retrieving deployments for job {:?}", stub.id);
+    let (deployment, _) =
+        client.shape::<Option<Deployment>>(&path, &[]).await.map_err(|e| Failure::because(&doing, &e))?;
+    let Some(deployment) = deployment else {
+        return Err(Failure::new(format!("Job {:?} has no deployment to promote", stub.id)));
+    };
+    let groups = (!args.group.is_empty()).then_some(&args.group);
+    let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
+    let doing = format!("Error promoting deployment {:?} for job {:?}", deployment.id, stub.id);
+    let path = format!("/v1/deployment/promote/{}", deployment.id);
+    let (answer, _) =
+        client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(&doing, &e))?;
+    watched(&client, console, &answer["EvalID"], args.watch, "").await
+}

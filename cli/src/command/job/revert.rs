@@ -1,0 +1,61 @@
+//! `job revert`: revert to a prior version of the job.
+
+use crate::args::{General, Watch};
+use crate::command::shared::watched;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::find;
+use crate::http::{ApiClient, path_segment};
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct JobRevert {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    watch: Watch,
+    /// The job, and its version or the name of a tag.
+    #[arg(hide = true)]
+    arguments: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("revert", "Revert to a prior version of the job", run)
+        .usage("[options] <job> <version|tag>")
+        .arity(Arity::exactly(2, "This command takes two arguments: <job> <version|tag>"))
+}
+
+async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
+    let [prefix, version] = &args.arguments[..] else {
+        return Err(Failure::new("This command takes two arguments: <job> <version|tag>"));
+    };
+    let client = client(&args.general)?;
+    let stub = find::job(&client, prefix).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let path = format!("/v1/job/{}", path_segment(&stub.id));
+    let doing = "Error retrieving job versions";
+    let number = match version.parse::<u64>() {
+        Ok(number) => number,
+        Err(_) => tagged(&client, &path, version, &stub.id).await?,
+    };
+    let body = json!({ "JobID": stub.id, "JobVersion": number });
+    let (answer, _) = client
+        .put::<_, Value>(&format!("{path}/revert"), &[], &body)
+        .await
+        .map_err(|e| Failure::because(doing, &e))?;
+    watched(&client, console, &answer["EvalID"], args.watch, "").await
+}
+
+async fn tagged(client: &ApiClient, path: &str, tag: &str, id: &str) -> Result<u64, Failure> {
+    let doing = "Error retrieving job versions";
+    let (answer, _) = client
+        .get::<Value>(&format!("{path}/versions"), &[])
+        .await
+        .map_err(|e| Failure::because(doing, &e))?;
+    let mut versions = answer["Versions"].as_array().into_iter().flatten();
+    let found = versions.find(|job| job["VersionTag"]["Name"].as_str() == Some(tag));
+    found
+        .and_then(|job| job["Version"].as_u64())
+        .ok_or_else(|| Failure::new(format!("{doing}: version tag {tag} not found for job {id}")))
+}

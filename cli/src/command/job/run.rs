@@ -1,0 +1,179 @@
+//! `job run`: run a new job or update an existing one.
+
+use crate::args::{General, Source};
+use crate::command::shared::{Raw, hint, job_client, job_file, now_ns, parse_index, print_raw};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command, Completion, Hint};
+use crate::http::{ApiClient, HttpError};
+use crate::{monitor, view};
+use api::job::Job;
+use api::jobs::RegisterResponse;
+use clap::Args;
+use serde_json::{Value, json};
+
+/// Where a refusal because of `-check-index` begins in the server's sentence.
+const ENFORCING: &str = "Enforcing job modify index";
+
+#[derive(Debug, Args)]
+struct JobRun {
+    #[command(flatten)]
+    general: General,
+    /// Register the job only if its JobModifyIndex is this one; 0 means that it must not exist yet
+    #[arg(long, value_name = "index")]
+    check_index: Option<String>,
+    /// Return at once in place of monitoring the evaluation and the deployment
+    #[arg(long)]
+    detach: bool,
+    /// Priority of the evaluation, 1 to 100, in place of the job's
+    #[arg(long, value_name = "priority")]
+    eval_priority: Option<i32>,
+    #[command(flatten)]
+    source: Source,
+    /// Print the job as JSON in place of submitting it
+    #[arg(long)]
+    output: bool,
+    /// Keep the counts of an existing job
+    #[arg(long)]
+    preserve_counts: bool,
+    /// Keep the resources of an existing job
+    #[arg(long)]
+    preserve_resources: bool,
+    /// Override soft mandatory policies
+    #[arg(long)]
+    policy_override: bool,
+    /// Accepted and passed on
+    #[arg(long, value_name = "token")]
+    consul_token: Option<String>,
+    /// Accepted and passed on
+    #[arg(long, value_name = "namespace")]
+    consul_namespace: Option<String>,
+    /// Display full identifiers
+    #[arg(long)]
+    verbose: bool,
+    /// Path of the job file; `-` is standard input.
+    #[arg(hide = true)]
+    path: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("run", "Run a new job or update an existing one", run)
+        .usage("[options] <path>")
+        .arity(Arity::one("<path>"))
+        .alias("run")
+        .completes(Completion::Files)
+        .hint(ui_hint)
+}
+
+async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
+    if args.source.json && !(args.source.var.is_empty() && args.source.var_file.is_empty()) {
+        return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));
+    }
+    let (job, submission) = job_file::read_with_source(&args.path, &args.source)?;
+    if args.output {
+        if submission["Format"] == "hcl2" {
+            return print_raw(console, &Raw::Json, &json!({ "Job": job }));
+        }
+        // People may leave out keys, which readers of the output expect.
+        let job: Job = api::json::from_value(&job)
+            .map_err(|e| Failure::new(format!("Error getting job struct: {e}")))?;
+        return print_raw(console, &Raw::Json, &json!({ "Job": job }));
+    }
+    let client = job_client(&args.general, &job)?;
+    let unmonitored = job_file::has(&job, "Periodic") || job_file::has(&job, "ParameterizedJob");
+    // What the servers find wrong with the job they say themselves.
+    let next = api::json::from_value::<Job>(&job)
+        .ok()
+        .filter(|job| job.parameterized_job.is_none())
+        .and_then(|job| view::job::next_launch(&job, now_ns()));
+    let body = request(args, job, submission)?;
+    let (answer, _) =
+        client.put::<_, Value>("/v1/jobs", &[], &body).await.map_err(|error| refused(&error))?;
+    let answer: RegisterResponse = api::json::from_value(&answer)
+        .map_err(|e| Failure::new(format!("Error submitting job: decoding the answer: {e}")))?;
+    if !answer.warnings.is_empty() {
+        console.line(format!("Job Warnings:\n{}\n", answer.warnings));
+    }
+    if args.detach || unmonitored || answer.eval_id.is_empty() {
+        console.line("Job registration successful");
+        if let Some(next) = next {
+            console.line(format!("Approximate next launch time: {next}"));
+        } else if !answer.eval_id.is_empty() {
+            console.line(format!("Evaluation ID: {}", answer.eval_id));
+        }
+        return Ok(0);
+    }
+    monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
+}
+
+fn request(args: &JobRun, job: Value, submission: Value) -> Result<Value, Failure> {
+    let mut body = json!({ "Job": job, "Submission": submission });
+    if let Some(text) = args.check_index.as_deref().filter(|text| !text.is_empty()) {
+        let index = parse_index("check-index", text)?;
+        body["EnforceIndex"] = json!(true);
+        body["JobModifyIndex"] = json!(index);
+    }
+    body["PreserveCounts"] = json!(args.preserve_counts);
+    body["PreserveResources"] = json!(args.preserve_resources);
+    body["PolicyOverride"] = json!(args.policy_override);
+    body["EvalPriority"] = json!(args.eval_priority.unwrap_or(0));
+    Ok(body)
+}
+
+fn refused(error: &HttpError) -> Failure {
+    let text = error.to_string();
+    match text.find(ENFORCING) {
+        Some(start) => {
+            let sentence = text[start..].trim_end_matches(')');
+            Failure::new(format!("{sentence}\nJob not updated"))
+        }
+        None => Failure::because("Error submitting job", error),
+    }
+}
+
+async fn ui_hint(args: &JobRun, client: &ApiClient) -> Option<Hint> {
+    if args.output {
+        return None;
+    }
+    // Standard input has been read already, and cannot be read again.
+    let job = (args.path != "-").then(|| job_file::read(&args.path, &args.source).ok()).flatten()?;
+    let namespace = job_file::field(&job, "Namespace").unwrap_or(&client.connection().namespace);
+    hint::link("View this job", hint::job_path(job_file::field(&job, "ID")?, namespace))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::tests::parsed;
+
+    #[test]
+    fn an_index_that_does_not_match_is_told_in_two_lines() {
+        let status = |body: &str| HttpError::Status { code: 500, body: body.to_owned() };
+        assert_eq!(
+            refused(&status("Enforcing job modify index 0: job already exists")).message,
+            "Enforcing job modify index 0: job already exists\nJob not updated"
+        );
+        assert_eq!(
+            refused(&status("No cluster leader")).message,
+            "Error submitting job: Unexpected response code: 500 (No cluster leader)"
+        );
+    }
+
+    #[test]
+    fn flags_are_written_in_every_way_of_go() {
+        for words in [
+            "job run -address=http://x:1 -detach -eval-priority 7 -var a=b -var=c=d x.hcl",
+            "job run --address http://x:1 --detach=true --eval-priority=7 -var a=b --var c=d -- x.hcl",
+            "run -address=http://y -address http://x:1 -detach=1 -eval-priority=9 -eval-priority=7 -var=a=b -var=c=d x.hcl",
+        ] {
+            let run: JobRun = parsed(words);
+            assert_eq!(
+                (run.general.address.as_deref(), run.detach, run.eval_priority),
+                (Some("http://x:1"), true, Some(7))
+            );
+            assert_eq!((run.source.var.join(" ").as_str(), run.path.as_str()), ("a=b c=d", "x.hcl"));
+        }
+        let run: JobRun = parsed("job run -detach -detach=false -hcl2-strict=f -address '' -");
+        assert_eq!((run.detach, run.source.hcl2_strict, run.path.as_str()), (false, Some(false), "-"));
+        assert_eq!(run.general.connection(|_| None).address, "http://127.0.0.1:4646");
+    }
+}

@@ -1,0 +1,39 @@
+//! `job tag unset`: remove a tag from a job version.
+
+use super::{DOING, name};
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::find;
+use crate::http::path_segment;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct JobTagUnset {
+    #[command(flatten)]
+    general: General,
+    /// Name of the tag
+    #[arg(long, value_name = "name")]
+    name: Option<String>,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    job: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("unset", "Remove a tag from a job version", run)
+        .usage("[options] <job>")
+        .arity(Arity::one("<job>"))
+}
+
+async fn run(args: &JobTagUnset, console: Console) -> Result<u8, Failure> {
+    let name = name(args.name.as_deref(), "unset")?;
+    let client = client(&args.general)?;
+    let stub = find::job(&client, &args.job).await?;
+    let client = client.in_namespace(&stub.namespace);
+    let path = format!("/v1/job/{}/versions/{}/tag", path_segment(&stub.id), path_segment(name));
+    client.delete::<Value>(&path, &[]).await.map_err(|e| Failure::because(DOING, &e))?;
+    console.line(format!("Tag {name:?} removed from job {:?}", stub.id));
+    Ok(0)
+}

@@ -1,0 +1,139 @@
+//! `namespace apply`: create or update a namespace.
+
+use crate::args::General;
+use crate::command::shared::{job_file, spec};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use clap::Args;
+use serde_json::{Value, json};
+
+/// The keys of a namespace's file, and what the API calls them. Others are passed over, as the original does.
+const KEYS: [(&str, &str); 8] = [
+    ("name", "Name"),
+    ("description", "Description"),
+    ("quota", "Quota"),
+    ("meta", "Meta"),
+    ("capabilities", "Capabilities"),
+    ("node_pool_config", "NodePoolConfiguration"),
+    ("vault", "VaultConfiguration"),
+    ("consul", "ConsulConfiguration"),
+];
+
+/// The keys of the blocks in it.
+const INNER: [(&str, &str); 7] = [
+    ("enabled_task_drivers", "EnabledTaskDrivers"),
+    ("disabled_task_drivers", "DisabledTaskDrivers"),
+    ("enabled_network_modes", "EnabledNetworkModes"),
+    ("disabled_network_modes", "DisabledNetworkModes"),
+    ("default", "Default"),
+    ("allowed", "Allowed"),
+    ("denied", "Denied"),
+];
+
+#[derive(Debug, Args)]
+struct NamespaceApply {
+    #[command(flatten)]
+    general: General,
+    /// What it is for
+    #[arg(long, value_name = "text")]
+    description: Option<String>,
+    /// The quota that limits it
+    #[arg(long, value_name = "name")]
+    quota: Option<String>,
+    /// The file is JSON
+    #[arg(long)]
+    json: bool,
+    /// Name, or path of a file; `-` is standard input.
+    #[arg(hide = true)]
+    input: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("apply", "Create or update a namespace", run)
+        .usage("[options] <input>")
+        .arity(Arity::one("<input>"))
+}
+
+async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let failed = |e: &_| Failure::because("Error applying namespace", e);
+    let given = |flag: &Option<String>| flag.as_deref().filter(|text| !text.is_empty()).map(str::to_owned);
+    let is_file = args.input == "-" || std::path::Path::new(&args.input).is_file();
+    let namespace = if is_file {
+        if args.description.is_some() || args.quota.is_some() {
+            console.error("Flags are ignored when a file is specified!");
+        }
+        let (from, name) = if args.input == "-" { ("stdin", "stdin") } else { ("file", args.input.as_str()) };
+        let text =
+            spec::text(&args.input).map_err(|why| Failure::new(format!("Failed to read {from}: {why}")))?;
+        parse(&text, args.json, name)?
+    } else {
+        // What is not said stays as it is.
+        let path = format!("/v1/namespace/{}", path_segment(&args.input));
+        let mut known = match client.get::<Value>(&path, &[]).await {
+            Ok((known, _)) => known,
+            Err(error) if error.is_not_found() => json!({ "Name": args.input }),
+            Err(error) => return Err(failed(&error)),
+        };
+        if let Some(description) = &args.description {
+            known["Description"] = json!(description);
+        }
+        if let Some(quota) = given(&args.quota) {
+            known["Quota"] = json!(quota);
+        }
+        known
+    };
+    let name = job_file::field(&namespace, "Name").unwrap_or_default();
+    client.put::<_, Value>("/v1/namespace", &[], &namespace).await.map_err(|e| failed(&e))?;
+    console.line(format!("Successfully applied namespace {name:?}!"));
+    Ok(0)
+}
+
+fn renamed(written: &Value, keys: &[(&str, &str)]) -> Value {
+    let pairs = keys.iter().filter_map(|(key, json)| Some(((*json).to_owned(), written.get(*key)?.clone())));
+    Value::Object(pairs.collect())
+}
+
+/// A namespace as a file describes it.
+fn parse(text: &str, json: bool, name: &str) -> Result<Value, Failure> {
+    let failed = |why: String| Failure::new(format!("Failed to parse input content: {why}"));
+    if json {
+        return serde_json::from_str(text).map_err(|e| failed(e.to_string()));
+    }
+    let written =
+        runtime::config::values(text, std::path::Path::new(name)).map_err(|e| failed(e.to_string()))?;
+    let mut namespace = renamed(&written, &KEYS);
+    for (_, block) in &KEYS[4..] {
+        if let Some(block) = namespace.get_mut(*block) {
+            *block = renamed(block, &INNER);
+        }
+    }
+    Ok(namespace)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn files_are_read() {
+        let text = "name = \"dev-b\"\nnosuch = 1\nmeta {\n  owner = \"me\"\n}\ncapabilities {\n  enabled_task_drivers = \
+                    [\"raw_exec\"]\n}\n";
+        let expected = json!({
+            "Name": "dev-b", "Meta": {"owner": "me"}, "Capabilities": {"EnabledTaskDrivers": ["raw_exec"]},
+        });
+        assert_eq!(super::parse(text, false, "n.hcl"), Ok(expected));
+        assert_eq!(super::parse("{\"Name\": \"x\"}", true, "n"), Ok(json!({"Name": "x"})));
+        for (text, json, why) in [
+            (
+                "name = ",
+                false,
+                "Failed to parse input content: n.hcl:1: expected a value, found the end of the file",
+            ),
+            ("{", true, "Failed to parse input content: EOF while parsing an object at line 1 column 1"),
+        ] {
+            assert_eq!(super::parse(text, json, "n.hcl").unwrap_err().message, why);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+//! `namespace list`: list namespaces.
+
+use super::{FINDING, table};
+use crate::args::Shown;
+use crate::command::shared::{print_typed, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use serde_json::Value;
+
+pub(super) fn command() -> Command {
+    Command::new("list", "List namespaces", run).arity(Arity::none())
+}
+
+async fn run(args: &Shown, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let (answer, _) =
+        client.get::<Vec<Value>>("/v1/namespaces", &[]).await.map_err(|e| Failure::because(FINDING, &e))?;
+    match &raw {
+        Some(raw) => print_typed(console, raw, &answer, "[]*api.Namespace"),
+        None => {
+            console.line(table(&answer));
+            Ok(0)
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! `node config`: view or change a client's list of servers.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::Command;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct NodeConfig {
+    #[command(flatten)]
+    general: General,
+    /// Display the servers that the client knows
+    #[arg(long)]
+    servers: bool,
+    /// Replace the servers that the client knows by the arguments
+    #[arg(long)]
+    update_servers: bool,
+    /// Addresses of servers, `host:port`.
+    #[arg(hide = true)]
+    addresses: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("config", "View or change a client's list of servers", run)
+}
+
+async fn run(args: &NodeConfig, console: Console) -> Result<u8, Failure> {
+    let help = "\nFor additional help try 'drover node config -help'";
+    if args.servers == args.update_servers {
+        let sentence = "The '-servers' or '-update-servers' flag(s) must be set";
+        return Err(Failure::new(format!("{sentence}{help}")));
+    }
+    let client = client(&args.general)?;
+    let path = "/v1/agent/servers";
+    if args.servers {
+        let (servers, _) = client
+            .get::<Vec<String>>(path, &[])
+            .await
+            .map_err(|e| Failure::because("Error querying server list", &e))?;
+        if servers.is_empty() {
+            return Err(Failure::new("Server list is empty"));
+        }
+        servers.iter().for_each(|server| console.line(server));
+        return Ok(0);
+    }
+    if args.addresses.is_empty() {
+        return Err(Failure::new(format!("Must specify at least one server address{help}")));
+    }
+    let query: Vec<(&str, &str)> = args.addresses.iter().map(|one| ("address", one.as_str())).collect();
+    client
+        .put::<_, Value>(path, &query, &json!(null))
+        .await
+        .map_err(|e| Failure::because("Error updating server list", &e))?;
+    console.line("Updated server list");
+    Ok(0)
+}

@@ -1,0 +1,51 @@
+//! `node eligibility`: toggle scheduling eligibility for a given node.
+
+use super::{target, usage};
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct NodeEligibility {
+    #[command(flatten)]
+    general: General,
+    /// The node may be given work
+    #[arg(long)]
+    enable: bool,
+    /// The node is given no more work
+    #[arg(long)]
+    disable: bool,
+    /// The node of the agent that answers
+    #[arg(long = "self")]
+    own: bool,
+    /// Id or prefix.
+    #[arg(hide = true)]
+    node: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("eligibility", "Toggle scheduling eligibility for a given node", run)
+        .usage("[options] <node>")
+        .arity(Arity::at_most(1, "This command takes one argument: <node>"))
+}
+
+async fn run(args: &NodeEligibility, console: Console) -> Result<u8, Failure> {
+    if args.enable == args.disable {
+        return Err(usage("Either the '-enable' or '-disable' flag must be set", "eligibility"));
+    }
+    let client = client(&args.general)?;
+    let id = target(&client, args.own, args.node.as_deref(), "eligibility").await?;
+    let word = if args.enable { "eligible" } else { "ineligible" };
+    client
+        .put::<_, Value>(
+            &format!("/v1/node/{id}/eligibility"),
+            &[],
+            &json!({ "NodeID": id, "Eligibility": word }),
+        )
+        .await
+        .map_err(|e| Failure::because("Error updating scheduling eligibility", &e))?;
+    console.line(format!("Node {id:?} scheduling eligibility set: {word} for scheduling"));
+    Ok(0)
+}

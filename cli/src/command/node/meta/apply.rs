@@ -1,0 +1,71 @@
+//! `node meta apply`: change the metadata of a node.
+
+use super::{PATH, target};
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::Command;
+use clap::Args;
+use serde_json::{Map, Value, json};
+
+#[derive(Debug, Args)]
+struct NodeMetaApply {
+    #[command(flatten)]
+    general: General,
+    /// Id or prefix of the node. Default: the node of the agent that answers
+    #[arg(long, value_name = "node-id")]
+    node_id: Option<String>,
+    /// Keys to remove, separated by commas
+    #[arg(long, value_name = "key,...")]
+    unset: Option<String>,
+    /// What to set, key=value.
+    #[arg(hide = true)]
+    pairs: Vec<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("apply", "Change the metadata of a node", run)
+        .usage("[-node-id ...] [-unset ...] key1=value1 ... kN=vN")
+}
+
+async fn run(args: &NodeMetaApply, _console: Console) -> Result<u8, Failure> {
+    let unset = args.unset.as_deref().filter(|keys| !keys.is_empty());
+    if unset.is_none() && args.pairs.is_empty() {
+        return Err(Failure::new("Must specify -unset or at least 1 key=value pair"));
+    }
+    let client = client(&args.general)?;
+    let node = target(&client, args.node_id.as_deref()).await?;
+    let body = json!({ "NodeID": node, "Meta": changes(unset, &args.pairs) });
+    client
+        .put::<_, Value>(PATH, &[], &body)
+        .await
+        .map_err(|e| Failure::because("Error applying dynamic node metadata", &e))?;
+    Ok(0)
+}
+
+/// What is set, and null for what is taken away. A key without a value is set to nothing.
+fn changes(unset: Option<&str>, pairs: &[String]) -> Map<String, Value> {
+    let mut changes = Map::new();
+    for key in unset.into_iter().flat_map(|keys| keys.split(',')) {
+        changes.insert(key.to_owned(), Value::Null);
+    }
+    for pair in pairs {
+        let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
+        changes.insert(key.to_owned(), json!(value));
+    }
+    changes
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn keys_are_set_and_taken_away() {
+        let pairs = ["rack=r1", "url=a=b", "empty"].map(str::to_owned);
+        let changes = super::changes(Some("old,older"), &pairs);
+        assert_eq!(
+            json!(changes),
+            json!({"old": null, "older": null, "rack": "r1", "url": "a=b", "empty": ""})
+        );
+    }
+}

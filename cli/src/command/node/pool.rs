@@ -1,0 +1,92 @@
+//! `node pool`: interact with node pools.
+
+mod apply;
+mod delete;
+mod info;
+mod init;
+mod jobs;
+mod list;
+mod nodes;
+
+use crate::args::{Format, General, Page};
+use crate::command::shared::{print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Command, Completion};
+use crate::http::{ApiClient, path_segment};
+use crate::{find, view};
+use api::node_pools::NodePool;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct NodePoolMembers {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    format: Format,
+    #[command(flatten)]
+    page: Page,
+    /// Display ids only
+    #[arg(long)]
+    quiet: bool,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    /// Name or prefix.
+    #[arg(hide = true)]
+    name: String,
+}
+
+pub(super) fn command() -> Command {
+    let subcommands = vec![
+        list::command(),
+        info::command(),
+        init::command(),
+        apply::command(),
+        delete::command(),
+        nodes::command(),
+        jobs::command(),
+    ];
+    Command::group("pool", "Interact with node pools", subcommands)
+        .completes(Completion::Ids(&["node_pools"]))
+}
+
+/// The one pool that a prefix means. `doing` begins the sentence of its errors.
+async fn find(client: &ApiClient, prefix: &str, doing: &str) -> Result<NodePool, Failure> {
+    let (mut pools, _) = client
+        .shape::<Vec<NodePool>>("/v1/node/pools", &[("prefix", prefix)])
+        .await
+        .map_err(|e| Failure::because(doing, &e))?;
+    match find::exact_or_only(&pools, |pool| pool.name == prefix) {
+        Some(at) => Ok(pools.swap_remove(at)),
+        None if pools.is_empty() => {
+            Err(Failure::new(format!("{doing}: No node pool with prefix {prefix:?} found")))
+        }
+        None => {
+            let table = view::node_pool::list(&pools);
+            Err(Failure::new(format!("Prefix matched multiple node pools\n\n{table}")))
+        }
+    }
+}
+
+/// What is in a pool, as JSON, and what the headers say. `None` when it was printed already.
+async fn members(
+    args: &NodePoolMembers,
+    console: Console,
+    noun: &str,
+) -> Result<Option<(Value, crate::http::Meta)>, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let pool = find(&client, &args.name, "Error retrieving node pool").await?;
+    let page = args.page.query();
+    let query: Vec<_> = page.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let path = format!("/v1/node/pool/{}/{noun}", path_segment(&pool.name));
+    let (answer, meta) = client
+        .get::<Value>(&path, &query)
+        .await
+        .map_err(|e| Failure::because(&format!("Error querying {noun}"), &e))?;
+    match &raw {
+        Some(raw) => print_raw(console, raw, &answer).map(|_| None),
+        None => Ok(Some((answer, meta))),
+    }
+}

@@ -1,0 +1,49 @@
+//! `node pool apply`: create or update a node pool.
+
+use crate::args::General;
+use crate::command::shared::{job_file, spec};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct NodePoolApply {
+    #[command(flatten)]
+    general: General,
+    /// The file is JSON
+    #[arg(long)]
+    json: bool,
+    /// Path of the file; `-` is standard input.
+    #[arg(hide = true)]
+    input: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("apply", "Create or update a node pool", run)
+        .usage("[options] <input>")
+        .arity(Arity::one("<input>"))
+}
+
+async fn run(args: &NodePoolApply, console: Console) -> Result<u8, Failure> {
+    let (input, stdin) = (&args.input, args.input == "-");
+    let text = spec::text(input).map_err(|why| {
+        let from = if stdin { "from stdin".to_owned() } else { format!("file {input:?}") };
+        Failure::new(format!("Failed to read {from}: {why}"))
+    })?;
+    let failed = |why: String| Failure::new(format!("Failed to parse input content: {why}"));
+    let pool: Value = if args.json {
+        serde_json::from_str(&text).map_err(|e| failed(e.to_string()))?
+    } else {
+        let name = if stdin { "stdin.nomad.hcl" } else { input };
+        jobspec::node_pool(name, &text).map_err(|e| failed(e.to_string()))?
+    };
+    let client = client(&args.general)?;
+    client
+        .put::<_, Value>("/v1/node/pools", &[], &pool)
+        .await
+        .map_err(|e| Failure::because("Error applying node pool", &e))?;
+    let name = job_file::field(&pool, "Name").unwrap_or_default();
+    console.line(format!("Successfully applied node pool {name:?}!"));
+    Ok(0)
+}

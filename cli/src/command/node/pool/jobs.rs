@@ -1,0 +1,33 @@
+//! `node pool jobs`: list the jobs of a node pool.
+
+use super::{NodePoolMembers, members};
+use crate::command::shared::{decode, print_page};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use crate::view;
+use api::jobs::JobStub;
+
+pub(super) fn command() -> Command {
+    Command::new("jobs", "List the jobs of a node pool", run)
+        .usage("[options] <node-pool>")
+        .arity(Arity::one("<node-pool>"))
+}
+
+async fn run(args: &NodePoolMembers, console: Console) -> Result<u8, Failure> {
+    let Some((answer, meta)) = members(args, console, "jobs").await? else { return Ok(0) };
+    let jobs: Vec<JobStub> = decode("Error querying jobs", &answer)?;
+    if jobs.is_empty() {
+        console.line("No jobs");
+        return Ok(0);
+    }
+    if args.quiet {
+        jobs.iter().for_each(|job| console.line(&job.id));
+    } else {
+        console.line(view::job::list(
+            &jobs,
+            args.general.connection(crate::console::environment).namespace == "*",
+        ));
+    }
+    print_page(console, &format!("node pool jobs {}", args.name), &meta);
+    Ok(0)
+}

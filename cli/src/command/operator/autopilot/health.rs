@@ -1,0 +1,35 @@
+//! `operator autopilot health`: display the health of the servers.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::view;
+use api::operator::AutopilotHealth as Health;
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct AutopilotHealth {
+    #[command(flatten)]
+    general: General,
+    /// Output the answer in JSON format
+    #[arg(long)]
+    json: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("health", "Display the health of the servers", run).arity(Arity::none())
+}
+
+async fn run(args: &AutopilotHealth, console: Console) -> Result<u8, Failure> {
+    let (health, _) = client(&args.general)?
+        .shape::<Health>("/v1/operator/autopilot/health", &[])
+        .await
+        .map_err(|e| Failure::because("Error querying Autopilot health", &e))?;
+    if args.json {
+        let text = serde_json::to_string(&health);
+        console.line(text.map_err(|e| Failure::new(format!("Error formatting the data: {e}")))?);
+    } else {
+        console.line(view::operator::health(&health));
+    }
+    Ok(0)
+}

@@ -1,0 +1,82 @@
+//! `operator autopilot set-config`: change the autopilot configuration.
+
+use super::AUTOPILOT;
+use crate::args::{General, GoBool, GoDuration, GoUint};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use api::operator::Autopilot;
+use clap::Args;
+
+/// `operator autopilot set-config`. What is not given stays as it is.
+#[derive(Debug, Default, Args)]
+struct AutopilotSetConfig {
+    #[command(flatten)]
+    general: General,
+    /// Whether servers that are gone are removed when one joins
+    #[arg(long, value_name = "bool")]
+    cleanup_dead_servers: Option<GoBool>,
+    /// How many log entries a healthy server may be behind
+    #[arg(long, value_name = "n")]
+    max_trailing_logs: Option<GoUint>,
+    /// How many servers are never gone below
+    #[arg(long, value_name = "n")]
+    min_quorum: Option<GoUint>,
+    /// How long a healthy server may be silent
+    #[arg(long, value_name = "duration")]
+    last_contact_threshold: Option<GoDuration>,
+    /// How long a server is healthy before it may vote
+    #[arg(long, value_name = "duration")]
+    server_stabilization_time: Option<GoDuration>,
+    /// Whether a voter of each zone is kept
+    #[arg(long, value_name = "bool")]
+    enable_redundancy_zones: Option<GoBool>,
+    /// Whether upgrades happen without moving votes
+    #[arg(long, value_name = "bool")]
+    disable_upgrade_migration: Option<GoBool>,
+    /// Whether upgrades go by the operator's own versions
+    #[arg(long, value_name = "bool")]
+    enable_custom_upgrades: Option<GoBool>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("set-config", "Change the autopilot configuration", run).arity(Arity::none())
+}
+
+async fn run(args: &AutopilotSetConfig, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let (mut config, _) = client
+        .shape::<Autopilot>(AUTOPILOT, &[])
+        .await
+        .map_err(|e| Failure::because("Error querying Autopilot configuration", &e))?;
+    let switches = [
+        (args.cleanup_dead_servers, &mut config.cleanup_dead_servers),
+        (args.enable_redundancy_zones, &mut config.enable_redundancy_zones),
+        (args.disable_upgrade_migration, &mut config.disable_upgrade_migration),
+        (args.enable_custom_upgrades, &mut config.enable_custom_upgrades),
+    ];
+    for (given, switch) in switches {
+        *switch = given.map_or(*switch, |given| given.0);
+    }
+    let numbers =
+        [(args.max_trailing_logs, &mut config.max_trailing_logs), (args.min_quorum, &mut config.min_quorum)];
+    for (given, number) in numbers {
+        *number = given.map_or(*number, |given| given.0);
+    }
+    let durations = [
+        (args.last_contact_threshold, &mut config.last_contact_threshold),
+        (args.server_stabilization_time, &mut config.server_stabilization_time),
+    ];
+    for (given, duration) in durations {
+        duration.0 = given.map_or(duration.0, |given| given.0);
+    }
+    let index = config.modify_index.to_string();
+    let (done, _) = client
+        .put::<_, bool>(AUTOPILOT, &[("cas", &index)], &config)
+        .await
+        .map_err(|e| Failure::because("Error setting Autopilot configuration", &e))?;
+    if !done {
+        return Err(Failure::new("Configuration could not be atomically updated, please try again"));
+    }
+    console.line("Configuration updated!");
+    Ok(0)
+}

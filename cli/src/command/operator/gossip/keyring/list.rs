@@ -1,0 +1,14 @@
+//! `operator gossip keyring list`: list the gossip encryption keys.
+
+use super::request;
+use crate::args::Plain;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("list", "List the gossip encryption keys", run).arity(Arity::none())
+}
+
+async fn run(args: &Plain, _console: Console) -> Result<u8, Failure> {
+    request(&args.general, "list", None).await
+}

@@ -1,0 +1,16 @@
+//! `operator gossip keyring use`: change the active gossip encryption key.
+
+use super::request;
+use crate::args::One;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("use", "Change the active gossip encryption key", run)
+        .usage("[options] <key>")
+        .arity(Arity::one("<key>"))
+}
+
+async fn run(args: &One, _console: Console) -> Result<u8, Failure> {
+    request(&args.general, "use", Some(&args.name)).await
+}

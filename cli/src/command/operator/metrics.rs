@@ -1,0 +1,49 @@
+//! `operator metrics`: retrieve metrics.
+
+use crate::args::{Format, General};
+use crate::command::shared::{print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct OperatorMetrics {
+    #[command(flatten)]
+    general: General,
+    /// json or prometheus. Default json
+    #[arg(long, value_name = "format")]
+    format: Option<String>,
+    /// Indent the JSON
+    #[arg(long)]
+    pretty: bool,
+    /// The same as -pretty
+    #[arg(long)]
+    json: bool,
+    /// Format the answer with a Go template
+    #[arg(long, value_name = "template")]
+    t: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("metrics", "Retrieve metrics", run).arity(Arity::none())
+}
+
+async fn run(args: &OperatorMetrics, console: Console) -> Result<u8, Failure> {
+    let doing = "Error getting metrics";
+    let raw = raw(&Format { json: args.json, t: args.t.clone() })?;
+    let client = client(&args.general)?;
+    let mut query = Vec::new();
+    if let Some(raw) = &raw {
+        let (answer, _) =
+            client.get::<Value>("/v1/metrics", &[]).await.map_err(|e| Failure::because(doing, &e))?;
+        return print_raw(console, raw, &answer);
+    }
+    query.extend(args.format.as_deref().filter(|format| !format.is_empty()).map(|format| ("format", format)));
+    if args.pretty {
+        query.push(("pretty", "true"));
+    }
+    let text = client.bytes("/v1/metrics", &query).await.map_err(|e| Failure::because(doing, &e))?;
+    console.line(String::from_utf8_lossy(&text).trim_end_matches('\n'));
+    Ok(0)
+}

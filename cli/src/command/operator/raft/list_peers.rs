@@ -1,0 +1,32 @@
+//! `operator raft list-peers`: list the Raft peers.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::view;
+use api::agent::RaftConfiguration;
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct RaftListPeers {
+    #[command(flatten)]
+    general: General,
+    /// Let a server that is not the leader answer
+    #[arg(long)]
+    stale: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("list-peers", "List the Raft peers", run).arity(Arity::none())
+}
+
+async fn run(args: &RaftListPeers, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let stale = if args.stale { "true" } else { "false" };
+    let (answer, _) = client
+        .shape::<RaftConfiguration>("/v1/operator/raft/configuration", &[("stale", stale)])
+        .await
+        .map_err(|e| Failure::because("Error: failed to retrieve raft configuration", &e))?;
+    console.line(view::server::peers(&answer.servers));
+    Ok(0)
+}

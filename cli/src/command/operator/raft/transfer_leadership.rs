@@ -1,0 +1,26 @@
+//! `operator raft transfer-leadership`: transfer leadership to another server.
+
+use super::{RaftPeer, named};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use serde_json::{Value, json};
+
+pub(super) fn command() -> Command {
+    Command::new("transfer-leadership", "Transfer leadership to another server", run).arity(Arity::none())
+}
+
+async fn run(args: &RaftPeer, console: Console) -> Result<u8, Failure> {
+    let doing = "Error transferring leadership to peer";
+    let Some((how, peer)) = named(args) else {
+        return Err(Failure::new(format!("{doing}: an address or id is required for the destination peer")));
+    };
+    if args.peer_id.is_some() && args.peer_address.is_some() {
+        return Err(Failure::new(format!("{doing}: either an address or an id is given, not both")));
+    }
+    client(&args.general)?
+        .put::<_, Value>("/v1/operator/raft/transfer-leadership", &[(how, peer)], &json!(null))
+        .await
+        .map_err(|e| Failure::because(doing, &e))?;
+    console.line(format!("Transferred leadership to peer with {how} {peer:?}"));
+    Ok(0)
+}

@@ -1,0 +1,31 @@
+//! `operator root keyring list`: list the root keys.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::view;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct KeyringList {
+    #[command(flatten)]
+    general: General,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("list", "List the root keys", run)
+        .arity(Arity::exactly(0, "This command requires no arguments."))
+}
+
+async fn run(args: &KeyringList, console: Console) -> Result<u8, Failure> {
+    let (keys, _) = client(&args.general)?
+        .get::<Vec<Value>>("/v1/operator/keyring/keys", &[])
+        .await
+        .map_err(|e| Failure::because("error", &e))?;
+    console.line(view::operator::keys(&keys, args.verbose));
+    Ok(0)
+}

@@ -1,0 +1,34 @@
+//! `operator root keyring remove`: remove an unused root key.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct KeyringRemove {
+    #[command(flatten)]
+    general: General,
+    /// Remove it even if something is encrypted with it
+    #[arg(long)]
+    force: bool,
+    /// Its id.
+    #[arg(hide = true)]
+    key: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("remove", "Remove an unused root key", run)
+        .usage("[options] <key ID>")
+        .arity(Arity::exactly(1, "This command requires one argument: <key ID>"))
+}
+
+async fn run(args: &KeyringRemove, console: Console) -> Result<u8, Failure> {
+    let query: &[(&str, &str)] = if args.force { &[("force", "true")] } else { &[] };
+    let path = format!("/v1/operator/keyring/key/{}", path_segment(&args.key));
+    client(&args.general)?.delete::<Value>(&path, query).await.map_err(|e| Failure::because("error", &e))?;
+    console.line(format!("Removed encryption key {}", args.key));
+    Ok(0)
+}

@@ -1,0 +1,55 @@
+//! `operator root keyring rotate`: create a new root key.
+
+use crate::args::General;
+use crate::command::shared::now_ns;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::view;
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct KeyringRotate {
+    #[command(flatten)]
+    general: General,
+    /// Encrypt everything anew with the new key
+    #[arg(long)]
+    full: bool,
+    /// Make the key active at once. Default
+    #[arg(long)]
+    now: bool,
+    /// Make the key known this long before it is active
+    #[arg(long, value_name = "duration")]
+    prepublish: Option<String>,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("rotate", "Create a new root key", run)
+        .arity(Arity::exactly(0, "This command requires no arguments."))
+}
+
+async fn run(args: &KeyringRotate, console: Console) -> Result<u8, Failure> {
+    let mut query = Vec::new();
+    if args.full {
+        query.push(("full", "true"));
+    }
+    let publish;
+    if let Some(text) = args.prepublish.as_deref().filter(|text| !text.is_empty()) {
+        if args.now {
+            return Err(Failure::new("Only one of -now and -prepublish can be used"));
+        }
+        let ns = model::go_duration::parse(text)
+            .map_err(|error| Failure::new(format!("Failed to parse -prepublish {text:?}: {error}")))?;
+        publish = now_ns().saturating_add(ns).to_string();
+        query.push(("publish_time", &publish));
+    }
+    let (answer, _) = client(&args.general)?
+        .put::<_, Value>("/v1/operator/keyring/rotate", &query, &json!(null))
+        .await
+        .map_err(|e| Failure::because("error", &e))?;
+    console.line(view::operator::keys(std::slice::from_ref(&answer["Key"]), args.verbose));
+    Ok(0)
+}

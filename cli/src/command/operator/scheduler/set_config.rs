@@ -1,0 +1,136 @@
+//! `operator scheduler set-config`: change the scheduler's configuration.
+
+use super::SCHEDULER;
+use crate::args::{General, GoBool, GoUint};
+use crate::command::shared::parse_index;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use api::operator::{SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
+use clap::Args;
+
+/// `operator scheduler set-config`. What is not given stays as it is.
+#[derive(Debug, Default, Args)]
+struct SchedulerSetConfig {
+    #[command(flatten)]
+    general: General,
+    /// Change it only if its modify index is this one
+    #[arg(long, value_name = "index")]
+    check_index: Option<String>,
+    /// binpack or spread
+    #[arg(long, value_name = "algorithm")]
+    scheduler_algorithm: Option<String>,
+    /// Whether memory_max counts
+    #[arg(long, value_name = "bool")]
+    memory_oversubscription: Option<GoBool>,
+    /// Whether jobs are refused from all but management tokens
+    #[arg(long, value_name = "bool")]
+    reject_job_registration: Option<GoBool>,
+    /// Whether evaluations wait
+    #[arg(long, value_name = "bool")]
+    pause_eval_broker: Option<GoBool>,
+    /// Whether batch jobs may displace others
+    #[arg(long, value_name = "bool")]
+    preempt_batch_scheduler: Option<GoBool>,
+    /// Whether service jobs may displace others
+    #[arg(long, value_name = "bool")]
+    preempt_service_scheduler: Option<GoBool>,
+    /// Whether sysbatch jobs may displace others
+    #[arg(long, value_name = "bool")]
+    preempt_sysbatch_scheduler: Option<GoBool>,
+    /// Whether system jobs may displace others
+    #[arg(long, value_name = "bool")]
+    preempt_system_scheduler: Option<GoBool>,
+    /// How many nodes are looked at for a placement; 0: as many as the scheduler thinks right
+    #[arg(long, value_name = "n")]
+    node_limit_for_feasibility_checks: Option<GoUint>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("set-config", "Change the scheduler's configuration", run).arity(Arity::none())
+}
+
+async fn run(args: &SchedulerSetConfig, console: Console) -> Result<u8, Failure> {
+    let check = args.check_index.as_deref().filter(|text| !text.is_empty());
+    let check = check.map(|text| parse_index("check-index", text)).transpose()?;
+    let client = client(&args.general)?;
+    let (answer, _) = client
+        .shape::<SchedulerAnswer>(SCHEDULER, &[])
+        .await
+        .map_err(|e| Failure::because("Error querying for scheduler configuration", &e))?;
+    let config = changed(args, answer.scheduler_config);
+    let cas = check.map(|index| index.to_string());
+    let query: Vec<_> = cas.iter().map(|index| ("cas", index.as_str())).collect();
+    let (done, _) = client
+        .put::<_, SchedulerUpdated>(SCHEDULER, &query, &config)
+        .await
+        .map_err(|e| Failure::because("Error setting scheduler configuration", &e))?;
+    if let (Some(index), false) = (check, done.updated) {
+        // The words are the original's, twice over.
+        let current = config.modify_index;
+        return Err(Failure::new(format!(
+            "Error performing check index set: check-index {index} does not match does not match current state value {current}"
+        )));
+    }
+    console.line("Scheduler configuration updated!");
+    Ok(0)
+}
+
+/// The configuration as it is to be: what is not given stays.
+fn changed(args: &SchedulerSetConfig, mut config: SchedulerConfiguration) -> SchedulerConfiguration {
+    if let Some(algorithm) = args.scheduler_algorithm.as_ref().filter(|name| !name.is_empty()) {
+        config.algorithm.clone_from(algorithm);
+    }
+    let switches = [
+        (args.memory_oversubscription, &mut config.memory_oversubscription),
+        (args.reject_job_registration, &mut config.reject_job_registration),
+        (args.pause_eval_broker, &mut config.pause_eval_broker),
+        (args.preempt_batch_scheduler, &mut config.preemption.batch),
+        (args.preempt_service_scheduler, &mut config.preemption.service),
+        (args.preempt_sysbatch_scheduler, &mut config.preemption.sysbatch),
+        (args.preempt_system_scheduler, &mut config.preemption.system),
+    ];
+    for (given, switch) in switches {
+        *switch = given.map_or(*switch, |given| given.0);
+    }
+    if let Some(limit) = args.node_limit_for_feasibility_checks {
+        config.node_limit_for_feasibility_checks = limit.0;
+    }
+    config
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::tests::parsed;
+    use crate::args::{GoBool, GoUint};
+
+    #[test]
+    fn what_is_not_given_stays() {
+        let before = SchedulerConfiguration {
+            algorithm: "spread".to_owned(),
+            pause_eval_broker: true,
+            ..SchedulerConfiguration::default()
+        };
+        let args = SchedulerSetConfig {
+            memory_oversubscription: Some(GoBool(true)),
+            pause_eval_broker: Some(GoBool(false)),
+            node_limit_for_feasibility_checks: Some(GoUint(7)),
+            ..SchedulerSetConfig::default()
+        };
+        let after = changed(&args, before);
+        assert_eq!(after.algorithm, "spread");
+        assert_eq!((after.memory_oversubscription, after.pause_eval_broker), (true, false));
+        assert_eq!(after.node_limit_for_feasibility_checks, 7);
+    }
+
+    #[test]
+    fn boolean_flags_take_a_value() {
+        let args: SchedulerSetConfig = parsed(
+            "operator scheduler set-config \
+             -memory-oversubscription true -pause-eval-broker=F -scheduler-algorithm spread",
+        );
+        assert_eq!(args.memory_oversubscription, Some(GoBool(true)));
+        assert_eq!(args.pause_eval_broker, Some(GoBool(false)));
+        assert_eq!(args.preempt_batch_scheduler, None);
+    }
+}

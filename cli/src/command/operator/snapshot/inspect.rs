@@ -1,0 +1,123 @@
+//! `operator snapshot inspect`: display the metadata and table sizes of a snapshot file.
+
+use super::describe;
+use crate::args::Format;
+use crate::command::shared::{print_raw, raw};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use crate::output;
+use clap::Args;
+use serde_json::{Value, json};
+use server::SnapshotInfo;
+
+#[derive(Debug, Args)]
+struct SnapshotInspect {
+    #[command(flatten)]
+    format: Format,
+    /// The file.
+    #[arg(hide = true)]
+    file: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("inspect", "Display the metadata and table sizes of a snapshot file", run)
+        .usage("[options] <file>")
+        .arity(Arity::one("<filename>"))
+}
+
+async fn run(args: &SnapshotInspect, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let info = describe(&args.file)?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &document(&info));
+    }
+    console.line(text(&info));
+    Ok(0)
+}
+
+/// What a file says of itself, for programs.
+fn document(info: &SnapshotInfo) -> Value {
+    let tables = info.tables.iter();
+    let tables: Vec<Value> =
+        tables.map(|table| json!({ "Name": table.name, "Count": table.rows, "Size": table.bytes })).collect();
+    json!({
+        "Meta": {
+            "ID": info.id, "Size": info.size, "Index": info.index, "Term": info.term, "Version": info.version,
+        },
+        "Stats": tables,
+        "TotalSize": info.tables.iter().map(|table| table.bytes).sum::<u64>(),
+    })
+}
+
+/// The same for people; the largest tables first.
+fn text(info: &SnapshotInfo) -> String {
+    let head = output::key_values(&[
+        ("ID", info.id.clone()),
+        ("Size", info.size.to_string()),
+        ("Index", info.index.to_string()),
+        ("Term", info.term.to_string()),
+        ("Version", info.version.to_string()),
+    ]);
+    let mut tables: Vec<_> = info.tables.iter().collect();
+    tables.sort_by_key(|table| std::cmp::Reverse(table.bytes));
+    let mut rows = vec![["Type", "Count", "Size"].map(str::to_owned)];
+    rows.extend(
+        tables.iter().map(|table| [table.name.to_owned(), table.rows.to_string(), size(table.bytes)]),
+    );
+    let total = info.tables.iter().map(|table| table.bytes).sum();
+    let rest = [("Total", size(total))];
+    format!("{head}\n\n{}\n\n{}", output::list(&rows), output::key_values(&rest))
+}
+
+/// Bytes with a unit of 1024.
+fn size(bytes: u64) -> String {
+    let mut amount = bytes as f64;
+    let mut unit = "B";
+    for larger in ["KiB", "MiB", "GiB"] {
+        if amount < 1024.0 {
+            break;
+        }
+        (amount, unit) = (amount / 1024.0, larger);
+    }
+    if unit == "B" { format!("{bytes}B") } else { format!("{amount:.1}{unit}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use server::SnapshotTable;
+
+    #[test]
+    fn faults_of_files_are_told() {
+        let missing = describe("missing.snap").unwrap_err().message;
+        assert_eq!(missing, "Error opening snapshot file: open missing.snap: no such file or directory");
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("x.snap").display().to_string();
+        for (bytes, why) in [
+            (&b"x"[..], "damaged at offset 0: not a snapshot"),
+            (b"DRVRSNP\x02", "damaged at offset 0: a snapshot in a format that this version does not know"),
+            (b"DRVRSNP\x01", "damaged at offset 8: cut short"),
+        ] {
+            std::fs::write(&file, bytes).unwrap();
+            let fault = describe(&file).unwrap_err().message;
+            assert_eq!(fault, format!("Error inspecting snapshot: {file}: {why}"));
+        }
+    }
+
+    #[test]
+    fn what_a_file_says_of_itself_is_laid_out() {
+        let table = |name, rows, bytes| SnapshotTable { name, rows, bytes };
+        let info = SnapshotInfo {
+            id: "3-40-x".to_owned(),
+            size: 4_000,
+            index: 41,
+            term: 3,
+            version: 1,
+            tables: vec![table("Counters", 1, 100), table("Jobs", 2, 3_072)],
+        };
+        let expected = "ID      = 3-40-x\nSize    = 4000\nIndex   = 41\nTerm    = 3\nVersion = 1\n\n\
+                        Type      Count  Size\nJobs      2      3.0KiB\nCounters  1      100B\n\nTotal = 3.1KiB";
+        assert_eq!(text(&info), expected);
+        assert_eq!(document(&info)["Stats"][1], json!({ "Name": "Jobs", "Count": 2, "Size": 3072 }));
+    }
+}

@@ -1,0 +1,68 @@
+//! `scaling policy info`: display a scaling policy.
+
+use super::PATH;
+use crate::args::{Format, General};
+use crate::command::shared::{decode, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use crate::{find, view};
+use api::job_actions::{ScalingPolicyAnswer, ScalingPolicyStub};
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct PolicyInfo {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    format: Format,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    /// Id or prefix; without one, all are shown in the format.
+    #[arg(hide = true)]
+    policy: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("info", "Display a scaling policy", run)
+.usage("[options] <policy_id>")
+.arity(Arity::at_most(1, "This command takes one of the following argument conditions:\n * A single <policy_id>\n * No arguments, with output format specified"))
+}
+
+async fn run(args: &PolicyInfo, console: Console) -> Result<u8, Failure> {
+    let doing = "Error querying scaling policy";
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let failed = |e: &_| Failure::because(doing, e);
+    let Some(prefix) = &args.policy else {
+        let Some(raw) = &raw else {
+            let help = "\nFor additional help try 'drover scaling policy info -help'";
+            return Err(Failure::new(format!(
+                "This command takes one of the following argument conditions:\n * A single <policy_id>\n * No arguments, \
+                 with output format specified{help}"
+            )));
+        };
+        let (answer, _) = client.get::<Value>(PATH, &[]).await.map_err(|e| failed(&e))?;
+        return print_raw(console, raw, &answer);
+    };
+    let (all, _) =
+        client.shape::<Vec<ScalingPolicyStub>>(PATH, &[("prefix", prefix)]).await.map_err(|e| failed(&e))?;
+    let Some(at) = find::exact_or_only(&all, |policy| policy.id == *prefix) else {
+        if all.is_empty() {
+            let none = format!("no scaling policies with prefix or ID {prefix:?} found");
+            return Err(Failure::new(format!("{doing}: {none}")));
+        }
+        let table = view::scaling::list(&all, args.verbose);
+        return Err(Failure::new(format!("Prefix matched multiple scaling policies\n\n{table}")));
+    };
+    let path = format!("/v1/scaling/policy/{}", path_segment(&all[at].id));
+    let (answer, _) = client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &answer);
+    }
+    let policy: ScalingPolicyAnswer = decode(doing, &answer)?;
+    console.line(view::scaling::whole(&policy, &answer["Policy"], args.verbose));
+    Ok(0)
+}

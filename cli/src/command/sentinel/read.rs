@@ -1,0 +1,30 @@
+//! `sentinel read`: display a policy.
+
+use crate::args::General;
+use crate::command::shared::passthrough::{Ask, at, plainly};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct SentinelRead {
+    #[command(flatten)]
+    general: General,
+    /// Display the text of the policy only
+    #[arg(long)]
+    raw: bool,
+    /// Its name.
+    #[arg(hide = true)]
+    name: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("read", "Display a policy", run)
+        .usage("[options] <name>")
+        .arity(Arity::exactly(1, "This command takes exactly one argument: <policy>"))
+}
+
+async fn run(args: &SentinelRead, _console: Console) -> Result<u8, Failure> {
+    plainly(&args.general, Ask::Get, &at("/v1/sentinel/policy", &args.name), "Error querying Sentinel policy")
+        .await
+}

@@ -1,0 +1,37 @@
+//! `server force-leave`: remove a failed server from the cluster.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct ServerForceLeave {
+    #[command(flatten)]
+    general: General,
+    /// Forget the server altogether
+    #[arg(long)]
+    prune: bool,
+    /// Its name.
+    #[arg(hide = true)]
+    node: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("force-leave", "Remove a failed server from the cluster", run)
+        .usage("[options] <node>")
+        .arity(Arity::one("<node>"))
+}
+
+async fn run(args: &ServerForceLeave, _console: Console) -> Result<u8, Failure> {
+    let mut query = vec![("node", args.node.as_str())];
+    if args.prune {
+        query.push(("prune", "1"));
+    }
+    client(&args.general)?
+        .put::<_, Value>("/v1/agent/force-leave", &query, &json!(null))
+        .await
+        .map_err(|e| Failure::because(&format!("Error force-leaving server {}", args.node), &e))?;
+    Ok(0)
+}

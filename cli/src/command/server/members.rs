@@ -1,0 +1,63 @@
+//! `server members`: display the known servers and their status.
+
+use crate::args::{Format, General};
+use crate::command::shared::{hint, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command, Hint};
+use crate::http::ApiClient;
+use crate::view;
+use api::agent::Members;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct ServerMembers {
+    #[command(flatten)]
+    general: General,
+    /// Older name of -verbose
+    #[arg(long)]
+    detailed: bool,
+    /// Display the tags of each server
+    #[arg(long)]
+    verbose: bool,
+    #[command(flatten)]
+    format: Format,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("members", "Display the known servers and their status", run)
+        .arity(Arity::none())
+        .deprecated_alias("server-members")
+        .hint(ui_hint)
+}
+
+async fn run(args: &ServerMembers, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let client = client(&args.general)?;
+    let failed = |e: &_| Failure::because("Error querying servers", e);
+    let (answer, _) = client.get::<Value>("/v1/agent/members", &[]).await.map_err(|e| failed(&e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &answer["Members"]);
+    }
+    let mut answer: Members =
+        api::json::from_value(&answer).map_err(|e| Failure::new(format!("Error querying servers: {e}")))?;
+    answer.members.sort_by(|a, b| (&a.name, &a.addr).cmp(&(&b.name, &b.addr)));
+    // Without a leader the members are shown all the same; that is when they are looked for.
+    let leader = client.get::<Option<String>>("/v1/status/leader", &[]).await;
+    let leader_error = leader.as_ref().err().map(ToString::to_string);
+    let leader = leader.ok().and_then(|(address, _)| address).unwrap_or_default();
+    let verbose = args.verbose || args.detailed;
+    console.line(view::server::members(&answer.members, &leader, verbose));
+    if let Some(error) = leader_error {
+        console.line("");
+        return Err(Failure::new(format!("Error determining leaders: {error}")));
+    }
+    Ok(0)
+}
+
+async fn ui_hint(args: &ServerMembers, _client: &ApiClient) -> Option<Hint> {
+    if !args.format.is_text() {
+        return None;
+    }
+    hint::link("View and manage Nomad servers", "/servers")
+}

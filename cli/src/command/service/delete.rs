@@ -1,0 +1,37 @@
+//! `service delete`: remove one registration of a service.
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use clap::Args;
+use serde_json::Value;
+
+#[derive(Debug, Args)]
+struct ServiceDelete {
+    #[command(flatten)]
+    general: General,
+    /// Name of the service.
+    #[arg(hide = true)]
+    name: String,
+    /// Id of the registration.
+    #[arg(hide = true)]
+    id: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("delete", "Remove one registration of a service", run)
+        .usage("[options] <service_name> <service_id>")
+        .arity(Arity::exactly(2, "This command takes two arguments: <service_name> and <service_id>"))
+}
+
+async fn run(args: &ServiceDelete, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let path = format!("/v1/service/{}/{}", path_segment(&args.name), path_segment(&args.id));
+    client
+        .delete::<Value>(&path, &[])
+        .await
+        .map_err(|e| Failure::because("Error deleting service registration", &e))?;
+    console.line("Successfully deleted service registration");
+    Ok(0)
+}

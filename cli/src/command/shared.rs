@@ -1,0 +1,120 @@
+//! Code that commands of several groups use: decoding responses, `-json` and `-t` output, usage errors.
+
+pub(super) mod alloc_target;
+pub(super) mod exec;
+pub(super) mod hint;
+pub(super) mod job_file;
+pub(super) mod passthrough;
+pub(super) mod spec;
+pub(super) mod tail;
+
+use crate::args::{self, Format, General, Watch, unsigned_fault};
+use crate::console::{Console, Failure, client};
+use crate::http::{ApiClient, Meta};
+use crate::{monitor, output};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+/// An answer as a documented shape; `doing` begins the sentence when it is none.
+pub(super) fn decode<T: DeserializeOwned>(doing: &str, value: &Value) -> Result<T, Failure> {
+    api::json::from_value(value).map_err(|e| Failure::new(format!("{doing}: decoding the answer: {e}")))
+}
+
+/// A command that was used wrongly: the sentence, and where its help is.
+pub(super) fn misused(path: &str, sentence: &str) -> Failure {
+    Failure::new(format!("{sentence}\n{}", args::advice(path)))
+}
+
+/// A client for a job file: what the file says of region and namespace wins over flags and environment.
+pub(super) fn job_client(general: &General, job: &Value) -> Result<ApiClient, Failure> {
+    let mut general = general.clone();
+    if let Some(namespace) = job_file::field(job, "Namespace") {
+        general.namespace = Some(namespace.to_owned());
+    }
+    if let Some(region) = job_file::field(job, "Region").filter(|region| *region != "global") {
+        general.region = Some(region.to_owned());
+    }
+    client(&general)
+}
+
+/// The end of a command that made an evaluation: its id, with `before` in front, or the watching of it.
+pub(super) async fn watched(
+    client: &ApiClient,
+    console: Console,
+    id: &Value,
+    how: Watch,
+    before: &str,
+) -> Result<u8, Failure> {
+    let id = id.as_str().unwrap_or_default();
+    if how.detach || id.is_empty() {
+        console.write(before.as_bytes());
+        if !id.is_empty() {
+            console.line(format!("Evaluation ID: {id}"));
+        }
+        return Ok(0);
+    }
+    monitor::evaluation(client, console, id, how.verbose).await
+}
+
+/// How an answer is wanted that is not laid out for people.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Raw {
+    Json,
+    Template(String),
+}
+
+/// `-json` or `-t`, if one of them was given.
+pub(super) fn raw(format: &Format) -> Result<Option<Raw>, Failure> {
+    match (format.json, format.t.as_deref().filter(|text| !text.is_empty())) {
+        (true, Some(_)) => Err(Failure::new("Both json and template formatting are not allowed")),
+        (false, Some(text)) => Ok(Some(Raw::Template(text.to_owned()))),
+        (true, None) => Ok(Some(Raw::Json)),
+        (false, None) => Ok(None),
+    }
+}
+
+/// How to get the next page, where there is one.
+pub(super) fn print_page(console: Console, command: &str, meta: &Meta) {
+    if !meta.next_token.is_empty() {
+        console.line(format!(
+            "\nResults have been paginated. To get the next page run:\n\ndrover {command} -page-token {}",
+            meta.next_token
+        ));
+    }
+}
+
+/// Print a value as JSON or through a template.
+pub(super) fn print_raw<T: Serialize>(console: Console, raw: &Raw, value: &T) -> Result<u8, Failure> {
+    print_typed(console, raw, value, "")
+}
+
+/// The same for a value of which is known what type the original has it in, as its messages about templates say.
+pub(super) fn print_typed<T: Serialize>(
+    console: Console,
+    raw: &Raw,
+    value: &T,
+    name: &str,
+) -> Result<u8, Failure> {
+    let failed = |why: String| Failure::new(format!("Error formatting the data: {why}"));
+    let mut data = serde_json::to_value(value).map_err(|e| failed(e.to_string()))?;
+    output::complete(&mut data);
+    let text = match raw {
+        Raw::Json => output::pretty(&data).map_err(|e| failed(e.to_string()))?,
+        Raw::Template(template) => {
+            output::render(template, &data, name).map_err(|e| failed(e.to_string()))?
+        }
+    };
+    console.line(text);
+    Ok(0)
+}
+
+pub(super) fn now_ns() -> i64 {
+    runtime::Clock::system().now_ns()
+}
+
+/// A number given as text, with the error that Go's parser gives.
+pub(super) fn parse_index(name: &str, text: &str) -> Result<u64, Failure> {
+    let fault = || Failure::new(format!("Error parsing {name} value {text:?}: {}", unsigned_fault(text)));
+    text.parse().map_err(|_| fault())
+}

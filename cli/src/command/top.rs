@@ -1,0 +1,30 @@
+//! `top`: display a live view of the cluster, its jobs and its allocations.
+
+use crate::args::General;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use clap::Args;
+
+#[derive(Debug, Args)]
+pub(crate) struct TopArgs {
+    #[command(flatten)]
+    pub(crate) general: General,
+    /// Print one picture and end, also on a terminal
+    #[arg(long)]
+    pub(crate) once: bool,
+    /// Seconds between two looks. Default 1
+    #[arg(long, value_name = "seconds")]
+    pub(crate) interval: Option<u64>,
+    /// Display full identifiers
+    #[arg(long)]
+    pub(crate) verbose: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("top", "Display a live view of the cluster, its jobs and its allocations", run)
+        .arity(Arity::none())
+}
+
+async fn run(args: &TopArgs, console: Console) -> Result<u8, Failure> {
+    crate::top::run(args, console).await
+}

@@ -1,0 +1,57 @@
+//! `var init`: create an example variable file.
+
+use super::usage;
+use crate::args::Example;
+use crate::command::shared::spec;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use clap::Args;
+
+const EXAMPLES: spec::Examples = spec::Examples {
+    noun: "variable",
+    name: "spec.nsv",
+    hcl: r#"# A variable holds texts that jobs read. Namespace and path may be given on the command line in place of here.
+# namespace = "default"
+# path      = "path/to/variable"
+
+# With the index that the variable has, it is written only if nobody has changed it since.
+# modify_index = 0
+
+items {
+  key1 = "value 1"
+  key2 = "value 2"
+}
+"#,
+    json: r#"{
+  "Items": {
+    "key1": "value 1",
+    "key2": "value 2"
+  }
+}
+"#,
+};
+
+#[derive(Debug, Args)]
+struct VarInit {
+    /// hcl or json. Default hcl
+    #[arg(long, value_name = "format")]
+    out: Option<String>,
+    #[command(flatten)]
+    example: Example,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("init", "Create an example variable file", run)
+        .usage("<filename>")
+        .arity(Arity::at_most(1, "This command takes no arguments or one: <filename>"))
+}
+
+async fn run(args: &VarInit, _console: Console) -> Result<u8, Failure> {
+    let mut example = args.example.clone();
+    match args.out.as_deref().unwrap_or("hcl") {
+        "hcl" => {}
+        "json" => example.json = true,
+        _ => return Err(usage("Invalid value for \"-out\"; valid values are [hcl, json]", "init")),
+    }
+    spec::write(&example, &EXAMPLES)
+}

@@ -1,0 +1,15 @@
+//! `volume create`: create a host volume on a node.
+
+use super::host::{self, VolumeWrite};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+
+pub(super) fn command() -> Command {
+    Command::new("create", "Create a host volume on a node", run)
+        .usage("[options] <input>")
+        .arity(Arity::one("<input>"))
+}
+
+async fn run(args: &VolumeWrite, _console: Console) -> Result<u8, Failure> {
+    host::write(args, true).await
+}

@@ -1,0 +1,96 @@
+//! `volume status`: display the status of volumes.
+//!
+//! As in Nomad, the message for an empty list goes to standard error, after the heading.
+
+use super::{host, volumes};
+use crate::args::Listed;
+use crate::command::shared::{Raw, print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+
+/// A kind of volumes: what the API calls it, its heading, and its name in sentences.
+type Kind = (&'static str, &'static str, &'static str);
+
+const KINDS: [Kind; 2] =
+    [("host", "Dynamic Host Volumes", "host"), ("csi", "Container Storage Interface", "CSI")];
+
+#[derive(Debug, Args)]
+struct VolumeStatus {
+    #[command(flatten)]
+    list: Listed,
+    /// csi or host. Default both
+    #[arg(long = "type", value_name = "type")]
+    kind: Option<String>,
+    /// Only volumes of this plugin
+    #[arg(long, value_name = "id")]
+    plugin_id: Option<String>,
+    /// Only volumes of this node
+    #[arg(long, value_name = "id")]
+    node: Option<String>,
+    /// Only volumes of this node pool
+    #[arg(long, value_name = "name")]
+    node_pool: Option<String>,
+    /// Display short output
+    #[arg(long)]
+    short: bool,
+    /// Display full information
+    #[arg(long)]
+    verbose: bool,
+    /// Id or prefix; without one, volumes are listed.
+    #[arg(hide = true)]
+    id: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("status", "Display the status of volumes", run)
+        .usage("[options] <id>")
+        .arity(Arity::at_most(1, "This command takes either no arguments or one: <id>"))
+}
+
+async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.list.format)?;
+    let client = client(&args.list.general)?;
+    let wanted = args.kind.as_deref().unwrap_or_default();
+    let kinds: Vec<Kind> = KINDS.into_iter().filter(|(kind, ..)| ["", *kind].contains(&wanted)).collect();
+    if kinds.is_empty() {
+        return Err(Failure::new(format!("Error: unknown volume type {wanted:?}: it is csi or host")));
+    }
+    let id = args.id.as_deref().unwrap_or_default();
+    let mut faults = Vec::new();
+    for (at, (kind, title, name)) in kinds.iter().enumerate() {
+        let mut query = args.list.page.query();
+        query.extend(args.node.clone().map(|node| ("node_id", node)));
+        query.extend(args.node_pool.clone().map(|pool| ("node_pool", pool)));
+        let found = volumes(&client, kind, id, &query).await;
+        let found = found.map_err(|error| Failure::new(format!("Error listing {name} volumes: {error}")))?;
+        match (&raw, id) {
+            (Some(raw), "") => {
+                print_raw(console, raw, &found)?;
+            }
+            (None, "") => {
+                console.line(format!("{}{}", if at > 0 { "\n" } else { "" }, console.heading(title)));
+                if found.is_empty() {
+                    let noun = if *name == "host" { "dynamic host volumes" } else { "CSI volumes" };
+                    console.error(format!("No {noun}"));
+                } else if *kind == "host" {
+                    console.line(host::table(&found, args.verbose));
+                } else {
+                    print_raw(console, &Raw::Json, &found)?;
+                }
+            }
+            (_, id) if found.is_empty() => {
+                faults
+                    .push(format!("Error listing {name} volumes: no volumes with prefix or ID {id:?} found"));
+            }
+            (raw, id) if *kind == "host" => {
+                return host::show(&client, host::only(&found, id)?, raw.as_ref(), args.verbose, console)
+                    .await;
+            }
+            (raw, _) => {
+                print_raw(console, raw.as_ref().unwrap_or(&Raw::Json), &found)?;
+            }
+        }
+    }
+    if faults.len() == kinds.len() { Err(Failure::new(faults.join("\n"))) } else { Ok(0) }
+}

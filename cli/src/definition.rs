@@ -1,0 +1,168 @@
+//! The definition of a command: everything that the parser, the help text and shell completion need to know about it.
+
+mod arity;
+
+pub(crate) use arity::Arity;
+
+use crate::console::{Console, Failure};
+use crate::http::ApiClient;
+use clap::{ArgMatches, Args};
+use futures::future::LocalBoxFuture;
+
+/// A command's `run` function with its argument type erased. Returns the exit status.
+pub(crate) type RunFn = Box<dyn Fn(&ArgMatches, Console) -> LocalBoxFuture<'_, Result<u8, Failure>>>;
+type HintFn = Box<dyn for<'a> Fn(&'a ArgMatches, &'a ApiClient) -> LocalBoxFuture<'a, Option<Hint>>>;
+
+/// A command or a group of commands. The builder methods explain the fields.
+#[derive(Default)]
+pub(crate) struct Command {
+    pub(crate) name: &'static str,
+    pub(crate) about: &'static str,
+    pub(crate) usage: &'static str,
+    pub(crate) kind: Kind,
+    pub(crate) subcommands: Vec<Command>,
+    pub(crate) arity: Vec<Arity>,
+    pub(crate) alias: Option<&'static str>,
+    pub(crate) deprecated_alias: Option<&'static str>,
+    pub(crate) completion: Option<Completion>,
+    pub(crate) hint: Option<HintFn>,
+    pub(crate) workaround: Option<&'static str>,
+    pub(crate) error_status: Option<u8>,
+    pub(crate) repeats_flag_errors: bool,
+    pub(crate) multi_threaded: bool,
+}
+
+#[derive(Default)]
+pub(crate) enum Kind {
+    Runnable {
+        add_flags: fn(clap::Command) -> clap::Command,
+        run: RunFn,
+    },
+    #[default]
+    Group,
+    Unsupported,
+}
+
+/// The candidates that shell completion offers for a command's arguments.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Completion {
+    /// IDs from these search contexts, for the first argument only.
+    Ids(&'static [&'static str]),
+    /// Job files and directories.
+    Files,
+    Nothing,
+}
+
+/// A link to a page of the web UI.
+pub(crate) struct Hint {
+    pub(crate) sentence: &'static str,
+    /// Path relative to `/ui`.
+    pub(crate) path: String,
+}
+
+impl Command {
+    /// A command whose flags and arguments are the fields of `A`.
+    pub(crate) fn new<A: Args + 'static>(
+        name: &'static str,
+        about: &'static str,
+        run: impl AsyncFn(&A, Console) -> Result<u8, Failure> + Copy + 'static,
+    ) -> Command {
+        let run: RunFn = Box::new(move |matches, console| {
+            Box::pin(async move {
+                let args = A::from_arg_matches(matches).map_err(|error| Failure::new(error.to_string()))?;
+                run(&args, console).await
+            })
+        });
+        let kind = Kind::Runnable { add_flags: A::augment_args, run };
+        Command { name, about, usage: "[options]", kind, ..Command::default() }
+    }
+
+    pub(crate) fn group(name: &'static str, about: &'static str, subcommands: Vec<Command>) -> Command {
+        Command { name, about, usage: "<subcommand> [options] [args]", subcommands, ..Command::default() }
+    }
+
+    /// A Nomad command that Drover lacks. Using it prints "not supported", so the user does not search for a typo.
+    pub(crate) fn unsupported(name: &'static str) -> Command {
+        Command { name, kind: Kind::Unsupported, ..Command::default() }
+    }
+
+    /// Adds advice to the error of an unsupported command.
+    pub(crate) fn workaround(self, advice: &'static str) -> Command {
+        Command { workaround: Some(advice), ..self }
+    }
+
+    /// Sets the text after the command's name in the usage line. Alternative forms go on separate lines.
+    pub(crate) fn usage(self, usage: &'static str) -> Command {
+        Command { usage, ..self }
+    }
+
+    /// Adds a rule for the number of arguments. The parser reports the first rule that is violated.
+    pub(crate) fn arity(mut self, rule: Arity) -> Command {
+        self.arity.push(rule);
+        self
+    }
+
+    /// Adds a subcommand to a command that is itself runnable. Help does not list it.
+    pub(crate) fn subcommand(mut self, command: Command) -> Command {
+        self.subcommands.push(command);
+        self
+    }
+
+    /// Sets a top-level name for the command, such as `run` for `job run`.
+    pub(crate) fn alias(self, alias: &'static str) -> Command {
+        Command { alias: Some(alias), ..self }
+    }
+
+    /// Sets an alias that prints a warning and that completion does not offer.
+    pub(crate) fn deprecated_alias(self, alias: &'static str) -> Command {
+        Command { deprecated_alias: Some(alias), ..self }
+    }
+
+    /// Sets the completion of arguments. On a group, it applies to all subcommands that set none.
+    pub(crate) fn completes(mut self, completion: Completion) -> Command {
+        self.completion.get_or_insert(completion);
+        self.subcommands =
+            self.subcommands.into_iter().map(|command| command.completes(completion)).collect();
+        self
+    }
+
+    /// Sets the function that finds the link to print after a successful run. `A` must be the argument type of `run`.
+    pub(crate) fn hint<A: Args + 'static>(
+        self,
+        hint: impl AsyncFn(&A, &ApiClient) -> Option<Hint> + Copy + 'static,
+    ) -> Command {
+        let hint: HintFn = Box::new(move |matches, client| {
+            Box::pin(async move { hint(&A::from_arg_matches(matches).ok()?, client).await })
+        });
+        Command { hint: Some(hint), ..self }
+    }
+
+    /// Sets the exit status of all errors, usage errors included.
+    pub(crate) fn error_status(self, status: u8) -> Command {
+        Command { error_status: Some(status), ..self }
+    }
+
+    /// Prints each flag error twice, as Nomad's `status` does.
+    pub(crate) fn repeats_flag_errors(self) -> Command {
+        Command { repeats_flag_errors: true, ..self }
+    }
+
+    /// Runs the command on all cores instead of one thread.
+    pub(crate) fn multi_threaded(self) -> Command {
+        Command { multi_threaded: true, ..self }
+    }
+
+    /// Builds the clap parser for this command's flags and arguments.
+    pub(crate) fn parser(&self) -> clap::Command {
+        let parser = clap::Command::new(self.name).no_binary_name(true).disable_help_flag(true);
+        match self.kind {
+            Kind::Runnable { add_flags, .. } => add_flags(parser),
+            Kind::Group | Kind::Unsupported => parser,
+        }
+    }
+
+    /// The subcommands that help and completion list.
+    pub(crate) fn supported_subcommands(&self) -> impl Iterator<Item = &Command> {
+        self.subcommands.iter().filter(|command| !matches!(command.kind, Kind::Unsupported))
+    }
+}
