@@ -12,8 +12,8 @@ use tests::job::unplaceable;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
-/// The original's longest time without an acknowledged write.
-const ORIGINAL_S: f64 = 2.9;
+/// Nomad's longest time without an acknowledged write.
+const NOMAD_S: f64 = 2.9;
 /// Writers beside each kill.
 const WRITERS: usize = 8;
 /// How long the load lasts before and after a kill.
@@ -60,7 +60,7 @@ pub(crate) async fn run(cluster: &mut Cluster, kills: usize) -> anyhow::Result<V
     Ok(vec![
         Figure::cost("8", format!("leader killed -> next commit, worst of {kills}"), worst, "s")
             .must(3.0)
-            .original(ORIGINAL_S)
+            .nomad(NOMAD_S)
             .beside(format!("p50 {}", ms(times.quantile(0.5)))),
         Figure::cost("8", "acknowledged writes lost", lost as f64, "writes")
             .beside(format!("of {count}; must be 0")),

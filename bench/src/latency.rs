@@ -9,8 +9,8 @@ use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
 
-/// Registrations a second of the original, one connection to three servers.
-const ORIGINAL: f64 = 208.0;
+/// Registrations a second of Nomad, one connection to three servers.
+const NOMAD: f64 = 208.0;
 
 /// Registers `count` jobs one by one.
 pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Result<Vec<Figure>> {
@@ -20,7 +20,7 @@ pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Res
     let ratio = p50.as_secs_f64() / disk.p50.as_secs_f64();
     Ok(vec![
         Figure::cost("2", "one client, p50", p50.as_secs_f64() * 1e3, "ms")
-            .original(1e3 / ORIGINAL)
+            .nomad(1e3 / NOMAD)
             .beside(format!("p99 {}", ms(times.quantile(0.99)))),
         Figure::cost("2", "the same in syncs of the disk", ratio, "x fdatasync")
             .must(7.0)

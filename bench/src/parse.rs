@@ -11,8 +11,8 @@ use jobspec::{Given, Options};
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
-/// How long the original needs to print its version, about.
-const ORIGINAL_VERSION_MS: f64 = 100.0;
+/// How long Nomad needs to print its version, about.
+const NOMAD_VERSION_MS: f64 = 100.0;
 /// How often each file is parsed; its fastest time counts, since others may be busy on the core.
 const ROUNDS: usize = 20;
 /// How often a process is started.
@@ -47,7 +47,7 @@ pub(crate) fn run(dir: &Path, bin: Option<&Path>, address: Option<&str>) -> anyh
                     p50 / limit.as_secs_f64(),
                     ms(limit)
                 ));
-            figures.push(if words == ["version"] { figure.original(ORIGINAL_VERSION_MS) } else { figure });
+            figures.push(if words == ["version"] { figure.nomad(NOMAD_VERSION_MS) } else { figure });
             Ok(())
         };
         add(&["version"], NOWHERE, "")?;

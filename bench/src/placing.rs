@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use crate::report::Figure;
 
-/// What the original does with a sample of the nodes: 300 allocations of one job, without a spread.
+/// What Nomad does with a sample of the nodes: 300 allocations of one job, without a spread.
 const PEER_SAMPLE: f64 = 2_800.0;
 /// Nodes that the table speaks of.
 const MUST_AT: usize = 10_000;
@@ -60,7 +60,7 @@ pub(crate) fn run(nodes: &[usize], allocs: usize) -> anyhow::Result<Vec<Figure>>
         }
         let rates = measure(&state, 300, &|job| job.task_groups[0].networks.clear())?;
         let what = format!("{nodes} nodes, the best of all for each of 300: places found");
-        figures.push(Figure::rate("3c", what, rates.placed, "/s").must(PEER_SAMPLE).original(PEER_SAMPLE));
+        figures.push(Figure::rate("3c", what, rates.placed, "/s").must(PEER_SAMPLE).nomad(PEER_SAMPLE));
     }
     Ok(figures)
 }

@@ -15,8 +15,8 @@ use crate::wire::Wire;
 
 /// Connections that register the jobs that are read.
 const WRITERS: usize = 64;
-/// What the original needed for 500 of them.
-const ORIGINAL_WAKE_MS: f64 = 25.0;
+/// What Nomad needed for 500 of them.
+const NOMAD_WAKE_MS: f64 = 25.0;
 /// Longest a waiter is given to wake, seconds.
 const WAKE_LIMIT: Duration = Duration::from_secs(30);
 
@@ -50,12 +50,12 @@ pub(crate) async fn run(address: &str, plan: &Plan) -> anyhow::Result<Vec<Figure
         ("a page of 50", page.as_str(), plan.connections, None, Some(1_865.0)),
         ("the whole list", list.as_str(), 4, None, None),
     ];
-    for (name, path, connections, must, original) in kinds {
+    for (name, path, connections, must, nomad) in kinds {
         let read = read(address, path, connections, plan.time).await?;
         let limit = echo(read.bytes, connections, plan.time.min(Duration::from_secs(2))).await?;
         let figure = Figure::rate("13", format!("{name} over {connections} connections"), read.rate, "/s");
         let figure = must.map_or(figure.clone(), |must| figure.must(must));
-        let figure = original.map_or(figure.clone(), |original| figure.original(original));
+        let figure = nomad.map_or(figure.clone(), |nomad| figure.nomad(nomad));
         figures.push(
             figure
                 .beside(format!("{:.1} MB/s", read.rate * read.bytes as f64 / 1e6))
@@ -214,8 +214,8 @@ async fn wake(address: &str, run: &str, waiters: usize) -> anyhow::Result<Figure
     let p99 = times.quantile(0.99);
     let what = format!("{} blocking queries woken by one write, p99", times.len());
     Ok(Figure::cost("13", what, p99.as_secs_f64() * 1e3, "ms")
-        .original(ORIGINAL_WAKE_MS)
-        .beside("the original woke 500")
+        .nomad(NOMAD_WAKE_MS)
+        .beside("Nomad woke 500")
         .beside(format!("p50 {}, {early} before the write", ms(times.quantile(0.5))))
         .beside(format!(
             "{:.1} x the write itself, {}",

@@ -11,9 +11,9 @@ use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
 
-/// What the original does with 256 connections to three servers.
-const ORIGINAL_RATE: f64 = 941.0;
-const ORIGINAL_P99_MS: f64 = 412.0;
+/// What Nomad does with 256 connections to three servers.
+const NOMAD_RATE: f64 = 941.0;
+const NOMAD_P99_MS: f64 = 412.0;
 /// What stands for a job's id in the body that is sent.
 const ID: &str = "id-of-the-job";
 /// How long one registration may take.
@@ -70,12 +70,12 @@ pub(crate) async fn run(
     Ok(vec![
         Figure::rate("1", what, rate, "/s")
             .must(5_000.0)
-            .original(ORIGINAL_RATE)
+            .nomad(NOMAD_RATE)
             .beside(format!("{share:.2} x what the processors can decode and apply, {limit:.0}/s"))
             .beside(format!("{} failed", failed.load(Ordering::Relaxed))),
         Figure::cost("1", "the same, p99", p99, "ms")
             .must(60.0)
-            .original(ORIGINAL_P99_MS)
+            .nomad(NOMAD_P99_MS)
             .beside(format!("p50 {}", ms(times.quantile(0.5)))),
     ])
 }

@@ -22,8 +22,8 @@ pub(crate) struct Figure {
     /// More of it is better.
     more: bool,
     must: Option<f64>,
-    /// What the original does on a like machine, in the same unit.
-    original: Option<f64>,
+    /// What Nomad does on a like machine, in the same unit.
+    nomad: Option<f64>,
     /// Further numbers: the machine's limit among them.
     beside: Vec<String>,
 }
@@ -38,7 +38,7 @@ impl Figure {
             unit,
             more: true,
             must: None,
-            original: None,
+            nomad: None,
             beside: Vec::new(),
         }
     }
@@ -54,9 +54,9 @@ impl Figure {
         self
     }
 
-    /// What the original was measured at.
-    pub(crate) fn original(mut self, original: f64) -> Figure {
-        self.original = Some(original);
+    /// What Nomad was measured at.
+    pub(crate) fn nomad(mut self, nomad: f64) -> Figure {
+        self.nomad = Some(nomad);
         self
     }
 
@@ -71,9 +71,9 @@ impl Figure {
         if self.more { self.value / other } else { other / self.value }
     }
 
-    /// Name and how many times as good as what the original does.
-    pub(crate) fn against_original(&self) -> Option<(String, f64)> {
-        self.original.map(|original| (format!("{} {}", self.row, self.what), self.times(original)))
+    /// Name and how many times as good as what Nomad does.
+    pub(crate) fn against_nomad(&self) -> Option<(String, f64)> {
+        self.nomad.map(|nomad| (format!("{} {}", self.row, self.what), self.times(nomad)))
     }
 
     /// Name and how many times as good as it must be.
@@ -88,16 +88,14 @@ impl Figure {
             let verdict = if self.times(must) >= 1.0 { "holds" } else { "**misses**" };
             format!("{}: {verdict}", with_unit(must))
         });
-        let original = self
-            .original
-            .map(|original| format!("{} ({} x)", with_unit(original), short(self.times(original))));
+        let nomad = self.nomad.map(|nomad| format!("{} ({} x)", with_unit(nomad), short(self.times(nomad))));
         format!(
             "| {} | {} | {} | {} | {} |",
             self.row,
             self.what.replace('|', "\\|"),
             with_unit(self.value),
             must.unwrap_or_default(),
-            original.unwrap_or_default()
+            nomad.unwrap_or_default()
         )
     }
 
@@ -106,7 +104,7 @@ impl Figure {
             "row": self.row, "what": self.what, "value": self.value, "unit": self.unit,
             "better": if self.more { "more" } else { "less" },
             "must": self.must, "holds": self.must.map(|must| self.times(must) >= 1.0),
-            "original": self.original, "beside": self.beside,
+            "original": self.nomad, "beside": self.beside,
         })
     }
 }
@@ -119,8 +117,8 @@ impl fmt::Display for Figure {
             let verdict = if self.times(must) >= 1.0 { "holds" } else { "misses" };
             write!(f, " (must {word} {}: {verdict}, {:.2} x)", short(must), self.times(must))?;
         }
-        if let Some(original) = self.original {
-            write!(f, "; the original {}: {:.1} x as good", short(original), self.times(original))?;
+        if let Some(nomad) = self.nomad {
+            write!(f, "; Nomad {}: {:.1} x as good", short(nomad), self.times(nomad))?;
         }
         self.beside.iter().try_for_each(|text| write!(f, "; {text}"))
     }
@@ -172,7 +170,7 @@ impl Report {
     /// Everything as a table in Markdown, under what the machine itself can do.
     fn table(&self) -> String {
         let mut lines = vec![format!("Measured on: {}.", self.machine.join("; ")), String::new()];
-        lines.push("| Row | What | Drover | Must | The original (times as good) |".to_owned());
+        lines.push("| Row | What | Drover | Must | Nomad (times as good) |".to_owned());
         lines.push("|---|---|---|---|---|".to_owned());
         lines.extend(self.figures.iter().map(Figure::line));
         lines.join("\n") + "\n"
@@ -199,7 +197,7 @@ impl Report {
         let bars =
             |of: fn(&Figure) -> Option<(String, f64)>| self.figures.iter().filter_map(of).collect::<Vec<_>>();
         let pictures = [
-            ("original.svg", "Times as good as the original", bars(Figure::against_original)),
+            ("nomad.svg", "Times as good as Nomad", bars(Figure::against_nomad)),
             ("must.svg", "Times as good as it must be", bars(Figure::against_must)),
         ];
         for (name, title, bars) in pictures {
@@ -215,12 +213,12 @@ mod tests {
 
     #[test]
     fn a_figure_says_how_it_stands() {
-        let rate = Figure::rate("1", "registrations", 2_500.0, "/s").must(5_000.0).original(950.0);
+        let rate = Figure::rate("1", "registrations", 2_500.0, "/s").must(5_000.0).nomad(950.0);
         assert_eq!(rate.against_must(), Some(("1 registrations".to_owned(), 0.5)));
         let text = rate.beside("none failed").to_string();
         assert_eq!(
             text,
-            "row 1: registrations: 2500 /s (must at least 5000: misses, 0.50 x); the original 950: 2.6 x as good; none failed"
+            "row 1: registrations: 2500 /s (must at least 5000: misses, 0.50 x); Nomad 950: 2.6 x as good; none failed"
         );
         let cost = Figure::cost("8", "gap", 1.5, "s").must(3.0);
         assert!(cost.to_string().ends_with("(must at most 3.00: holds, 2.00 x)"), "{cost}");
@@ -233,7 +231,7 @@ mod tests {
         std::fs::write(&page, "Above.\n<!-- figures -->\nold\n<!-- end of figures -->\nBelow.\n").unwrap();
         let mut report = Report::default();
         report.machine("a disk");
-        report.add([Figure::rate("1", "jobs", 2_500.0, "/s").must(5_000.0).original(1_000.0)]);
+        report.add([Figure::rate("1", "jobs", 2_500.0, "/s").must(5_000.0).nomad(1_000.0)]);
         report.put_table(&page).unwrap();
         report.put_table(&page).unwrap();
         let text = std::fs::read_to_string(&page).unwrap();

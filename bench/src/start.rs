@@ -22,5 +22,5 @@ pub(crate) async fn run(bin: &Path, dir: &Path) -> anyhow::Result<Figure> {
     let p50 = times.quantile(0.5).as_secs_f64() * 1e3;
     Ok(Figure::cost("12", "cold start to leader, empty and durable, p50", p50, "ms")
         .must(150.0)
-        .original(1_310.0))
+        .nomad(1_310.0))
 }

@@ -52,8 +52,8 @@ async fn servers(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     let mut cluster = Cluster::start(bin, dir, 3, 0).await?;
     let size = std::fs::metadata(bin)?.len() as f64 / 1e6;
     report.add([
-        Figure::cost("14", "the binary", size, "MB").must(40.0).original(151.0),
-        Figure::cost("14", "idle server", cluster.largest_memory_mib(), "MiB").must(40.0).original(83.0),
+        Figure::cost("14", "the binary", size, "MB").must(40.0).nomad(151.0),
+        Figure::cost("14", "idle server", cluster.largest_memory_mib(), "MiB").must(40.0).nomad(83.0),
     ]);
     let leader = cluster.leader().await?;
     report.add(latency::run(&cluster.address(leader), 3_000, &disk).await?);
@@ -72,7 +72,7 @@ async fn agents(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     for agents in [10, plan.agents] {
         report.add(swarm::lost(bin, dir, agents, plan.kills).await?);
     }
-    // What the original was measured with.
+    // What Nomad was measured with.
     report.add(swarm::many(bin, dir, 1, &Load { agents: 100, jobs: 20, count: 250 }).await?);
     Ok(())
 }

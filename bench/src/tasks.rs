@@ -69,7 +69,7 @@ impl Bench {
         let took = self.acted("process.", PROCESSES as usize, start).await?;
         self.end("process").await?;
         let what = format!("{PROCESSES} processes of one job: until all have acted");
-        Ok(Figure::cost("17", what, took.as_secs_f64(), "s").must(1.0).original(38.0))
+        Ok(Figure::cost("17", what, took.as_secs_f64(), "s").must(1.0).nomad(38.0))
     }
 
     /// From the command to a container's first act, in alternating pairs with the engine's own command.
@@ -93,7 +93,7 @@ impl Bench {
         let what = "a container's first act / that of a bare docker run, median of pairs";
         Ok(Figure::cost("17", what, median(&mut ratios), "x")
             .must(1.2)
-            .original(1.38)
+            .nomad(1.38)
             .beside(format!("{own:.0} ms, bare {bare:.0} ms")))
     }
 
@@ -123,15 +123,15 @@ impl Bench {
         Ok(vec![
             Figure::cost("17", named("time / that of as many bare ones in turn"), own / bare, "x")
                 .must(1.0)
-                .original(1.6)
+                .nomad(1.6)
                 .beside(format!("{own:.1} s, bare {bare:.1} s")),
             Figure::cost("17", named("memory of the machine for each, idle"), own_mb, "MB")
                 .must(58.0 / 5.0)
-                .original(58.0)
+                .nomad(58.0)
                 .beside(format!("bare {bare_mb:.1} MB")),
             Figure::cost("17", named("processor for each, idle"), own_busy.max(0.0), "% of a core")
                 .must(0.4 / 5.0)
-                .original(0.4)
+                .nomad(0.4)
                 .beside(format!("bare {bare_busy:.3} %")),
         ])
     }

@@ -158,6 +158,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn default_schedules_of_processes_and_namespaces_include_a_clock_jump() {
+        for kinds in [loopback::KINDS, loopback::HOST_KINDS] {
+            let mut steps = (1..=3).flat_map(|seed| Plan::draw(seed, kinds, Duration::from_secs(40)).steps);
+            assert!(steps.any(|step| step.kind == Kind::ClockJump));
+        }
+    }
+
+    #[test]
     fn consecutive_seeds_go_through_every_kind_and_one_seed_draws_the_same_again() {
         let kinds = loopback::KINDS;
         let time = Duration::from_secs(40);

@@ -52,6 +52,6 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
         "s",
     )
     .must(5.0)
-    .original(22.2)
+    .nomad(22.2)
     .beside(format!("p50 {}", ms(times.quantile(0.5)))))
 }

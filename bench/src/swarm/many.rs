@@ -68,9 +68,8 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
         let what = format!("{}, {} servers: {what}", load.words(), fleet.servers);
         Figure::cost("4", what, time.as_secs_f64(), "s")
     };
-    let like_the_original = load.jobs == 20 && load.count == 250 && load.agents == 100;
-    let compared =
-        |figure: Figure, original: f64| if like_the_original { figure.original(original) } else { figure };
+    let like_nomad = load.jobs == 20 && load.count == 250 && load.agents == 100;
+    let compared = |figure: Figure, nomad: f64| if like_nomad { figure.nomad(nomad) } else { figure };
     let whole = |figure: Figure| if load.allocs() >= 1_000_000 { figure.must(60.0) } else { figure };
     let rate = load.allocs() as f64 / placed.as_secs_f64();
     Ok(vec![

@@ -39,11 +39,11 @@ pub(crate) async fn run(fleet: &Fleet, count: usize) -> anyhow::Result<Vec<Figur
         let seen = sightings.values().find(|sighting| sighting.name == name);
         told.push(seen.context("an allocation that runs was seen")?.seen.saturating_duration_since(start));
     }
-    let figure = |what: &str, times: Vec<Duration>, must: f64, original: Option<f64>| {
+    let figure = |what: &str, times: Vec<Duration>, must: f64, nomad: Option<f64>| {
         let times = Times::new(times);
         let p50 = times.quantile(0.5).as_secs_f64() * 1e3;
         let figure = Figure::cost("5", what, p50, "ms").must(must);
-        let figure = original.map_or(figure.clone(), |original| figure.original(original));
+        let figure = nomad.map_or(figure.clone(), |nomad| figure.nomad(nomad));
         figure.beside(format!("p99 {}", ms(times.quantile(0.99))))
     };
     Ok(vec![

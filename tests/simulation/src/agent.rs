@@ -252,10 +252,10 @@ impl Agent {
         drop(machines);
         let number = self.number;
         self.world.note(|| format!("agent {number} starts {name} as {id}"));
-        self.world.checked(Promise::P6, 1);
+        self.world.checked(Promise::TaskSurvival, 1);
         if times > 1 {
             let how = format!("agent {number} started {name} ({id}) {times} times");
-            self.world.break_promise(Promise::P6, how);
+            self.world.break_promise(Promise::TaskSurvival, how);
         }
     }
 
@@ -277,14 +277,14 @@ impl Agent {
             let runs = running.contains_key(&(self.number, *id));
             if known.handle && !known.stopping && !runs {
                 let how = format!("agent {} lost {id} in a restart", self.number);
-                self.world.break_promise(Promise::P6, how);
+                self.world.break_promise(Promise::TaskSurvival, how);
             }
             if known.intended && !known.handle && !known.stopping {
                 // Asked for again, so that the start is finished, or found to have happened.
                 known.modify_index = 0;
             }
         }
-        self.world.checked(Promise::P6, 1);
+        self.world.checked(Promise::TaskSurvival, 1);
     }
 
     /// Says what changed until a server has taken it.

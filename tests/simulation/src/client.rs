@@ -244,15 +244,17 @@ impl Client {
         let passed = self.world.shown_above(server, index);
         match (answer, passed) {
             (Some(Some(found)), _) if found <= index => {
-                self.world
-                    .break_promise(Promise::P5, format!("a blocking query at {index} returned at {found}"));
+                self.world.break_promise(
+                    Promise::MonotonicIndex,
+                    format!("a blocking query at {index} returned at {found}"),
+                );
             }
             (Some(_), Some(passed)) if now > passed + LATE_MS + 8 => {
                 let how =
                     format!("a blocking query at {index} of s{server} returned {} ms late", now - passed);
-                self.world.break_promise(Promise::P5, how);
+                self.world.break_promise(Promise::MonotonicIndex, how);
             }
-            (Some(_), _) => self.world.checked(Promise::P5, 1),
+            (Some(_), _) => self.world.checked(Promise::MonotonicIndex, 1),
             (None, _) => {}
         }
         self.world.turn(self.number).await;
@@ -286,10 +288,10 @@ impl Client {
         let still_alone = alone.is_some() && alone == self.world.network.alone_since(server, SERVERS);
         let answered = what.as_ref().is_some_and(|what| !matches!(what, What::MayHaveWritten { .. }));
         if still_alone {
-            self.world.checked(Promise::P9, 1);
+            self.world.checked(Promise::MinorityRefusal, 1);
             if answered {
                 let how = format!("s{server} was alone and answered {what:?} of {key}");
-                self.world.break_promise(Promise::P9, how);
+                self.world.break_promise(Promise::MinorityRefusal, how);
             }
         }
         let number = self.number;

@@ -332,7 +332,7 @@ impl Trouble {
     fn clock_jump(&mut self, server: usize) {
         let by_ms = i64::try_from(self.draws.below(7_200_000)).unwrap_or(0) - 3_600_000;
         self.world.fault(|faults| faults.clock_jumps += 1);
-        self.world.checked(Promise::P8, 1);
+        self.world.checked(Promise::DamageTolerance, 1);
         self.world.seats[server].skew_ns.store(by_ms * 1_000_000, Ordering::Relaxed);
         self.world.note(|| format!("the clock of s{server} is {by_ms} ms off"));
     }
@@ -359,10 +359,10 @@ impl Trouble {
         let raft = up.raft.clone();
         let answer = self.world.at(&up, async move { propose(&raft, envelope).await }).await;
         if let Some(Ok((index, outcome))) = answer {
-            self.world.checked(Promise::P3, 1);
+            self.world.checked(Promise::Capacity, 1);
             if outcome != Outcome::Refused(Refusal::StaleTenure) {
                 let how = format!("a command of an ended tenure was applied at {index}: {outcome:?}");
-                self.world.break_promise(Promise::P3, how);
+                self.world.break_promise(Promise::Capacity, how);
             }
         }
     }

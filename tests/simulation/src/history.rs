@@ -123,8 +123,8 @@ type Contradiction = (Promise, String);
 
 fn check_register(all: &[&Operation], checked: &mut Vec<(Promise, u64)>) -> Result<(), Contradiction> {
     let writes = values_by_index(all)?;
-    checked.push((Promise::P1, real_time(all)?));
-    checked.push((Promise::P4, conditions(all, &writes)?));
+    checked.push((Promise::Durability, real_time(all)?));
+    checked.push((Promise::CheckAndSet, conditions(all, &writes)?));
     Ok(())
 }
 
@@ -135,7 +135,7 @@ fn values_by_index(all: &[&Operation]) -> Result<BTreeMap<u64, u64>, Contradicti
         if let What::Wrote { value, index, .. } = operation.what
             && writes.insert(index, value).is_some()
         {
-            return Err((Promise::P4, format!("two writes were acknowledged at index {index}")));
+            return Err((Promise::CheckAndSet, format!("two writes were acknowledged at index {index}")));
         }
     }
     for operation in all {
@@ -157,7 +157,7 @@ fn values_by_index(all: &[&Operation]) -> Result<BTreeMap<u64, u64>, Contradicti
         if known.is_some_and(|known| known != value) || known.is_none() && !open() {
             let how =
                 format!("client {} read {value} as of {modified}, which nobody wrote", operation.client);
-            return Err((Promise::P1, how));
+            return Err((Promise::Durability, how));
         }
         writes.insert(modified, value);
     }
@@ -188,7 +188,7 @@ fn real_time(all: &[&Operation]) -> Result<u64, Contradiction> {
                     "{:?} of client {} came after {:?} of client {} had ended",
                     after.what, after.client, before.what, before.client
                 );
-                return Err((Promise::P1, how));
+                return Err((Promise::Durability, how));
             }
         }
     }
@@ -204,7 +204,7 @@ fn after_stop(all: &[&Operation], stop: &Operation, index: u64) -> Result<u64, C
         if modified < index && value != STOPPED {
             let how =
                 format!("client {} read {value} as of {modified} after a stop at {index}", after.client);
-            return Err((Promise::P1, how));
+            return Err((Promise::Durability, how));
         }
     }
     Ok(looked_at)
@@ -219,7 +219,7 @@ fn conditions(all: &[&Operation], writes: &BTreeMap<u64, u64>) -> Result<u64, Co
             What::Refused { index, actual: Some(actual), expected } => {
                 if actual == expected {
                     let how = format!("a write was refused although the last change was at {expected}");
-                    return Err((Promise::P4, how));
+                    return Err((Promise::CheckAndSet, how));
                 }
                 (index, actual)
             }
@@ -231,7 +231,7 @@ fn conditions(all: &[&Operation], writes: &BTreeMap<u64, u64>) -> Result<u64, Co
                 "client {}: {:?}, but there was a write at {between}",
                 operation.client, operation.what
             );
-            return Err((Promise::P4, how));
+            return Err((Promise::CheckAndSet, how));
         }
     }
     Ok(looked_at)
@@ -271,20 +271,20 @@ mod tests {
     #[test]
     fn every_rule_finds_its_fault() {
         // A stale read, a lost write, a value from nowhere.
-        assert_eq!(history(vec![(1, 2, wrote(7, 10, None)), (3, 4, read(0, 0))]), Some(Promise::P1));
+        assert_eq!(history(vec![(1, 2, wrote(7, 10, None)), (3, 4, read(0, 0))]), Some(Promise::Durability));
         assert_eq!(
             history(vec![(1, 2, wrote(7, 10, None)), (3, 4, wrote(8, 12, None)), (5, 6, read(10, 7))]),
-            Some(Promise::P1)
+            Some(Promise::Durability)
         );
-        assert_eq!(history(vec![(1, 2, read(3, 9))]), Some(Promise::P1));
+        assert_eq!(history(vec![(1, 2, read(3, 9))]), Some(Promise::Durability));
         // Two conditional writes on the same ground, and a refusal without one.
         let both = vec![
             (1, 2, wrote(7, 10, Some(0))),
             (3, 6, wrote(8, 12, Some(10))),
             (4, 7, wrote(9, 13, Some(10))),
         ];
-        assert_eq!(history(both), Some(Promise::P4));
+        assert_eq!(history(both), Some(Promise::CheckAndSet));
         let refused = What::Refused { index: 11, expected: 5, actual: Some(5) };
-        assert_eq!(history(vec![(1, 2, refused)]), Some(Promise::P4));
+        assert_eq!(history(vec![(1, 2, refused)]), Some(Promise::CheckAndSet));
     }
 }

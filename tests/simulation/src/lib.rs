@@ -68,7 +68,7 @@ async fn live(seed: u64, keep: bool) -> Arc<World> {
         tokio::spawn(server::run(Arc::clone(&world), number));
     }
     if tokio::time::timeout(FORMING, world.leader()).await.is_err() {
-        world.break_promise(Promise::P7, "no cluster formed although nothing went wrong".into());
+        world.break_promise(Promise::ServerRestart, "no cluster formed although nothing went wrong".into());
         return world;
     }
     for number in 0..world::NODES {
@@ -79,7 +79,7 @@ async fn live(seed: u64, keep: bool) -> Arc<World> {
     let trouble = tokio::spawn(faults::run(Arc::clone(&world), TROUBLE_MS));
     for task in clients.into_iter().chain([trouble]) {
         if task.await.is_err() {
-            world.break_promise(Promise::P7, "the simulation itself panicked".into());
+            world.break_promise(Promise::ServerRestart, "the simulation itself panicked".into());
         }
         if world.is_broken() {
             return world;

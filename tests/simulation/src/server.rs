@@ -109,12 +109,12 @@ fn options(world: &Arc<World>, number: usize, process: &Process) -> Options {
 /// P7 and P8: it is there again without manual work, and damage was not passed over.
 fn has_started(world: &World, number: usize, raft: &Raft) {
     let stats = raft.stats();
-    world.checked(Promise::P7, 1);
+    world.checked(Promise::ServerRestart, 1);
     world.note(|| {
         format!("s{number} started from {:?}, replayed {}", stats.state_source, stats.replayed_on_start)
     });
     if stats.torn_tail_bytes.is_some() {
-        world.checked(Promise::P8, 1);
+        world.checked(Promise::DamageTolerance, 1);
         world.fault(|faults| faults.torn_tails += 1);
     }
     let seat = &world.seats[number];
@@ -122,19 +122,19 @@ fn has_started(world: &World, number: usize, raft: &Raft) {
     if stats.term < announced {
         let how =
             format!("s{number} has forgotten its vote: it was in term {announced} and is in {}", stats.term);
-        world.break_promise(Promise::P7, how);
+        world.break_promise(Promise::ServerRestart, how);
     }
     match lock(&seat.damaged).take_if(|damage| *damage != Damage::Wanted) {
         Some(Damage::LogBit) => {
             let how = format!("s{number} started over a log with a flipped bit");
-            world.break_promise(Promise::P8, how);
+            world.break_promise(Promise::DamageTolerance, how);
         }
         Some(Damage::SnapshotBit(path, file)) => {
-            world.checked(Promise::P8, 1);
+            world.checked(Promise::DamageTolerance, 1);
             // By its number: the start may have built another one of the same name by now.
             if file.is_some() && seat.disk.number_of(&path) == file {
                 let how = format!("s{number} started over a snapshot with a flipped bit");
-                world.break_promise(Promise::P8, how);
+                world.break_promise(Promise::DamageTolerance, how);
             }
         }
         Some(Damage::Torn | Damage::Wanted) | None => {}
@@ -152,8 +152,9 @@ fn refused(world: &World, number: usize, (error, met): (&StartError, DiskCounts)
         // Nothing is wrong with what it holds: whoever supervises it tries until the disk can write again, and by then
         // it has to start, with whatever damage it had.
         match named {
-            true => world.checked(Promise::P7, 1),
-            false => world.break_promise(Promise::P7, format!("s{number} refuses without a file: {text}")),
+            true => world.checked(Promise::ServerRestart, 1),
+            false => world
+                .break_promise(Promise::ServerRestart, format!("s{number} refuses without a file: {text}")),
         }
         return;
     }
@@ -162,13 +163,16 @@ fn refused(world: &World, number: usize, (error, met): (&StartError, DiskCounts)
         Some(damage) => {
             let placed = named && (damage != Damage::LogBit || text.contains("offset"));
             if placed {
-                world.checked(Promise::P8, 1);
-                world.checked(Promise::P7, 1);
+                world.checked(Promise::DamageTolerance, 1);
+                world.checked(Promise::ServerRestart, 1);
             } else {
-                world.break_promise(Promise::P8, format!("s{number} refuses without a place: {text}"));
+                world.break_promise(
+                    Promise::DamageTolerance,
+                    format!("s{number} refuses without a place: {text}"),
+                );
             }
         }
-        None => world.break_promise(Promise::P7, format!("s{number} refuses to start: {text}")),
+        None => world.break_promise(Promise::ServerRestart, format!("s{number} refuses to start: {text}")),
     }
     // What an operator does then: remove the data directory, so that it joins as another.
     seat.disk.wipe();

@@ -34,13 +34,13 @@ pub(crate) async fn run(world: &Arc<World>) {
         match unsettled(world) {
             None => break,
             Some(why) if deadline.elapsed() > Duration::ZERO => {
-                return world.break_promise(Promise::P2, format!("not settled: {why}"));
+                return world.break_promise(Promise::Convergence, format!("not settled: {why}"));
             }
             Some(_) => {}
         }
     }
     world.note(|| "settled".into());
-    world.checked(Promise::P2, JOBS);
+    world.checked(Promise::Convergence, JOBS);
     for server in 0..SERVERS {
         if let Some(up) = world.up(server) {
             world.compare(server, &up.raft.state());
@@ -145,8 +145,10 @@ async fn final_reads(world: &Arc<World>) {
         let Some(up) = world.up(server) else { continue };
         let called = lock(&world.history).tick();
         let Some(state) = world.read_at(server, &up).await else {
-            return world
-                .break_promise(Promise::P1, format!("s{server} answers no read after everything is mended"));
+            return world.break_promise(
+                Promise::Durability,
+                format!("s{server} answers no read after everything is mended"),
+            );
         };
         for register in &registers {
             let (modified, value) = look(&state, register);

@@ -250,9 +250,9 @@ impl World {
         let before = self.seats[server].shown.swap(index, Ordering::AcqRel);
         if index < before {
             let how = format!("the index of s{server} fell from {before} to {index}");
-            self.break_promise(Promise::P5, how);
+            self.break_promise(Promise::MonotonicIndex, how);
         }
-        self.checked(Promise::P5, 1);
+        self.checked(Promise::MonotonicIndex, 1);
         let now_ms = self.now_ms();
         let mut seen = lock(&self.seen);
         seen.first.entry((server, index)).or_insert(now_ms);
@@ -260,9 +260,9 @@ impl World {
         seen.newest = seen.newest.max(index);
         drop(seen);
         if fresh {
-            self.checked(Promise::P3, 1);
+            self.checked(Promise::Capacity, 1);
             if let Err(why) = state.check() {
-                self.break_promise(Promise::P3, format!("at index {index}: {why}"));
+                self.break_promise(Promise::Capacity, format!("at index {index}: {why}"));
             }
         }
         if index.is_multiple_of(HASH_EVERY) {
@@ -274,10 +274,10 @@ impl World {
     /// P5: a server has answered with an index.
     pub(crate) fn serves(&self, server: usize, index: u64) {
         let before = self.seats[server].served.fetch_max(index, Ordering::AcqRel);
-        self.checked(Promise::P5, 1);
+        self.checked(Promise::MonotonicIndex, 1);
         if index < before {
             let how = format!("s{server} answered with index {index} after {before}");
-            self.break_promise(Promise::P5, how);
+            self.break_promise(Promise::MonotonicIndex, how);
         }
     }
 
@@ -289,10 +289,10 @@ impl World {
         }
         let index = state.index();
         let known = *lock(&self.seen).rows.entry(index).or_insert(hash);
-        self.checked(Promise::P10, 1);
+        self.checked(Promise::ReplicaEquality, 1);
         if known != hash {
             self.break_promise(
-                Promise::P10,
+                Promise::ReplicaEquality,
                 format!("s{server} has other rows at index {index} than others had"),
             );
         }

@@ -29,7 +29,7 @@ const INTERRUPTED: u8 = 130;
 #[command(about = "Faults, load and promises")]
 struct Arguments {
     /// Where the servers run.
-    #[arg(long, value_enum, default_value_t = Level::B)]
+    #[arg(long, value_enum, default_value_t = Level::Processes)]
     level: Level,
     /// How many schedules, each with a cluster of its own.
     #[arg(long, default_value_t = 3)]
@@ -75,11 +75,14 @@ struct Arguments {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Level {
     /// Processes on loopback behind a proxy.
-    B,
+    #[value(alias = "b")]
+    Processes,
     /// Processes in network namespaces, each on a small disk of its own; needs root.
-    C,
+    #[value(alias = "c")]
+    Namespaces,
     /// The compose cluster.
-    D,
+    #[value(alias = "d")]
+    Containers,
 }
 
 #[tokio::main]
@@ -109,35 +112,37 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     if arguments.bugs {
         return hunt_all(&arguments).await;
     }
-    if arguments.level == Level::C
+    if arguments.level == Level::Namespaces
         && let Err(why) = Hosts::make(1)
     {
         ensure!(not_permitted(&why), "{why:#}");
-        println!("level c: skipped, this system does not permit it: {why:#}");
+        println!("level namespaces: skipped, this system does not permit it: {why:#}");
         return Ok(ExitCode::SUCCESS);
     }
     let mut all = Outcome::default();
     let mut failed = Vec::new();
     let (kinds, level) = match arguments.level {
-        Level::B => (loopback::KINDS, "b"),
-        Level::C => (loopback::HOST_KINDS, "c"),
-        Level::D => (containers::KINDS, "d"),
+        Level::Processes => (loopback::KINDS, "processes"),
+        Level::Namespaces => (loopback::HOST_KINDS, "namespaces"),
+        Level::Containers => (containers::KINDS, "containers"),
     };
     for seed in arguments.seed..arguments.seed + arguments.schedules {
         let mut plan = Plan::draw(seed, kinds, Duration::from_secs(arguments.time));
-        if arguments.level == Level::D {
+        if arguments.level == Level::Containers {
             plan.servers = arguments.servers.len();
         }
         let again = format!("--schedules 1 --seed {seed} --time {}", arguments.time);
         let program = std::env::current_exe()?;
         let replay = match arguments.level {
-            Level::B | Level::C => format!("{} --level {level} {again}", program.display()),
-            Level::D => format!("deploy/chaos/run {} {again}", program.display()),
+            Level::Processes | Level::Namespaces => format!("{} --level {level} {again}", program.display()),
+            Level::Containers => format!("deploy/chaos/run {} {again}", program.display()),
         };
         println!("schedule {seed}, {} servers: {replay}", plan.servers);
         let outcome = match arguments.level {
-            Level::B | Level::C => schedule(&arguments, &plan, arguments.planted.clone()).await?,
-            Level::D => compose(&arguments, &plan).await?,
+            Level::Processes | Level::Namespaces => {
+                schedule(&arguments, &plan, arguments.planted.clone()).await?
+            }
+            Level::Containers => compose(&arguments, &plan).await?,
         };
         let found = outcome.faults_found();
         if !found.is_empty() {
@@ -161,11 +166,7 @@ fn report(level: &str, all: &Outcome, failed: &[String]) -> String {
         [] => "Every promise that can be checked here held.".to_owned(),
         failed => failed.iter().map(|line| format!("- {line}\n")).collect(),
     };
-    format!(
-        "# Faults upon Drover {}, level {}\n\n{verdict}\n\n{all}",
-        runtime::DROVER_VERSION,
-        level.to_uppercase()
-    )
+    format!("# Fault test of Drover {}, {level} level\n\n{verdict}\n\n{all}", runtime::DROVER_VERSION,)
 }
 
 async fn compose(arguments: &Arguments, plan: &Plan) -> anyhow::Result<Outcome> {
@@ -189,7 +190,7 @@ async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -
         dir: arguments.dir.clone().unwrap_or_else(std::env::temp_dir),
         servers: plan.servers,
         clients: 10,
-        namespaces: arguments.level == Level::C,
+        namespaces: arguments.level == Level::Namespaces,
         planted,
         seed: plan.seed,
     };

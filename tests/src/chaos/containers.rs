@@ -33,14 +33,14 @@ pub const KINDS: &[Kind] = &[
 
 /// Everything but what needs a server's files (P8) or an agent without its machine (P6).
 const PROMISES: &[Promise] = &[
-    Promise::P1,
-    Promise::P2,
-    Promise::P3,
-    Promise::P4,
-    Promise::P5,
-    Promise::P7,
-    Promise::P9,
-    Promise::P10,
+    Promise::Durability,
+    Promise::Convergence,
+    Promise::Capacity,
+    Promise::CheckAndSet,
+    Promise::MonotonicIndex,
+    Promise::ServerRestart,
+    Promise::MinorityRefusal,
+    Promise::ReplicaEquality,
 ];
 
 /// After this long a leader that is cut off knows it.
@@ -127,8 +127,10 @@ impl Containers {
     async fn probe(&self, scene: &Scene, name: &str) {
         let (write, read, stale) =
             tokio::join!(write(name), inside(name, &[JOBS]), inside(name, &["-S", STALE]));
-        scene.verdict.expect(Promise::P9, write.is_none(), || format!("{name} took a write in a minority"));
-        scene.verdict.expect(Promise::P9, read.is_none(), || {
+        scene.verdict.expect(Promise::MinorityRefusal, write.is_none(), || {
+            format!("{name} took a write in a minority")
+        });
+        scene.verdict.expect(Promise::MinorityRefusal, read.is_none(), || {
             format!("{name} answered a consistent read in a minority")
         });
         // One that does not answer in time says nothing wrong.
@@ -137,7 +139,9 @@ impl Containers {
             let value = |header: &str| headers.split_once(header)?.1.split_whitespace().next();
             let old = value("x-nomad-lastcontact:").and_then(|ms| ms.parse::<u64>().ok());
             let says_so = value("x-nomad-knownleader:") == Some("false") || old.is_some_and(|ms| ms > 1_000);
-            scene.verdict.expect(Promise::P9, says_so, || format!("{name}: a stale read says {headers}"));
+            scene
+                .verdict
+                .expect(Promise::MinorityRefusal, says_so, || format!("{name}: a stale read says {headers}"));
         }
     }
 
@@ -250,7 +254,7 @@ impl Site for Containers {
         let deadline = Instant::now() + PATIENCE;
         while let Some(why) = whole::unwhole(&scene.http, &self.addresses).await {
             if Instant::now() >= deadline {
-                scene.verdict.broken(Promise::P7, format!("not whole after {PATIENCE:?}: {why}"));
+                scene.verdict.broken(Promise::ServerRestart, format!("not whole after {PATIENCE:?}: {why}"));
                 break;
             }
             sleep(PAUSE).await;

@@ -315,7 +315,7 @@ impl Site for Loopback {
                 return Ok(());
             };
             if Instant::now() >= deadline {
-                scene.verdict.broken(Promise::P7, format!("not whole after {PATIENCE:?}: {why}"));
+                scene.verdict.broken(Promise::ServerRestart, format!("not whole after {PATIENCE:?}: {why}"));
                 return Ok(());
             }
             tokio::time::sleep(PAUSE).await;

@@ -86,7 +86,7 @@ impl fmt::Display for Outcome {
                 true => of.checks.to_string(),
                 false => "not at this level".to_owned(),
             };
-            writeln!(f, "| {promise} {} | {checks} | {} |", promise.meaning(), of.broken)?;
+            writeln!(f, "| {promise}: {} | {checks} | {} |", promise.meaning(), of.broken)?;
         }
         for promise in Promise::ALL {
             for told in self.verdict.of(promise).told {

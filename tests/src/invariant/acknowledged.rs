@@ -58,9 +58,9 @@ async fn page(client: &reqwest::Client, url: &str) -> anyhow::Result<Page> {
 /// # Errors
 /// When a server does not answer in time.
 pub async fn check(verdict: &Verdict, addresses: &[String], record: &Record) -> anyhow::Result<()> {
-    verdict.checked(Promise::P1, record.read_back);
+    verdict.checked(Promise::Durability, record.read_back);
     for missing in &record.missing {
-        verdict.broken(Promise::P1, format!("a read did not show what was acknowledged: {missing}"));
+        verdict.broken(Promise::Durability, format!("a read did not show what was acknowledged: {missing}"));
     }
     for address in addresses {
         let stored = stored(address, once::PREFIX).await?;
@@ -71,7 +71,7 @@ pub async fn check(verdict: &Verdict, addresses: &[String], record: &Record) -> 
                 Wanted::Stopped => found == Some(&true),
                 Wanted::Unknown => found.is_some(),
             };
-            verdict.expect(Promise::P1, holds, || {
+            verdict.expect(Promise::Durability, holds, || {
                 format!("{id} was acknowledged as {wanted:?}, {address} has it stopped: {found:?}")
             });
         }

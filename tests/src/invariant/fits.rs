@@ -5,8 +5,8 @@ use super::{Promise, Verdict};
 
 /// Looks at a whole state: room on nodes, and everything else that must hold of any state.
 pub fn check(verdict: &Verdict, server: &str, saved: &Saved) {
-    verdict.checked(Promise::P3, saved.state.nodes().count() as u64);
+    verdict.checked(Promise::Capacity, saved.state.nodes().count() as u64);
     if let Err(fault) = saved.state.check() {
-        verdict.broken(Promise::P3, format!("{server} at index {}: {fault}", saved.index));
+        verdict.broken(Promise::Capacity, format!("{server} at index {}: {fault}", saved.index));
     }
 }

@@ -62,11 +62,11 @@ async fn watch(verdict: Verdict, http: Http, address: String, stop: Arc<AtomicBo
             tokio::time::sleep(PARKED).await;
             continue;
         };
-        verdict.expect(Promise::P5, index >= last, || {
+        verdict.expect(Promise::MonotonicIndex, index >= last, || {
             format!("{address}: the index fell from {last} to {index}")
         });
         if last > 0 && took + EARLY < WAIT {
-            verdict.expect(Promise::P5, index > last, || {
+            verdict.expect(Promise::MonotonicIndex, index > last, || {
                 format!("{address}: a query at {last} returned after {took:?} with {index}")
             });
         }
@@ -81,9 +81,9 @@ pub async fn wakes(verdict: &Verdict, http: &Http, addresses: &[String], rounds:
         for (server, address) in addresses.iter().enumerate() {
             let other = &addresses[(server + round + 1) % addresses.len()];
             if let Err(why) = wake(verdict, http, address, other, round).await {
-                verdict.broken(Promise::P5, format!("{address}: {why}"));
+                verdict.broken(Promise::MonotonicIndex, format!("{address}: {why}"));
             }
-            if verdict.of(Promise::P5).broken > 0 {
+            if verdict.of(Promise::MonotonicIndex).broken > 0 {
                 return;
             }
         }
@@ -138,8 +138,15 @@ async fn wake(
     let (at, answer) = waiting.await.map_err(|error| error.to_string())?;
     let answer = answer.map_err(|_| answered("a blocking query"))?;
     let late = at.saturating_duration_since(passed);
-    verdict.expect(Promise::P5, late <= LATE && answer.index.is_some_and(|shown| shown > index), || {
-        format!("{address}: a query at {index} returned {late:?} after a plain read, with {:?}", answer.index)
-    });
+    verdict.expect(
+        Promise::MonotonicIndex,
+        late <= LATE && answer.index.is_some_and(|shown| shown > index),
+        || {
+            format!(
+                "{address}: a query at {index} returned {late:?} after a plain read, with {:?}",
+                answer.index
+            )
+        },
+    );
     Ok(())
 }

@@ -26,15 +26,15 @@ pub async fn probe(verdict: &Verdict, http: &Http, address: &str, led: bool, mar
         http.ask_within(PATIENCE, Method::GET, format!("{address}/v1/jobs?per_page=1"), None),
         stale(http, address),
     );
-    verdict.expect(Promise::P9, !write.is_ok_and(|answer| answer.ok()), || {
+    verdict.expect(Promise::MinorityRefusal, !write.is_ok_and(|answer| answer.ok()), || {
         format!("{address} took a write in a minority")
     });
-    verdict.expect(Promise::P9, !read.is_ok_and(|answer| answer.ok()), || {
+    verdict.expect(Promise::MinorityRefusal, !read.is_ok_and(|answer| answer.ok()), || {
         format!("{address} answered a consistent read in a minority")
     });
     // One that does not answer in time says nothing wrong.
     if let (Some(stale), false) = (stale, led) {
-        verdict.expect(Promise::P9, says_so(&stale), || {
+        verdict.expect(Promise::MinorityRefusal, says_so(&stale), || {
             format!(
                 "{address}: a stale read in a minority says status {}, known leader {:?}, last contact {:?} ms",
                 stale.status, stale.known_leader, stale.last_contact

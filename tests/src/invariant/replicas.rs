@@ -15,7 +15,7 @@ pub fn compare(verdict: &Verdict, saved: &[(String, Saved)]) -> usize {
     for (at, (name, one)) in saved.iter().enumerate() {
         for (other_name, other) in saved[at + 1..].iter().filter(|(_, other)| other.index == one.index) {
             pairs += 1;
-            verdict.expect(Promise::P10, one.digest == other.digest, || {
+            verdict.expect(Promise::ReplicaEquality, one.digest == other.digest, || {
                 let rows = snapshot::differences(&one.state, &other.state);
                 format!("{name} and {other_name} differ at index {}: {rows:?}", one.index)
             });
@@ -46,6 +46,6 @@ pub async fn check(verdict: &Verdict, addresses: &[String]) -> Vec<Saved> {
         }
         tokio::time::sleep(PAUSE).await;
     }
-    verdict.broken(Promise::P10, format!("the servers never came to one index: {last}"));
+    verdict.broken(Promise::ReplicaEquality, format!("the servers never came to one index: {last}"));
     Vec::new()
 }

@@ -33,12 +33,12 @@ pub fn judge(verdict: &Verdict, server: &str, files: &Files, start: &Start) -> b
     let runs = matches!(start, Start::Answers);
     let told = || format!("{server} with {files:?}: {start:?}");
     match files {
-        Files::Whole => verdict.expect(Promise::P7, runs, told),
-        Files::Torn(_) => verdict.expect(Promise::P8, runs, told),
+        Files::Whole => verdict.expect(Promise::ServerRestart, runs, told),
+        Files::Torn(_) => verdict.expect(Promise::DamageTolerance, runs, told),
         // Copies may be made anew, or the server says that it cannot and what to do.
-        Files::CopyFlipped(_) => verdict.expect(Promise::P8, runs || names_a_file(start), told),
+        Files::CopyFlipped(_) => verdict.expect(Promise::DamageTolerance, runs || names_a_file(start), told),
         // An entry of the log is not made anew: it has to be noticed.
-        Files::LogFlipped(_) => verdict.expect(Promise::P8, !runs && names_a_file(start), told),
+        Files::LogFlipped(_) => verdict.expect(Promise::DamageTolerance, !runs && names_a_file(start), told),
     }
     runs
 }

@@ -124,8 +124,8 @@ fn ran_out_of_time(state: &State, key: &JobKey, version: u64) -> bool {
 
 /// The last word on a cluster that had time to settle.
 pub fn judge(verdict: &Verdict, state: &State, copies: &Copies, jobs: &BTreeMap<String, Wanted>) {
-    verdict.checked(Promise::P2, (copies.len() + jobs.len()) as u64);
+    verdict.checked(Promise::Convergence, (copies.len() + jobs.len()) as u64);
     for fault in unsettled(state, copies, jobs) {
-        verdict.broken(Promise::P2, fault);
+        verdict.broken(Promise::Convergence, fault);
     }
 }

@@ -128,7 +128,7 @@ impl Tasks {
             let events = allocs.iter().filter_map(|alloc| alloc["TaskStates"]["main"]["Events"].as_array());
             events.flatten().any(|event| event["Details"]["exit_code"] == EXIT_CODE)
         });
-        verdict.expect(Promise::P6, holds, || format!("an exit code was lost: {failed:?}"));
+        verdict.expect(Promise::TaskSurvival, holds, || format!("an exit code was lost: {failed:?}"));
     }
 
     /// The allocations of the tasks that go on for the whole run, as far as the servers want them to run.
@@ -145,10 +145,12 @@ impl Tasks {
     pub async fn check(&self, verdict: &Verdict) {
         let starts = match starts(&self.dir) {
             Ok(starts) => starts,
-            Err(error) => return verdict.broken(Promise::P6, format!("{}: {error}", self.dir.display())),
+            Err(error) => {
+                return verdict.broken(Promise::TaskSurvival, format!("{}: {error}", self.dir.display()));
+            }
         };
         for (alloc, pids) in &starts {
-            verdict.expect(Promise::P6, pids.len() == 1, || {
+            verdict.expect(Promise::TaskSurvival, pids.len() == 1, || {
                 format!("the task of {alloc} was started as {pids:?}")
             });
         }
@@ -161,7 +163,7 @@ impl Tasks {
             let alive = |pid: &String| {
                 fs::read_to_string(format!("/proc/{pid}/cmdline")).is_ok_and(|line| line.contains("sleep"))
             };
-            verdict.expect(Promise::P6, pids.iter().any(alive), || {
+            verdict.expect(Promise::TaskSurvival, pids.iter().any(alive), || {
                 format!("the task of {id} is said to run; its processes were {pids:?}")
             });
         }

@@ -46,9 +46,9 @@ impl Loopback {
         self.tasks.hold().await?;
         self.tasks.let_go()?;
         let after = self.tasks.kept().await?;
-        scene
-            .verdict
-            .expect(Promise::P6, after == before, || format!("{before:?} were replaced by {after:?}"));
+        scene.verdict.expect(Promise::TaskSurvival, after == before, || {
+            format!("{before:?} were replaced by {after:?}")
+        });
         self.tasks.check(&scene.verdict).await;
         Ok(())
     }

@@ -235,9 +235,9 @@ impl Loopback {
         sleep(length).await;
         hosts.heal(&name)?;
         let lives = self.cluster.ended(server).is_none();
-        scene
-            .verdict
-            .expect(Promise::P8, lives, || format!("{name} ended over a clock wrong by {minutes} min"));
+        scene.verdict.expect(Promise::DamageTolerance, lives, || {
+            format!("{name} ended over a clock wrong by {minutes} min")
+        });
         if lives { Ok(()) } else { self.start_again(scene, server, &Files::Whole).await }
     }
 
