@@ -1,8 +1,7 @@
-//! `agent`: from configuration to a running server, client agent or both, until a signal ends it.
+//! Starts a server, a client agent or both from the configuration, and runs them until a signal arrives.
 //!
-//! The order is what makes failures harmless: everything that can be wrong with configuration and ports is found before
-//! a directory is touched, and the server stands before the client agent looks for it. What a server or a client agent
-//! does is not decided here; this is the only place where the two meet, and they meet as two strangers in one process.
+//! The startup order keeps failures harmless: configuration and ports are checked before any directory is touched, and
+//! the server is up before the client agent connects. Only this module wires the two together.
 
 mod banner;
 mod client;
@@ -16,7 +15,7 @@ mod server;
 mod settings;
 mod sockets;
 
-pub(crate) use client::{END_TASKS_WITH_AGENT, client_faults};
+pub(crate) use client::{END_TASKS_WITH_AGENT, client_errors};
 
 use crate::command::agent::AgentArgs;
 use crate::console::Console;
@@ -28,7 +27,7 @@ use sockets::Sockets;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
-/// Run an agent until it is told to end. Gives the exit status.
+/// Runs an agent until it is signalled to stop. Returns the exit status.
 pub(crate) async fn run(args: &AgentArgs) -> u8 {
     let console = Console::plain();
     client_agent::raise_open_files();
@@ -79,9 +78,9 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     }
     let listening = tokio::spawn(on_signals(args.clone(), trace, shutdown.clone()));
     let reason = shutdown.triggered().await;
-    tracing::info!(?reason, "the agent ends");
+    tracing::info!(?reason, "agent is shutting down");
     if config.leave_on_interrupt || config.leave_on_terminate {
-        tracing::warn!("leaving the cluster at the end is not supported yet; this agent stays a member");
+        tracing::warn!("leaving the cluster on shutdown is not supported yet; this agent stays a member");
     }
     running.stop().await;
     if let Ok(Some(trace)) = listening.await {
@@ -90,13 +89,13 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     Ok(())
 }
 
-/// What an agent consists of.
+/// The running components of an agent.
 struct Running {
     sockets: sockets::Addresses,
     data_dir: DataDir,
     server: Option<::server::Server>,
     client: Option<Arc<client_agent::ClientAgent>>,
-    /// HTTP of a process without a server, and what only watches.
+    /// Background watchers, and the HTTP listener of a client-only agent.
     front: tokio_util::task::TaskTracker,
     cancel: CancellationToken,
 }
@@ -108,19 +107,19 @@ impl Running {
         let data_dir = DataDir::open(config)?;
         let local = Arc::new(Local::new(config));
         let front = tokio_util::task::TaskTracker::new();
-        // Not a child of the process's token: the halves end one after the other, not all at the signal.
-        let halves = CancellationToken::new();
+        // Not a child of the process's token: client agent and server must stop in order, not both at the signal.
+        let components = CancellationToken::new();
         let (server, http) = if config.server.enabled {
             let options = server::options(config, &data_dir, &addresses, local.clone());
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };
-            let started = ::server::Server::start(options, listeners, halves.child_token()).await;
+            let started = ::server::Server::start(options, listeners, components.child_token()).await;
             (Some(started.map_err(AgentError::Server)?), Vec::new())
         } else {
             (None, sockets.http)
         };
         let client = if config.client.enabled {
             let options = client::options(config, &data_dir, &addresses)?;
-            let started = client_agent::start(options, halves.child_token()).await;
+            let started = client_agent::start(options, components.child_token()).await;
             match started {
                 Ok(agent) => Some(Arc::new(agent)),
                 Err(error) => {
@@ -134,30 +133,30 @@ impl Running {
             None
         };
         if let Some(agent) = &client {
-            local.arrived(agent.clone());
+            local.set_agent(agent.clone());
         }
         for listener in http {
-            let served = ::server::serve_client_only(local.clone(), listener, halves.child_token());
+            let served = ::server::serve_client_only(local.clone(), listener, components.child_token());
             front.spawn(served);
         }
         let join = config.server.join();
         let seeds: Vec<String> = join.start_join.into_iter().chain(join.retry_join).collect();
         if let (Some(own), false) = (addresses.http.first(), seeds.is_empty() || server.is_none()) {
-            front.spawn(seeds::watch(seeds, *own, halves.child_token()));
+            front.spawn(seeds::watch(seeds, *own, components.child_token()));
         }
         if server.is_some() {
-            front.spawn(memory::watch(halves.child_token()));
+            front.spawn(memory::watch(components.child_token()));
         }
         if config.dev_mode
             && let Ok(docker) = client::docker(config)
         {
-            front.spawn(halves.child_token().run_until_cancelled_owned(leftovers::clear(docker)));
+            front.spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(docker)));
         }
         front.close();
-        Ok(Running { sockets: addresses, data_dir, server, client, front, cancel: halves })
+        Ok(Running { sockets: addresses, data_dir, server, client, front, cancel: components })
     }
 
-    /// The client agent first, so that its last status updates still find the server of this process.
+    /// Stops the client agent first, so that its last status updates still reach the local server.
     async fn stop(self) {
         if let Some(client) = &self.client {
             client.shutdown().await;
@@ -171,13 +170,13 @@ impl Running {
     }
 }
 
-/// SIGHUP reads the log level and opens the log file anew, SIGUSR1 writes the metrics to standard error. Ends with the
-/// agent and gives the trace back, which is shut down last.
+/// Handles signals until the agent stops: SIGHUP reloads the log level and reopens the log file, SIGUSR1 dumps the
+/// metrics to standard error. Returns the trace, which is shut down last.
 async fn on_signals(args: AgentArgs, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
     let (mut reloads, mut dumps) = match (shutdown::reloads(), shutdown::dumps()) {
         (Ok(reloads), Ok(dumps)) => (reloads, dumps),
         (Err(error), _) | (_, Err(error)) => {
-            tracing::error!(%error, "SIGHUP and SIGUSR1 are not listened to");
+            tracing::error!(%error, "cannot listen for SIGHUP and SIGUSR1");
             end.triggered().await;
             return Some(trace);
         }
@@ -203,8 +202,8 @@ fn reload(args: &AgentArgs, trace: &trace::Trace) {
                     "configuration reloaded; only the log level changes"
                 );
             }
-            Err(error) => tracing::error!(%error, "the log level stays as it is"),
+            Err(error) => tracing::error!(%error, "reload failed; the log level is unchanged"),
         },
-        Err(error) => tracing::error!(%error, "the configuration stays as it is"),
+        Err(error) => tracing::error!(%error, "reload failed; the configuration is unchanged"),
     }
 }

@@ -16,13 +16,13 @@ pub(crate) mod tests;
 
 pub use general::{Connection, General};
 pub(crate) use go_flags::is_bool;
-pub(crate) use go_value::unsigned_fault;
+pub(crate) use go_value::unsigned_error;
 pub use go_value::{GoBool, GoDuration, GoUint};
 pub(crate) use names::{Found, resolve};
 pub use refusal::Refusal;
 pub use shared::{
-    Example, Format, Listed, OfJob, One, Page, Part, PartInBytes, Plain, Shown, ShownOne, Source, Talk,
-    TaskOf, Watch,
+    ByteTailFlags, Example, ExecFlags, Format, FormatArgs, GeneralArgs, JobSelector, ListArgs, NameArgs,
+    NameFormatArgs, Page, Source, TailFlags, TaskSelector, Watch,
 };
 
 use crate::definition::{Command, Kind, RunFn};
@@ -82,7 +82,7 @@ pub(crate) fn parse(
 }
 
 /// The line that follows a usage error.
-pub(crate) fn advice(path: &str) -> String {
+pub(crate) fn help_pointer(path: &str) -> String {
     format!("For additional help try '{PROGRAM} {path} -help'")
 }
 

@@ -1,29 +1,29 @@
-//! Completion of half-typed lines: the shell asks this program with the line in `COMP_LINE` and shows what it prints.
+//! Shell completion: the shell runs this program with the line in `COMP_LINE` and offers what it prints.
 //!
-//! Commands and flags come from the grammar, ids from the cluster. A completion says nothing when it knows nothing: an
-//! error in the middle of somebody's line helps nobody.
+//! Commands and flags come from the definitions, IDs from the cluster. Errors are never printed, because they would
+//! garble the user's line.
 
 pub mod install;
 mod line;
 mod values;
 
 use crate::console::Console;
-use line::Half;
+use line::PartialWord;
 use std::collections::BTreeSet;
 
-/// Variable with the whole line.
+/// Environment variable with the command line.
 const LINE: &str = "COMP_LINE";
-/// Variable with the place of the cursor in it, in bytes.
+/// Environment variable with the cursor position in bytes.
 const POINT: &str = "COMP_POINT";
 
-/// The line that a shell wants completed, up to the cursor.
-pub fn asked(environment: impl Fn(&str) -> Option<String>) -> Option<String> {
+/// The line to complete, up to the cursor. `None` if this is a normal run.
+pub fn requested_line(environment: impl Fn(&str) -> Option<String>) -> Option<String> {
     let line = environment(LINE)?;
     let point = environment(POINT).and_then(|text| text.parse().ok()).unwrap_or(line.len());
     Some(line.get(..point).unwrap_or(&line).to_owned())
 }
 
-/// Print what the last word of the line may become, one a line.
+/// Prints the candidates for the last word, one per line.
 pub async fn run(line: &str) -> u8 {
     let candidates = candidates(line).await;
     if !candidates.is_empty() {
@@ -35,16 +35,16 @@ pub async fn run(line: &str) -> u8 {
 
 async fn candidates(line: &str) -> BTreeSet<String> {
     let root = crate::command::root();
-    let half = line::read(&root, line);
-    let all: Vec<String> = match &half {
-        Half::Command { group, .. } => group.subcommand_names(),
-        Half::Flag { command, .. } => line::flags(command),
-        Half::Value { flag, words, last } => values::of_flag(flag, words, last).await,
-        Half::Argument { found, first, last } => {
+    let partial = line::read(&root, line);
+    let all: Vec<String> = match &partial {
+        PartialWord::Command { group, .. } => group.subcommand_names(),
+        PartialWord::Flag { command, .. } => line::flags(command),
+        PartialWord::Value { flag, words, last } => values::of_flag(flag, words, last).await,
+        PartialWord::Argument { found, first, last } => {
             values::of_argument(found.command.completion, &found.rest, *first, last).await
         }
-        Half::Nothing => Vec::new(),
+        PartialWord::Nothing => Vec::new(),
     };
-    let last = half.last();
+    let last = partial.last();
     all.into_iter().filter(|candidate| candidate.starts_with(last)).collect()
 }

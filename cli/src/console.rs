@@ -1,7 +1,6 @@
-//! The two outputs of a command, and whether they may be colored.
+//! Standard output and standard error of the commands, with color support.
 //!
-//! The only place that prints for the commands. A reader that went away ends the command quietly, as a pipe into
-//! `head` expects.
+//! A closed output ends the command silently, as a pipe into `head` expects.
 
 use crate::args::General;
 use crate::http::{ApiClient, HttpError};
@@ -9,13 +8,12 @@ use crate::output::Paint;
 use std::io::{BufRead, IsTerminal, Write};
 use thiserror::Error;
 
-/// Why a command ends without having done what it was asked for.
+/// A command's error message and exit status.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("{message}")]
 pub struct Failure {
     /// For standard error, without a line feed at the end.
     pub message: String,
-    /// The exit status.
     pub exit: u8,
 }
 
@@ -25,13 +23,13 @@ impl Failure {
         Failure { message: message.into(), exit: 1 }
     }
 
-    /// What was being done, in the original's words, and the error behind it.
-    pub fn because(doing: &str, error: &HttpError) -> Failure {
-        Failure::new(format!("{doing}: {error}"))
+    /// An HTTP error with a prefix, which follows Nomad's wording.
+    pub fn because(error_prefix: &str, error: &HttpError) -> Failure {
+        Failure::new(format!("{error_prefix}: {error}"))
     }
 }
 
-/// Where a command prints to.
+/// A command's output streams.
 #[derive(Debug, Clone, Copy)]
 pub struct Console {
     color: bool,
@@ -39,49 +37,48 @@ pub struct Console {
 }
 
 impl Console {
-    /// The process's own outputs, colored as flags and environment say.
+    /// A console with color as set by flags and environment.
     pub fn of(general: &General) -> Console {
         let terminal = std::io::stdout().is_terminal();
         Console { color: general.color(terminal, environment), terminal }
     }
 
-    /// Outputs without color, for tests and for commands without general flags.
+    /// A console without color, for tests and commands without general flags.
     pub fn plain() -> Console {
         Console { color: false, terminal: false }
     }
 
-    /// Whether standard output is a terminal, so that lines may be drawn over.
+    /// Whether standard output is a terminal, so that lines can be redrawn.
     pub fn terminal(self) -> bool {
         self.terminal
     }
 
-    /// Colors for parts of a text, where they are allowed.
+    /// The painter for this console's color setting.
     pub fn paint(self) -> Paint {
         Paint::new(self.color)
     }
 
-    /// A line, or several, on standard output.
+    /// Prints text and a line feed to standard output.
     pub fn line(self, text: impl AsRef<str>) {
         self.write(format!("{}\n", text.as_ref()).as_bytes());
     }
 
-    /// Bytes as they are, on standard output.
+    /// Writes raw bytes to standard output.
     pub fn write(self, bytes: &[u8]) {
         let mut stdout = std::io::stdout().lock();
         if stdout.write_all(bytes).and_then(|()| stdout.flush()).is_err() {
-            // Nobody reads any more; there is nothing left to say and nobody to say it to.
+            // The reader has closed the pipe.
             std::process::exit(0);
         }
     }
 
-    /// A line on standard error.
+    /// Prints a line to standard error.
     pub fn error(self, text: impl AsRef<str>) {
-        // Without standard error the exit status still tells.
+        // If this fails, the exit status still reports the error.
         let _unread = writeln!(std::io::stderr().lock(), "{}", text.as_ref());
     }
 
-    /// Ask, and read the answer from standard input. `false` when it is no, after saying `cancelled`; an answer that is
-    /// neither yes nor no is an error.
+    /// Prompts for confirmation. On "no", prints `cancelled` and returns `false`. An unrecognized answer is an error.
     pub fn confirm(self, question: &str, cancelled: &str) -> Result<bool, Failure> {
         self.write(format!("{question} [y/N] ").as_bytes());
         let mut answer = String::new();
@@ -106,14 +103,14 @@ impl Console {
     /// A heading: bold where colors are allowed.
     pub fn heading(self, text: &str) -> String {
         if self.color {
-            // The original resets twice; scripts that compare colored output exist.
+            // Nomad resets twice, and some scripts compare colored output.
             format!("\u{1b}[1m{text}\u{1b}[0m\u{1b}[0m")
         } else {
             text.to_owned()
         }
     }
 
-    /// A heading and what belongs to it, reset only at the end, as the original colors deployments.
+    /// A heading and its body, with the second reset after the body, as Nomad prints deployments.
     pub fn heading_with(self, text: &str, body: &str) -> String {
         if self.color {
             format!("\u{1b}[1m{text}\u{1b}[0m\n{body}\u{1b}[0m")
@@ -129,7 +126,7 @@ pub fn client(general: &General) -> Result<ApiClient, Failure> {
         .map_err(|error| Failure::because("Error initializing client", &error))
 }
 
-/// A variable of the environment, if it is text.
+/// An environment variable, if it is set and valid UTF-8.
 pub fn environment(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }

@@ -1,13 +1,12 @@
-//! `demo`: a whole cluster on this machine, to look at and to break.
+//! `demo`: runs a local cluster to explore and to break.
 //!
-//! Three servers and two client agents run as processes of this same program with durable directories in a temporary
-//! place. A service and a batch job are registered through a server that does not lead, and a picture shows what runs
-//! where. Everything is ended and removed with the demonstration. It uses nothing that a real cluster does not use:
-//! configuration files, signals, the HTTP API.
+//! Three servers and two client agents run as child processes with durable state in a temporary directory. The demo
+//! registers a service and a batch job through a follower, displays what runs where, and removes everything on exit. It
+//! uses only what a real cluster uses: configuration files, signals and the HTTP API.
 
 mod cluster;
 mod jobs;
-mod picture;
+mod overview;
 mod process;
 mod screen;
 
@@ -15,19 +14,19 @@ use crate::command::demo::DemoArgs;
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
 use cluster::Cluster;
-use picture::Picture;
+use overview::Overview;
 use runtime::shutdown::{self, Reason};
 use runtime::{Clock, Shutdown, Ticks};
 use screen::Screen;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Time from the start until everything runs.
+/// Startup timeout.
 const LIMIT: Duration = Duration::from_secs(60);
-/// Pause between two looks.
+/// Polling interval.
 const PAUSE: Duration = Duration::from_millis(400);
 
-/// Run the demonstration until it is interrupted, or with `-exit` until all runs. Gives the exit status.
+/// Runs the demo until it is interrupted or, with `-exit`, until the jobs run. Returns the exit status.
 pub(crate) async fn run(args: &DemoArgs) -> u8 {
     let console = Console::of(&crate::args::General::default());
     let shutdown = Shutdown::new();
@@ -37,7 +36,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
         return 1;
     }
     if let Ok(mut hangups) = hangups {
-        // A terminal that goes away must not leave a cluster behind.
+        // Closing the terminal must not leave a cluster running.
         let shutdown = shutdown.clone();
         tokio::spawn(async move {
             hangups.next().await;
@@ -53,9 +52,9 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
     };
     let shown = tokio::select! {
         shown = show(&mut cluster, console, args.exit) => shown,
-        // Interrupting is how a demonstration ends, but not one that was to end by itself.
+        // An interrupt is the normal end of the demo, except with `-exit`.
         reason = shutdown.triggered() => match args.exit {
-            true => Err(Failure::new(format!("Interrupted ({reason:?}) before all ran."))),
+            true => Err(Failure::new(format!("Interrupted ({reason:?}) before all jobs were running."))),
             false => Ok(()),
         },
     };
@@ -63,7 +62,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
         Ok(()) => 0,
         Err(failure) => {
             console.error(&failure.message);
-            console.error(cluster.last_words());
+            console.error(cluster.log_tail());
             failure.exit
         }
     };
@@ -72,7 +71,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
     status
 }
 
-/// Bring the cluster to work and show it. Ends by itself only with `exit`.
+/// Registers the jobs and keeps displaying the cluster. Returns successfully only with `exit`.
 async fn show(cluster: &mut Cluster, console: Console, exit: bool) -> Result<(), Failure> {
     let clock = Clock::system();
     let began = clock.ticks();
@@ -85,19 +84,22 @@ async fn show(cluster: &mut Cluster, console: Console, exit: bool) -> Result<(),
     ));
     let mut registered = false;
     loop {
-        let picture = Picture::look(cluster).await;
-        // A cluster that ends at once leaves nothing to try.
-        let hints = if exit { Vec::new() } else { cluster.hints(&picture) };
-        screen.show(&picture, &hints);
-        if !registered && picture.is_ready() {
-            register(&picture, &mut screen).await?;
+        let overview = Overview::fetch(cluster).await;
+        // Suggestions are useless if the cluster is about to stop.
+        let hints = if exit { Vec::new() } else { cluster.hints(&overview) };
+        screen.show(&overview, &hints);
+        if !registered && overview.is_ready() {
+            register(&overview, &mut screen).await?;
             registered = true;
         }
-        if registered && picture.is_done() && exit {
-            screen.say(&format!("All runs, after {:.1} s.", clock.ticks().since(began).as_secs_f64()));
+        if registered && overview.is_done() && exit {
+            screen.say(&format!(
+                "All jobs have started, after {:.1} s.",
+                clock.ticks().since(began).as_secs_f64()
+            ));
             return Ok(());
         }
-        overdue(&clock, began, registered && (!exit || picture.is_done()))?;
+        overdue(&clock, began, registered && (!exit || overview.is_done()))?;
         tokio::time::sleep(PAUSE).await;
     }
 }
@@ -106,12 +108,12 @@ fn overdue(clock: &Clock, began: Ticks, achieved: bool) -> Result<(), Failure> {
     if achieved || clock.ticks().since(began) < LIMIT {
         return Ok(());
     }
-    Err(Failure::new(format!("The cluster did not come to work within {} s.", LIMIT.as_secs())))
+    Err(Failure::new(format!("The cluster did not become ready within {} s.", LIMIT.as_secs())))
 }
 
-/// Register the example jobs through a server that follows, which passes them on to the leader.
-async fn register(picture: &Picture, screen: &mut Screen) -> Result<(), Failure> {
-    let (name, address) = picture.follower().ok_or_else(|| Failure::new("no server follows"))?;
+/// Registers the example jobs through a follower, which forwards them to the leader.
+async fn register(overview: &Overview, screen: &mut Screen) -> Result<(), Failure> {
+    let (name, address) = overview.follower().ok_or_else(|| Failure::new("no follower is available"))?;
     let client = ApiClient::at(&address).map_err(|e| Failure::because("Error initializing client", &e))?;
     for job in [jobs::service(), jobs::batch()] {
         let id = job["ID"].as_str().unwrap_or_default().to_owned();

@@ -1,7 +1,7 @@
-//! From what a user typed to the one thing that is meant: jobs, allocations and nodes by prefix.
+//! Resolves ID prefixes to jobs, allocations and nodes.
 //!
-//! Everything goes over the lists of the API, as in the original, so that a short id works wherever a long one does.
-//! Several matches are an error that shows them.
+//! Lookups use the list endpoints, as in Nomad, so a short ID works wherever a full one does. An ambiguous prefix is an
+//! error that lists the matches.
 
 use crate::console::Failure;
 use crate::http::ApiClient;
@@ -12,13 +12,13 @@ use api::jobs::JobStub;
 use api::nodes::NodeStub;
 use api::search::SearchResponse;
 
-/// Fewer characters than this are not looked up, because they match nearly everything.
-const PREFIX_LEAST: usize = 2;
+/// Minimum prefix length. Shorter prefixes match too much.
+const PREFIX_MIN: usize = 2;
 
-/// The job that `prefix` means. An id that matches exactly wins over longer ones.
+/// Finds the job with this prefix. An exact match wins.
 pub async fn job(client: &ApiClient, prefix: &str) -> Result<JobStub, Failure> {
     let (mut jobs, _) = client
-        .shape::<Vec<JobStub>>("/v1/jobs", &[("prefix", prefix)])
+        .get_typed::<Vec<JobStub>>("/v1/jobs", &[("prefix", prefix)])
         .await
         .map_err(|e| Failure::because(&format!("Error querying job prefix {prefix:?}"), &e))?;
     let all_namespaces = client.connection().namespace == "*";
@@ -33,7 +33,7 @@ pub async fn job(client: &ApiClient, prefix: &str) -> Result<JobStub, Failure> {
     Ok(jobs.swap_remove(0))
 }
 
-/// The allocation that `prefix` means.
+/// Finds the allocation with this prefix.
 pub async fn alloc(
     client: &ApiClient,
     prefix: &str,
@@ -42,7 +42,7 @@ pub async fn alloc(
 ) -> Result<AllocStub, Failure> {
     long_enough(prefix)?;
     let (mut allocs, _) = client
-        .shape::<Vec<AllocStub>>("/v1/allocations", &[("prefix", even(prefix))])
+        .get_typed::<Vec<AllocStub>>("/v1/allocations", &[("prefix", even(prefix))])
         .await
         .map_err(|e| Failure::because("Error querying allocation", &e))?;
     if allocs.is_empty() {
@@ -55,11 +55,11 @@ pub async fn alloc(
     Ok(allocs.swap_remove(0))
 }
 
-/// The node that `prefix` means.
+/// Finds the node with this prefix.
 pub async fn node(client: &ApiClient, prefix: &str) -> Result<NodeStub, Failure> {
     long_enough(prefix)?;
     let (mut nodes, _) = client
-        .shape::<Vec<NodeStub>>("/v1/nodes", &[("prefix", even(prefix))])
+        .get_typed::<Vec<NodeStub>>("/v1/nodes", &[("prefix", even(prefix))])
         .await
         .map_err(|e| Failure::because("Error querying node info", &e))?;
     if nodes.is_empty() {
@@ -72,8 +72,7 @@ pub async fn node(client: &ApiClient, prefix: &str) -> Result<NodeStub, Failure>
     Ok(nodes.swap_remove(0))
 }
 
-/// What an identifier names, of whatever kind: the kind as searches call it, and the whole id. One that matches exactly
-/// wins.
+/// Searches all kinds of objects. Returns the search context and the full ID. An exact match wins.
 pub async fn anything(client: &ApiClient, id: &str) -> Result<(String, String), Failure> {
     let body = serde_json::json!({ "Prefix": id, "Context": "all" });
     let (answer, _) = client
@@ -81,7 +80,7 @@ pub async fn anything(client: &ApiClient, id: &str) -> Result<(String, String), 
         .await
         .map_err(|e| Failure::because("Error querying search with id", &e))?;
     let answer: SearchResponse = api::json::from_value(&answer)
-        .map_err(|e| Failure::new(format!("Error querying search with id: decoding the answer: {e}")))?;
+        .map_err(|e| Failure::new(format!("Error querying search with id: decoding the response: {e}")))?;
     let matches: Vec<(String, Vec<String>)> =
         answer.matches.into_iter().filter_map(|(kind, found)| Some((kind, found?))).collect();
     one_of(matches, id)
@@ -111,25 +110,25 @@ fn several(matches: &[(String, Vec<String>)], id: &str) -> String {
     text
 }
 
-/// The failure of `node` in the words of the commands that change nodes.
+/// Rewords an error of `node` for the commands that modify nodes.
 pub fn or_id(failure: Failure) -> Failure {
     Failure { message: failure.message.replace("with prefix \"", "with prefix or id \""), ..failure }
 }
 
-/// Which of several matches of a prefix is meant: the one that is exactly it, or the only one.
+/// The index of the exact match, or of the only match.
 pub fn exact_or_only<T>(found: &[T], exact: impl Fn(&T) -> bool) -> Option<usize> {
     let only = (found.len() == 1).then_some(0);
     found.iter().position(exact).or(only)
 }
 
 fn long_enough(prefix: &str) -> Result<(), Failure> {
-    if prefix.chars().count() < PREFIX_LEAST {
+    if prefix.chars().count() < PREFIX_MIN {
         return Err(Failure::new("Identifier must contain at least two characters."));
     }
     Ok(())
 }
 
-/// Prefixes of ids have whole bytes: an odd number of hexadecimal digits loses the last one.
+/// Drops the last digit of an odd-length prefix, because the API matches whole bytes.
 fn even(prefix: &str) -> &str {
     let digits = prefix.bytes().filter(|byte| *byte != b'-').count();
     if digits % 2 == 0 || !prefix.is_ascii() {

@@ -1,16 +1,16 @@
-//! Frames of a file that is followed: JSON values without anything between them, their bytes in base64.
+//! Decodes the frames of a streamed file: concatenated JSON values with base64 data.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
 
-/// Bytes of a frame that has not arrived as a whole; the agent's frames are far smaller.
+/// Maximum bytes buffered for an incomplete frame. The agent's frames are much smaller.
 const OPEN_MAX: usize = 4 << 20;
 
 /// A piece of a file.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Frame {
-    /// Its bytes; none in a heartbeat.
+    /// Empty in a heartbeat.
     pub data: Vec<u8>,
     /// `file truncated`, `file deleted`; mostly empty.
     pub event: String,
@@ -23,14 +23,14 @@ struct Wire {
     file_event: String,
 }
 
-/// Frames that arrive in pieces.
+/// An incremental frame decoder.
 #[derive(Debug, Default)]
 pub struct Frames {
     open: Vec<u8>,
 }
 
 impl Frames {
-    /// The frames that are whole now, heartbeats left out. An error is what arrived being no frame.
+    /// Appends bytes and returns the completed frames, without heartbeats. Fails on malformed input.
     pub fn push(&mut self, bytes: &[u8]) -> Result<Vec<Frame>, String> {
         self.open.extend_from_slice(bytes);
         let mut values = serde_json::Deserializer::from_slice(&self.open).into_iter::<Wire>();
@@ -43,7 +43,7 @@ impl Frames {
             }
         }
         let read = values.byte_offset();
-        // Behind an error the offset stands where the unfinished value begins.
+        // After an error, the offset points to the start of the incomplete value.
         self.open.drain(..read.min(self.open.len()));
         if self.open.len() > OPEN_MAX {
             return Err(format!("a frame is larger than {OPEN_MAX} bytes"));
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_come_in_any_pieces() {
+    fn frames_are_decoded_across_chunk_boundaries() {
         let text = br#"{}{"Data":"b25l","File":"a","Offset":3}{}{"FileEvent":"file deleted"}"#;
         for size in 1..text.len() {
             let mut frames = Frames::default();

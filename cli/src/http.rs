@@ -1,8 +1,8 @@
-//! The API as the commands see it: one client with address, token, region and namespace, and errors in the words that
-//! Go's client has, because scripts look for them.
+//! The commands' HTTP client. Its errors use the wording of Go's client, because scripts match on them.
 //!
-//! An address may be a list with commas: the next one is asked when one does not answer. Plain HTTP, over TCP or a Unix socket: `https://` addresses are refused. There is no time limit on a whole request, since
-//! blocking queries and log streams last; connecting and the size of an answer are limited.
+//! The address may be a comma-separated list, tried in order. Only plain HTTP over TCP or a Unix socket is supported;
+//! `https://` is rejected. Connection time and response size are limited. Request duration is not, because of blocking
+//! queries and log streams.
 
 mod address;
 mod agents;
@@ -17,13 +17,13 @@ pub use raw::{Answer, Request};
 pub use socket::Socket;
 
 use crate::args::Connection;
-use agents::{Agent, Agents, Unreached};
+use agents::{Agent, Agents, ConnectErrors};
 use futures::{Stream, StreamExt};
 use reqwest::Method;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Bytes an answer may have that is read as a whole.
+/// Maximum size of a buffered response in bytes.
 const BODY_LIMIT: usize = 256 * 1024 * 1024;
 
 /// A client of the API. Cheap to clone.
@@ -34,20 +34,20 @@ pub struct ApiClient {
     connection: Connection,
 }
 
-/// What the headers of an answer say.
+/// Query metadata from the response headers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Meta {
     /// `X-Nomad-Index`, for the next blocking query.
     pub index: u64,
     /// `X-Nomad-KnownLeader`.
     pub known_leader: bool,
-    /// `X-Nomad-LastContact`: milliseconds since the server that answered heard of a leader.
+    /// `X-Nomad-LastContact`: milliseconds since the responding server last heard from a leader.
     pub last_contact: u64,
     /// `X-Nomad-NextToken`; empty on the last page.
     pub next_token: String,
 }
 
-/// Query parameters. Region and namespace of the connection are added when they are not among them.
+/// Query parameters. The connection's region and namespace are added unless present.
 pub type Query<'a> = &'a [(&'a str, &'a str)];
 
 impl ApiClient {
@@ -56,7 +56,7 @@ impl ApiClient {
         Ok(ApiClient { headers: Vec::new(), agents: Agents::parse(&connection.address)?, connection })
     }
 
-    /// A client of the agent that listens on `ip:port`, with nothing of the user's environment.
+    /// A client for the agent at `ip:port` that ignores the user's environment.
     pub fn at(listening: &str) -> Result<ApiClient, HttpError> {
         ApiClient::new(Connection {
             address: format!("http://{listening}"),
@@ -67,18 +67,17 @@ impl ApiClient {
         })
     }
 
-    /// The connection the client was made for.
     pub fn connection(&self) -> &Connection {
         &self.connection
     }
 
-    /// The same client for another namespace, for objects that name their own.
+    /// A copy of this client for another namespace.
     pub fn in_namespace(&self, namespace: &str) -> ApiClient {
         let connection = Connection { namespace: namespace.to_owned(), ..self.connection.clone() };
         ApiClient { connection, ..self.clone() }
     }
 
-    /// GET, and read the answer as JSON. `path` starts with `/v1/`; its segments are escaped with `path_segment`.
+    /// Sends a GET and parses the JSON response. `path` starts with `/v1/`; escape its segments with `path_segment`.
     pub async fn get<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -87,8 +86,8 @@ impl ApiClient {
         self.json(Method::GET, path, query, None::<&()>).await
     }
 
-    /// GET, and read the answer as a documented shape: what is null or missing gets its default.
-    pub async fn shape<T: DeserializeOwned>(
+    /// Sends a GET and decodes an API type. Null and missing fields get their defaults.
+    pub async fn get_typed<T: DeserializeOwned>(
         &self,
         path: &str,
         query: Query<'_>,
@@ -108,7 +107,6 @@ impl ApiClient {
         self.json(Method::PUT, path, query, Some(body)).await
     }
 
-    /// DELETE.
     pub async fn delete<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -133,13 +131,13 @@ impl ApiClient {
         self
     }
 
-    /// GET, and give the body as it is.
+    /// Sends a GET and returns the raw body.
     pub async fn bytes(&self, path: &str, query: Query<'_>) -> Result<Vec<u8>, HttpError> {
         let (response, call) = self.send(Method::GET, path, query, None::<&()>).await?;
         read(response, &call).await
     }
 
-    /// GET, and hand the body on as it arrives: logs, event streams.
+    /// Sends a GET and streams the body, for logs and events.
     pub async fn stream(
         &self,
         path: &str,
@@ -160,7 +158,7 @@ impl ApiClient {
         let (response, call) = self.send(method, path, query, body).await?;
         let meta = meta(&response);
         let bytes = read(response, &call).await?;
-        // Some writes answer with nothing; `()` and `Option` accept null.
+        // Some writes return an empty body; `()` and `Option` accept null.
         let text: &[u8] = if bytes.is_empty() { b"null" } else { &bytes };
         let value = serde_json::from_slice(text).map_err(|e| HttpError::Decode { reason: e.to_string() })?;
         Ok((value, meta))
@@ -193,17 +191,17 @@ impl ApiClient {
         })
     }
 
-    /// Sends what `worded` makes for an agent to the first agent that a connection can be made to.
+    /// Sends the request that `build` creates to the first agent that accepts a connection.
     async fn ask(
         &self,
         method: &Method,
-        mut worded: impl FnMut(&Agent, &mut Call) -> Result<reqwest::RequestBuilder, HttpError>,
+        mut build: impl FnMut(&Agent, &mut Call) -> Result<reqwest::RequestBuilder, HttpError>,
     ) -> Result<(reqwest::Response, Call), HttpError> {
-        let mut unreached = Unreached::default();
+        let mut unreached = ConnectErrors::default();
         for (at, agent) in self.agents.in_turn() {
             let host = agent.address.host().to_owned();
             let mut call = Call { method: method.clone(), url: String::new(), host };
-            let request = worded(agent, &mut call)?;
+            let request = build(agent, &mut call)?;
             agent.address.usable().map_err(|reason| call.failed(reason))?;
             match request.send().await {
                 Ok(response) => {
@@ -232,8 +230,7 @@ impl ApiClient {
         request
     }
 
-    /// The URL of a path and its parameters. Those of the connection are added when they are not among them, and all
-    /// stand in the order of their names, as Go writes them.
+    /// Builds a URL. Adds the connection's parameters unless present and sorts all by name, as Go does.
     pub fn url(&self, path: &str, query: Query<'_>) -> String {
         self.url_at(self.agents.current(), path, query)
     }
@@ -256,7 +253,7 @@ impl ApiClient {
     }
 }
 
-/// A request that was made, for the errors about it.
+/// Identifies a request in error messages.
 struct Call {
     method: Method,
     url: String,
@@ -292,7 +289,7 @@ async fn read(mut response: reqwest::Response, call: &Call) -> Result<Vec<u8>, H
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(|e| call.broken(&e))? {
         if body.len() + chunk.len() > BODY_LIMIT {
-            return Err(HttpError::Body { reason: format!("answer is larger than {BODY_LIMIT} bytes") });
+            return Err(HttpError::Body { reason: format!("response is larger than {BODY_LIMIT} bytes") });
         }
         body.extend_from_slice(&chunk);
     }

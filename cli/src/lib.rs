@@ -1,7 +1,7 @@
-//! The one binary, `drover`: the agent and the operator's commands, which talk HTTP like everyone else.
+//! The `drover` binary: the agent and the operator's commands.
 //!
-//! Nothing about jobs or nodes is decided here. A command asks the API and shows the answer; the agent turns its
-//! configuration into the options of a server and a client agent and starts them.
+//! This crate makes no decisions about jobs or nodes. A command calls the HTTP API and prints the response. The agent
+//! converts its configuration to options and starts a server, a client agent or both.
 
 pub mod agent;
 pub mod args;
@@ -26,11 +26,12 @@ use console::Console;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// Do what the words behind the program's name say, and give the exit status.
+/// Runs the program with the arguments after its name.
 ///
-/// `supervisor` runs before any thread and any async runtime exists, because it blocks signals for its whole process.
+/// The internal `supervisor` command runs before any thread or async runtime exists, because it blocks signals for the
+/// whole process.
 pub fn run(words: impl Iterator<Item = OsString>) -> ExitCode {
-    if let Some(line) = complete::asked(console::environment) {
+    if let Some(line) = complete::requested_line(console::environment) {
         return on_runtime(false, async move { complete::run(&line).await });
     }
     let words: Vec<OsString> = words.collect();
@@ -67,7 +68,7 @@ pub fn run(words: impl Iterator<Item = OsString>) -> ExitCode {
     on_runtime(invocation.command.multi_threaded, command::run(&invocation))
 }
 
-/// Whether the first word of a line installs the completion of lines (`true`) or takes it away.
+/// Returns `true` for `-autocomplete-install` and `false` for `-autocomplete-uninstall`.
 fn autocompletion(word: &std::ffi::OsStr) -> Option<bool> {
     match word.to_str()?.strip_prefix("-")?.trim_start_matches('-') {
         "autocomplete-install" => Some(true),
@@ -76,7 +77,7 @@ fn autocompletion(word: &std::ffi::OsStr) -> Option<bool> {
     }
 }
 
-/// The agent uses every core; a command is one request after the other.
+/// Runs `work` on a new tokio runtime.
 fn on_runtime(many_threads: bool, work: impl Future<Output = u8>) -> ExitCode {
     let mut builder = if many_threads {
         tokio::runtime::Builder::new_multi_thread()
@@ -86,7 +87,7 @@ fn on_runtime(many_threads: bool, work: impl Future<Output = u8>) -> ExitCode {
     match builder.enable_all().build() {
         Ok(runtime) => {
             let status = runtime.block_on(work);
-            // A blocked read of standard input must not keep the process.
+            // A blocked read of standard input must not keep the process alive.
             runtime.shutdown_background();
             ExitCode::from(status)
         }

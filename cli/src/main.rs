@@ -1,7 +1,7 @@
-//! `drover`: see `drover::run`. Nothing is decided here.
+//! The entry point; see `drover::run`.
 
-/// A server makes and drops hundreds of thousands of small objects in threads that come and go; the system's allocator
-/// asks the kernel for every page of them one by one.
+/// A server allocates hundreds of thousands of small objects in short-lived threads. The system allocator would request
+/// each page from the kernel separately.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

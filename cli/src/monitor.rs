@@ -1,7 +1,6 @@
-//! Watching what comes of a submitted evaluation: its placements, then its deployment.
+//! Monitors an evaluation: first its placements, then its deployment.
 //!
-//! Only what changed since the last look is told. The watch asks again twice a second and ends by itself; interrupting
-//! it interrupts nothing on the servers.
+//! The monitor polls twice a second and prints only changes. Interrupting it has no effect on the servers.
 
 mod deployment;
 
@@ -16,13 +15,13 @@ use api::evaluations::Evaluation;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Pause between two looks.
+/// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
 /// Exit status when the scheduler could not place everything.
 const PLACEMENT_FAILURE: u8 = 2;
 
-/// Watch an evaluation, those that follow it, and its deployment. Gives the exit status: 0 when all went well, 2 when
-/// not everything could be placed, 1 otherwise.
+/// Monitors an evaluation, its follow-ups and its deployment. Returns exit status 0 for success, 2 for failed
+/// placements and 1 otherwise.
 pub async fn evaluation(
     client: &ApiClient,
     console: Console,
@@ -45,7 +44,7 @@ pub async fn evaluation(
     if eval.status != "complete" && !failed {
         return Ok(1);
     }
-    // A deployment goes on when there is room later.
+    // A deployment continues when capacity becomes available.
     if eval.deployment_id.is_empty() {
         return Ok(if failed { PLACEMENT_FAILURE } else { 0 });
     }
@@ -54,7 +53,7 @@ pub async fn evaluation(
     Ok(if successful { 0 } else { 1 })
 }
 
-/// What was told already.
+/// The state that has already been printed.
 struct Watch {
     console: Console,
     verbose: bool,
@@ -90,11 +89,11 @@ impl Watch {
         loop {
             let path = format!("/v1/evaluation/{id}");
             let (eval, _) = client
-                .shape::<Evaluation>(&path, &[])
+                .get_typed::<Evaluation>(&path, &[])
                 .await
                 .map_err(|e| Failure::because("Error reading evaluation", &e))?;
             let (allocs, _) = client
-                .shape::<Vec<AllocStub>>(&format!("{path}/allocations"), &[])
+                .get_typed::<Vec<AllocStub>>(&format!("{path}/allocations"), &[])
                 .await
                 .map_err(|e| Failure::because("Error reading allocations", &e))?;
             for line in self.changes(&eval, &allocs) {
@@ -107,7 +106,7 @@ impl Watch {
         }
     }
 
-    /// The lines about what is new.
+    /// Returns a line for each change since the last poll.
     fn changes(&mut self, eval: &Evaluation, allocs: &[AllocStub]) -> Vec<String> {
         let mut lines = Vec::new();
         if !self.triggered {
@@ -166,7 +165,7 @@ impl Watch {
         }
     }
 
-    /// The end of an evaluation. Gives whether something could not be placed.
+    /// Prints an evaluation's result. Returns whether any placement failed.
     fn report(&self, eval: &Evaluation) -> bool {
         let failed: Vec<_> = eval.failed_tg_allocs.iter().flatten().collect();
         let finished = format!("Evaluation {:?} finished with status {:?}", self.id(&eval.id), eval.status);
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_new_is_told() {
+    fn only_changes_are_printed() {
         let mut watch = Watch::new(Console::plain(), false);
         assert_eq!(
             watch.changes(&eval("pending", ""), &[alloc("pending", 6)]),

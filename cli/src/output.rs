@@ -1,22 +1,22 @@
-//! How results look: tables, aligned blocks, short ids, relative times.
+//! Output formatting: tables, aligned blocks, short IDs, relative times.
 //!
-//! Only text is made here; the commands print it. Column gaps, empty cells and units are the original's, because
-//! scripts cut these columns.
+//! This module only builds text; the commands print it. Column gaps, empty cells and units match Nomad's, because
+//! scripts parse them.
 
 mod json;
 mod monitor;
+mod omitted_fields;
 mod paint;
 mod table;
 mod time;
-mod whole;
 
 pub use ::template::{TemplateError, render};
 pub use json::pretty;
 pub use monitor::monitor_line;
+pub use omitted_fields::complete;
 pub use paint::{Color, Paint};
 pub use table::{key_values, list, list_with_blanks};
 pub use time::{absolute, absolute_text, difference, timestamp};
-pub use whole::complete;
 
 /// Characters of a short id.
 const SHORT_ID: usize = 8;

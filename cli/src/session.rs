@@ -1,12 +1,12 @@
-//! A command beside a task, talked to from here: what is typed goes there, what it prints comes here.
+//! An exec session: sends standard input to a command in a task and prints its output.
 //!
-//! With a terminal, this one is made raw while the session lasts, so that the keys mean what they mean over there; its
-//! size follows. The session ends with the command, whose exit status it gives, or with the escape character and a dot.
+//! With a TTY, the local terminal is in raw mode and size changes are forwarded. The session ends when the command
+//! exits, or when the user types the escape character and a dot.
 
 mod escape;
 pub mod terminal;
 
-use crate::args::Talk;
+use crate::args::ExecFlags;
 use crate::console::Console;
 use crate::http::Socket;
 use base64::Engine;
@@ -22,18 +22,18 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio_tungstenite::tungstenite::Message;
 
-/// How often an idle session says that it is there.
+/// Heartbeat interval of an idle session.
 const HEARTBEAT: Duration = Duration::from_secs(10);
 /// Bytes of input in one message.
 const CHUNK_BYTES: usize = 4096;
-/// Pieces of input that wait to be sent.
+/// Capacity of the input queue.
 const CHUNKS_MAX: usize = 16;
-/// The escape character unless another is given.
+/// The default escape character.
 const ESCAPE: &str = "~";
 
-/// How a command is talked to.
+/// Input and terminal settings of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Manner {
+pub struct SessionOptions {
     /// Standard input is passed on.
     pub stdin: bool,
     /// The command has a terminal.
@@ -41,9 +41,9 @@ pub struct Manner {
     escape: Option<u8>,
 }
 
-impl Manner {
-    /// From flags; `terminal` says whether this program is talked to through one.
-    pub fn of(talk: &Talk, terminal: bool) -> Result<Manner, String> {
+impl SessionOptions {
+    /// Parses the flags. `terminal` says whether this program runs on a terminal.
+    pub fn of(talk: &ExecFlags, terminal: bool) -> Result<SessionOptions, String> {
         let stdin = talk.it || talk.i.unwrap_or(true);
         let tty = talk.it || talk.t.unwrap_or(terminal && stdin);
         if tty && !stdin {
@@ -56,14 +56,14 @@ impl Manner {
                 _ => return Err("-e requires 'none' or a single character".to_owned()),
             },
         };
-        Ok(Manner { stdin, tty, escape })
+        Ok(SessionOptions { stdin, tty, escape })
     }
 }
 
-/// What the other side says.
+/// A message from the agent.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Heard {
+struct AgentMessage {
     stdout: Option<Output>,
     stderr: Option<Output>,
     exited: bool,
@@ -82,21 +82,21 @@ struct Outcome {
     exit_code: i64,
 }
 
-/// Talk until the command ends. Gives its exit status; an error is why there is none.
-pub async fn talk(socket: Socket, console: Console, manner: Manner) -> Result<u8, String> {
-    let _raw = if manner.tty { terminal::Raw::enter() } else { None };
+/// Runs the session and returns the command's exit status.
+pub async fn run_session(socket: Socket, console: Console, options: SessionOptions) -> Result<u8, String> {
+    let _raw = if options.tty { terminal::Raw::enter() } else { None };
     let (mut to, mut from) = socket.split();
-    let mut typed = input(manner.stdin);
-    let mut escape = manner.escape.filter(|_| manner.tty).map(Escape::new);
+    let mut typed = input(options.stdin);
+    let mut escape = options.escape.filter(|_| options.tty).map(Escape::new);
     let mut resized = signal(SignalKind::window_change()).map_err(|error| error.to_string())?;
     let mut beat = tokio::time::interval(HEARTBEAT);
     let mut open = true;
-    if manner.tty {
+    if options.tty {
         say(&mut to, size()).await;
     }
     loop {
         tokio::select! {
-            heard = from.next() => if let Some(status) = hear(heard, console)? {
+            heard = from.next() => if let Some(status) = handle_message(heard, console)? {
                 return Ok(status);
             },
             bytes = typed.recv(), if open => {
@@ -116,13 +116,13 @@ pub async fn talk(socket: Socket, console: Console, manner: Manner) -> Result<u8
                     return Err("\nConnection closed".to_owned());
                 }
             }
-            _ = resized.recv(), if manner.tty => say(&mut to, size()).await,
+            _ = resized.recv(), if options.tty => say(&mut to, size()).await,
             _ = beat.tick() => say(&mut to, json!({})).await,
         }
     }
 }
 
-/// A message to the other side. One that cannot be sent is no error here: what comes from there says why.
+/// Sends a message. Send errors are ignored, because the receiving side reports the cause.
 async fn say(to: &mut SplitSink<Socket, Message>, message: Value) {
     let _heard_of = to.send(Message::text(message.to_string())).await;
 }
@@ -132,8 +132,8 @@ fn size() -> Value {
     json!({"tty_size": {"height": height, "width": width}})
 }
 
-/// Print what came; gives the exit status with the last of it.
-fn hear(
+/// Prints a message's output. Returns the exit status if it is the final message.
+fn handle_message(
     heard: Option<Result<Message, tokio_tungstenite::tungstenite::Error>>,
     console: Console,
 ) -> Result<Option<u8>, String> {
@@ -146,16 +146,17 @@ fn hear(
         Some(Ok(_)) => return Ok(None),
         Some(Err(error)) => return Err(error.to_string()),
     };
-    let heard: Heard = serde_json::from_str(&text).map_err(|error| format!("decoding a message: {error}"))?;
+    let heard: AgentMessage =
+        serde_json::from_str(&text).map_err(|error| format!("decoding a message: {error}"))?;
     if let Some(bytes) = decoded(heard.stdout)? {
         console.write(&bytes);
     }
     if let Some(bytes) = decoded(heard.stderr)? {
-        // Without standard error there is nobody to tell.
+        // A failed write to standard error cannot be reported.
         let _unread = std::io::stderr().lock().write_all(&bytes);
     }
     let code = heard.result.unwrap_or_default().exit_code;
-    // As the system does: an exit status has eight bits.
+    // Truncate the exit status to eight bits, as the OS does.
     Ok(heard.exited.then(|| u8::try_from(code & 0xff).unwrap_or(1)))
 }
 
@@ -166,8 +167,8 @@ fn decoded(output: Option<Output>) -> Result<Option<Vec<u8>>, String> {
     bytes.transpose()
 }
 
-/// Standard input in pieces; closed at its end, or at once where it is not passed on. It is read by a thread of its
-/// own, which ends with the program: a read of a terminal cannot be taken back.
+/// Returns chunks of standard input. The channel closes at end of input, or immediately if input is not wanted. A
+/// detached thread does the reading, because a terminal read cannot be cancelled.
 fn input(wanted: bool) -> mpsc::Receiver<Vec<u8>> {
     let (sender, receiver) = mpsc::channel(CHUNKS_MAX);
     if wanted {
@@ -188,40 +189,45 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_and_the_terminal_decide() {
-        let manner = |talk: &Talk, terminal| Manner::of(talk, terminal);
-        let plain = Talk::default();
-        let (in_terminal, piped) = (manner(&plain, true).unwrap(), manner(&plain, false).unwrap());
+    fn options_follow_the_flags_and_the_terminal() {
+        let options = |talk: &ExecFlags, terminal| SessionOptions::of(talk, terminal);
+        let plain = ExecFlags::default();
+        let (in_terminal, piped) = (options(&plain, true).unwrap(), options(&plain, false).unwrap());
         assert_eq!((in_terminal.stdin, in_terminal.tty, in_terminal.escape), (true, true, Some(b'~')));
         assert_eq!((piped.stdin, piped.tty), (true, false));
-        let both = manner(&Talk { it: true, e: Some("none".to_owned()), ..Talk::default() }, false).unwrap();
+        let both =
+            options(&ExecFlags { it: true, e: Some("none".to_owned()), ..ExecFlags::default() }, false)
+                .unwrap();
         assert_eq!((both.stdin, both.tty, both.escape), (true, true, None));
-        let silent = manner(&Talk { i: Some(false), ..Talk::default() }, true).unwrap();
+        let silent = options(&ExecFlags { i: Some(false), ..ExecFlags::default() }, true).unwrap();
         assert!(!silent.stdin && !silent.tty);
         for (talk, sentence) in [
             (
-                Talk { e: Some("ab".to_owned()), ..Talk::default() },
+                ExecFlags { e: Some("ab".to_owned()), ..ExecFlags::default() },
                 "-e requires 'none' or a single character",
             ),
-            (Talk { e: Some(String::new()), ..Talk::default() }, "-e requires 'none' or a single character"),
             (
-                Talk { i: Some(false), t: Some(true), ..Talk::default() },
+                ExecFlags { e: Some(String::new()), ..ExecFlags::default() },
+                "-e requires 'none' or a single character",
+            ),
+            (
+                ExecFlags { i: Some(false), t: Some(true), ..ExecFlags::default() },
                 "-i must be enabled if running with tty",
             ),
         ] {
-            assert_eq!(manner(&talk, false), Err(sentence.to_owned()));
+            assert_eq!(options(&talk, false), Err(sentence.to_owned()));
         }
     }
 
     #[test]
     fn the_last_message_has_the_exit_status() {
-        let text = |text: &str| hear(Some(Ok(Message::text(text))), Console::plain());
+        let text = |text: &str| handle_message(Some(Ok(Message::text(text))), Console::plain());
         assert_eq!(text("{}"), Ok(None));
         assert_eq!(text(r#"{"stdout":{"close":true}}"#), Ok(None));
         assert_eq!(text(r#"{"exited":true,"result":{"exit_code":7}}"#), Ok(Some(7)));
         assert_eq!(text(r#"{"exited":true,"result":{}}"#), Ok(Some(0)));
         assert_eq!(text(r#"{"exited":true,"result":{"exit_code":-1}}"#), Ok(Some(255)));
         assert!(text("no json").is_err() && text(r#"{"stdout":{"data":"!"}}"#).is_err());
-        assert!(hear(None, Console::plain()).is_err());
+        assert!(handle_message(None, Console::plain()).is_err());
     }
 }

@@ -1,6 +1,6 @@
-//! How each noun of the API looks as text: one file per noun, pure functions from documented shapes to lines.
+//! Text views of API objects: pure functions, one file per type.
 //!
-//! Nothing here asks a server, reads the clock or prints; ids are shortened and times written as the caller says.
+//! Views do no I/O and read no clock. The caller decides on ID length and passes the current time.
 
 pub mod alloc;
 pub mod checks;

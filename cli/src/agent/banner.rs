@@ -1,5 +1,4 @@
-//! What the agent says of itself on standard output when it has started, in the original's layout: wrapper scripts wait
-//! for its last line.
+//! The startup banner on standard output. It has Nomad's layout, because wrapper scripts wait for its last line.
 
 use super::Running;
 use super::settings::Settings;
@@ -59,7 +58,7 @@ fn joined(addresses: &[SocketAddr]) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn keys_end_in_one_column() {
+    fn keys_are_right_aligned() {
         let pairs = [("Advertise Addrs", "HTTP: 127.0.0.1:4646".to_owned()), ("Client", "true".to_owned())];
         assert_eq!(
             super::layout(&[], &pairs),

@@ -1,4 +1,4 @@
-//! From the configuration to a client agent's options.
+//! Converts the configuration to client agent options.
 
 use super::data_dir::DataDir;
 use super::error::AgentError;
@@ -12,20 +12,19 @@ use runtime::config::{Artifacts, Client, Plugin, Reserved, bytes};
 use runtime::{COMPAT_VERSION, Config};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Name of the driver that runs nothing, in plugin blocks and client options.
+/// Name of the mock driver in plugin blocks and client options.
 const MOCK: &str = "mock_driver";
-/// Client option: tasks end with the agent, as in development mode. For clusters that are thrown away.
+/// Client option for disposable clusters: tasks stop with the agent, as in development mode.
 pub(crate) const END_TASKS_WITH_AGENT: &str = "drover.end_tasks_with_agent";
 
-/// A client agent's options.
 pub(super) fn options(
     config: &Config,
     data_dir: &DataDir,
     addresses: &Addresses,
 ) -> Result<Options, AgentError> {
     let client = &config.client;
-    let (network_interface, host_networks) = told(networks(client));
-    let [reserved_cores, reservable_cores] = told(cores(client));
+    let (network_interface, host_networks) = log_errors(networks(client));
+    let [reserved_cores, reservable_cores] = log_errors(cores(client));
     Ok(Options {
         state_dir: data_dir.client.clone(),
         alloc_dir: data_dir.alloc.clone(),
@@ -64,11 +63,11 @@ pub(super) fn options(
             subnet: client.bridge_network_subnet.clone(),
         },
         raw_exec_enabled: config.raw_exec_enabled(),
-        raw_exec: told(RawExecSettings::read(&own(config, "raw_exec"))),
+        raw_exec: log_errors(RawExecSettings::read(&own(config, "raw_exec"))),
         users: users(&client.options),
         exec: isolation(config, "exec")?,
         java: JavaOptions { enabled: true, isolation: isolation(config, "java")? },
-        qemu: QemuOptions { enabled: true, settings: told(QemuSettings::read(&own(config, "qemu"))) },
+        qemu: QemuOptions { enabled: true, settings: log_errors(QemuSettings::read(&own(config, "qemu"))) },
         cni: cni(client),
         cgroup_parent: client.cgroup_parent.clone(),
         remote_exec: !client.disable_remote_exec,
@@ -98,12 +97,12 @@ fn volume_settings(config: &Config, data_dir: &DataDir) -> client_agent::VolumeS
     }
 }
 
-/// RPC addresses of servers, the one of this process first.
+/// RPC addresses of the servers, the local server first.
 pub(super) fn servers(config: &Config, addresses: &Addresses) -> Vec<String> {
     let client = &config.client;
     let join = &client.server_join;
     let own = addresses.rpc.map(|address| {
-        // Every address leads to a server on this machine.
+        // A server bound to the unspecified address is reachable on loopback.
         if address.ip().is_unspecified() {
             format!("127.0.0.1:{}", address.port())
         } else {
@@ -121,7 +120,7 @@ fn set(value: i64) -> Option<i64> {
     (value > 0).then_some(value)
 }
 
-/// Development mode or a `plugin` block switches the driver on; `enabled` in it, or the client option, says otherwise.
+/// Development mode or a `plugin` block enables the driver. The block's `enabled` or the client option overrides that.
 fn mock_enabled(config: &Config) -> bool {
     match config.plugin.get(MOCK).map(Plugin::enabled) {
         Some(Some(enabled)) => enabled,
@@ -132,7 +131,8 @@ fn mock_enabled(config: &Config) -> bool {
 
 fn artifact_limits(own: &Artifacts) -> Result<ArtifactLimits, AgentError> {
     let size = |key: &str, text: &str| {
-        let wrong = || AgentError::Flag(format!("client.artifact.{key}: {text:?} is no size such as 100GB"));
+        let wrong =
+            || AgentError::Flag(format!("client.artifact.{key}: {text:?} is not a size such as 100GB"));
         bytes(text).ok_or_else(wrong)
     };
     let ms = |time: std::time::Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
@@ -149,20 +149,19 @@ fn names(list: &str) -> Vec<String> {
     list.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
 }
 
-/// Settings of the docker driver; without a `plugin` block it is offered where an engine answers.
+/// Settings of the docker driver. Without a `plugin` block it is enabled if a Docker engine responds.
 pub(super) fn docker(config: &Config) -> Result<DockerSettings, AgentError> {
     DockerSettings::read(&own(config, "docker")).map_err(|error| AgentError::Flag(error.to_string()))
 }
 
-/// How a driver isolates its tasks.
+/// The isolation settings of a driver.
 fn isolation(config: &Config, driver: &str) -> Result<ExecSettings, AgentError> {
     ExecSettings::read(driver, &own(config, driver), &config.client.chroot_env)
         .map_err(|error| AgentError::Flag(error.to_string()))
 }
 
-/// What is wrong with plugins and with the values that only a client agent reads. Agents start with most of it, as
-/// earlier releases have, and warn.
-pub(crate) fn client_faults(config: &Config) -> Vec<String> {
+/// Errors in plugin blocks and client-only values. For most of them the agent only warns, as earlier releases did.
+pub(crate) fn client_errors(config: &Config) -> Vec<String> {
     let of = |driver: &str| own(config, driver);
     let mut faults = RawExecSettings::read(&of("raw_exec")).1;
     faults.extend(QemuSettings::read(&of("qemu")).1);
@@ -181,20 +180,20 @@ pub(crate) fn client_faults(config: &Config) -> Vec<String> {
     faults
 }
 
-/// What a driver's `plugin` block says; nothing without one.
+/// The options in a driver's `plugin` block; empty without one.
 fn own(config: &Config, driver: &str) -> BTreeMap<String, serde_json::Value> {
     config.plugin.get(driver).map(|plugin| plugin.config.clone()).unwrap_or_default()
 }
 
-/// Settings, after the log has been told what is wrong with them.
-fn told<T>((settings, wrong): (T, Vec<impl std::fmt::Display>)) -> T {
+/// Logs the errors and returns the settings.
+fn log_errors<T>((settings, wrong): (T, Vec<impl std::fmt::Display>)) -> T {
     for error in wrong {
         tracing::warn!("{error}");
     }
     settings
 }
 
-/// Where CNI plugins and networks lie; as usual where nothing is said.
+/// The directories of CNI plugins and networks, with defaults applied.
 fn cni(client: &Client) -> CniSettings {
     let usual = CniSettings::default();
     let or = |own: &String, usual: String| if own.is_empty() { usual } else { own.clone() };
@@ -213,11 +212,14 @@ fn cni(client: &Client) -> CniSettings {
     }
 }
 
-/// Client options `user.denylist` and `user.checked_drivers`: lists that replace the usual ones, also empty.
+/// Reads the client options `user.denylist` and `user.checked_drivers`. Even an empty list replaces the default.
 fn users(options: &BTreeMap<String, String>) -> UserRules {
     const KNOWN: [&str; 2] = ["user.denylist", "user.checked_drivers"];
     for option in options.keys().filter(|name| name.starts_with("user.") && !KNOWN.contains(&name.as_str())) {
-        tracing::warn!("client.options: {option:?} has no effect; there are {}", KNOWN.join(" and "));
+        tracing::warn!(
+            "client.options: {option:?} has no effect; supported options are {}",
+            KNOWN.join(" and ")
+        );
     }
     let usual = UserRules::default();
     let [denied, checked] = KNOWN.map(|name| options.get(name).map(|list| names(list)));
@@ -268,7 +270,7 @@ fn cores(client: &Client) -> ([BTreeSet<u16>; 2], Vec<String>) {
     let keys = [("reserved.cores", &client.reserved.cores), ("reservable_cores", &client.reservable_cores)];
     let lists = keys.map(|(key, list)| {
         numbers(list).unwrap_or_else(|| {
-            faults.push(format!("client.{key} {list:?} is no list of cores such as 0-3,7"));
+            faults.push(format!("client.{key} {list:?} is not a list of cores such as 0-3,7"));
             BTreeSet::new()
         })
     });
@@ -282,7 +284,7 @@ fn reserved(reserved: &Reserved) -> Result<ReservedResources, AgentError> {
         disk_mb: i64::try_from(reserved.disk).unwrap_or(i64::MAX),
         ports: numbers(&reserved.reserved_ports).ok_or_else(|| {
             AgentError::Flag(format!(
-                "client.reserved.reserved_ports {:?} is no list of ports and ranges such as 22,8000-8100",
+                "client.reserved.reserved_ports {:?} is not a list of ports and ranges such as 22,8000-8100",
                 reserved.reserved_ports
             ))
         })?,
@@ -309,14 +311,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_of_ports_are_read() {
+    fn port_lists_are_parsed() {
         assert_eq!(numbers("22, 80,8000-8002"), Some(BTreeSet::from([22, 80, 8000, 8001, 8002])));
         assert_eq!(numbers(""), Some(BTreeSet::new()));
         assert!(numbers("x").is_none() && numbers("3-2").is_none() && numbers("70000").is_none());
     }
 
     #[test]
-    fn the_mock_driver_is_asked_for() {
+    fn the_mock_driver_is_opt_in() {
         let mut config = Config::default();
         assert!(!mock_enabled(&config));
         config.plugin.insert(MOCK.to_owned(), Plugin::default());

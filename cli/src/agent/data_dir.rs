@@ -1,4 +1,4 @@
-//! The directories an agent keeps things in. Development mode without one gets a temporary one, removed at the end.
+//! The agent's data directories. Without `data_dir`, development mode uses a temporary one and removes it on exit.
 
 use super::error::AgentError;
 use super::leftovers;
@@ -7,16 +7,12 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// Keys and logs of tasks are nobody else's business.
+/// Owner only, because the directories hold keys and task logs.
 const MODE: u32 = 0o700;
 
-/// Where the agent keeps things.
 pub(super) struct DataDir {
-    /// The state of the server.
     pub(super) server: PathBuf,
-    /// The state of the client agent.
     pub(super) client: PathBuf,
-    /// The allocations.
     pub(super) alloc: PathBuf,
     temporary: Option<TempDir>,
     /// See `leftovers.rs`.
@@ -24,7 +20,7 @@ pub(super) struct DataDir {
 }
 
 impl DataDir {
-    /// Make the directories that are missing.
+    /// Creates missing directories.
     pub(super) fn open(config: &Config) -> Result<DataDir, AgentError> {
         if config.dev_mode && config.data_dir.is_empty() {
             let made = tempfile::Builder::new().prefix(leftovers::PREFIX).tempdir();
@@ -33,7 +29,7 @@ impl DataDir {
             let below = |name: &str, set: &str| {
                 if set.is_empty() { temporary.path().join(name) } else { PathBuf::from(set) }
             };
-            // A later agent finds the tasks only if their state and their files both lie here.
+            // A later agent can find the tasks only if both their state and their files are in this directory.
             let all_here = config.client.state_dir.is_empty() && config.client.alloc_dir.is_empty();
             return Ok(DataDir {
                 server: below("server", &config.server.data_dir),
@@ -63,19 +59,19 @@ impl DataDir {
         Ok(dir)
     }
 
-    /// Whether what is written shall outlive the agent.
+    /// Whether the data must outlive the agent.
     pub(super) fn durable(&self) -> bool {
         self.temporary.is_none()
     }
 
-    /// Remove what was temporary.
+    /// Removes the temporary directory, if any.
     pub(super) fn close(self) {
         if let Some(temporary) = self.temporary {
             let path = temporary.path().to_owned();
             client_agent::detach_below(&path);
             // A thread that is still ending may add a file during the first attempt.
             if let Err(error) = temporary.close().or_else(|_| std::fs::remove_dir_all(&path)) {
-                tracing::warn!(path = %path.display(), %error, "the temporary directory stays behind");
+                tracing::warn!(path = %path.display(), %error, "cannot remove the temporary directory");
             }
         }
     }
@@ -95,7 +91,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     #[test]
-    fn development_leaves_nothing_behind() {
+    fn dev_mode_removes_its_directory() {
         let dir = DataDir::open(&Config::dev()).unwrap();
         assert!(!dir.durable() && dir.server.parent().unwrap().is_dir());
         let parent = dir.server.parent().unwrap().to_owned();
@@ -104,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn directories_are_made_for_their_owner_alone() {
+    fn directories_are_private_to_their_owner() {
         let base = tempfile::tempdir().unwrap();
         let mut config =
             Config { data_dir: base.path().join("d").to_string_lossy().into_owned(), ..Config::default() };

@@ -1,6 +1,6 @@
-//! What a killed `agent -dev` leaves: its tasks and its temporary directory. The next one clears both.
+//! Cleans up the tasks and the temporary directory that a killed `agent -dev` left behind.
 //!
-//! An agent holds a lock in its directory while it lives. Directories without that file, and those of other users, are
+//! A running agent holds a lock file in its directory. Directories without that file, and those of other users, are
 //! never touched.
 
 use client_agent::DockerSettings;
@@ -9,19 +9,19 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-/// What the names of the temporary directories begin with.
+/// Name prefix of the temporary directories.
 pub(super) const PREFIX: &str = "drover-dev-";
 const LOCK: &str = "dev.lock";
 
 /// Marks a directory as in use until the result is dropped or this process ends.
 pub(super) fn hold(dir: &Path) -> io::Result<File> {
-    // Locked before it has its name, so that no other agent finds it free.
+    // Lock the file before renaming it, so that no other agent sees it unlocked.
     let file = tempfile::NamedTempFile::new_in(dir)?;
     file.as_file().lock()?;
     Ok(file.persist(dir.join(LOCK))?)
 }
 
-/// Ends the tasks and removes the directories of development agents that are gone.
+/// Stops the tasks and removes the directories of dead development agents.
 pub(super) async fn clear(docker: DockerSettings) {
     for entry in fs::read_dir(std::env::temp_dir()).into_iter().flatten().flatten() {
         let Some(_lock) = abandoned(&entry) else { continue };
@@ -32,15 +32,15 @@ pub(super) async fn clear(docker: DockerSettings) {
         }
         client_agent::detach_below(&dir);
         match tokio::fs::remove_dir_all(&dir).await {
-            Ok(()) => tracing::info!(path = %dir.display(), "removed what a killed development agent left"),
+            Ok(()) => tracing::info!(path = %dir.display(), "cleaned up after a killed development agent"),
             Err(error) => {
-                tracing::warn!(path = %dir.display(), %error, "the temporary directory stays behind")
+                tracing::warn!(path = %dir.display(), %error, "cannot remove the temporary directory")
             }
         }
     }
 }
 
-/// The lock of a directory whose agent is gone.
+/// Takes the lock of a directory whose agent is dead.
 fn abandoned(entry: &fs::DirEntry) -> Option<File> {
     let own = |found: fs::Metadata| found.is_dir() && found.uid() == nix::unistd::geteuid().as_raw();
     if !entry.file_name().to_str()?.starts_with(PREFIX) || !entry.metadata().is_ok_and(own) {

@@ -1,16 +1,16 @@
-//! A server that has become large uses huge pages; a small one stays small (docs/adr/0029).
+//! Enables huge pages once a server has grown large, so that a small server stays small.
 
 use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
 const EVERY: Duration = Duration::from_millis(250);
-/// From this size on, and again after each such step: the allocator may have a new area by then.
+/// Huge pages are requested at this size and after each further step, since the allocator may have mapped a new area.
 const STEP: u64 = 64 << 20;
-/// What the allocator takes from the kernel at once is larger, the stack of a thread is smaller.
+/// Minimum size of an area: smaller than the allocator's mappings, larger than a thread's stack.
 const AREA: usize = 64 << 20;
 
-/// Watches how large this process is until `end`.
+/// Monitors the memory use of this process until `end` is cancelled.
 pub(super) async fn watch(end: CancellationToken) {
     let mut next = STEP;
     while end.run_until_cancelled(tokio::time::sleep(EVERY)).await.is_some() {
@@ -22,7 +22,7 @@ pub(super) async fn watch(end: CancellationToken) {
             Ok(())
         });
         if let Err(error) = allowed {
-            tracing::debug!(%error, "no huge pages");
+            tracing::debug!(%error, "cannot enable huge pages");
             return;
         }
     }

@@ -1,5 +1,5 @@
-//! The client agent as the HTTP side of its process sees it: its health and figures, and for a process without a server
-//! its own `/v1/client`, `/v1/agent` and `/v1/metrics` paths.
+//! Exposes the local client agent to the HTTP layer: its health and statistics and, in a client-only process, the
+//! `/v1/client`, `/v1/agent` and `/v1/metrics` routes.
 
 use super::client::servers;
 use super::seeds::with_port;
@@ -16,7 +16,7 @@ use std::sync::{Arc, OnceLock};
 const TEXT: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
 
-/// The client agent of this process, which arrives after the server was started.
+/// Handle to the local client agent, which starts after the server.
 pub(super) struct Local {
     agent: OnceLock<Arc<ClientAgent>>,
     servers: Vec<String>,
@@ -25,7 +25,6 @@ pub(super) struct Local {
 }
 
 impl Local {
-    /// Without an agent yet.
     pub(super) fn new(config: &Config) -> Local {
         let nowhere = Addresses {
             http: Vec::new(),
@@ -43,8 +42,8 @@ impl Local {
         }
     }
 
-    /// The agent is there. Only the first one counts.
-    pub(super) fn arrived(&self, agent: Arc<ClientAgent>) {
+    /// Sets the client agent. Later calls have no effect.
+    pub(super) fn set_agent(&self, agent: Arc<ClientAgent>) {
         let _already_there = self.agent.set(agent);
     }
 
@@ -63,7 +62,7 @@ impl Local {
             ),
             _ => match self.agent.get() {
                 Some(agent) => proxied(agent.http(method, target, body).await),
-                None => whole(500, &json!("the client agent is not there yet")),
+                None => whole(500, &json!("the client agent has not started yet")),
             },
         }
     }
@@ -144,7 +143,7 @@ impl Proxy for Local {
         async move {
             match self.agent.get() {
                 Some(agent) => proxied(agent.converse(&target, input).await),
-                None => whole(500, &json!("the client agent is not there yet")),
+                None => whole(500, &json!("the client agent has not started yet")),
             }
         }
         .boxed()
@@ -173,7 +172,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn health_says_which_half_is_asked() {
+    async fn health_reports_the_requested_role() {
         let local = Local::new(&Config::dev());
         let client = local.answer("GET", "/v1/agent/health?type=client", b"").await;
         assert_eq!(client.status, 500);

@@ -1,7 +1,6 @@
-//! Says which of the configured servers cannot be reached, for as long as a server knows no leader.
+//! Logs which configured servers are unreachable while this server knows no leader.
 //!
-//! Finding the cluster is the server's own business, and it goes on trying without a word. An operator who mistyped an
-//! address waits for a cluster that never comes; these lines tell which address to look at.
+//! The server retries discovery silently. These log lines show an operator which address may be mistyped.
 
 use crate::http::ApiClient;
 use runtime::Backoff;
@@ -10,26 +9,26 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
-/// Between the first looks; it grows, because a missing server is mostly one that was not started yet.
+/// Initial interval between probes. It grows, because a missing server usually has just not started yet.
 const FIRST: Duration = Duration::from_secs(4);
 const LONGEST: Duration = Duration::from_secs(60);
-/// How long one connection may take.
-const PATIENCE: Duration = Duration::from_secs(2);
-/// Port of servers that are named without one.
+/// Timeout of one connection attempt.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// Default port for addresses without one.
 const PORT: u16 = client_agent::DEFAULT_SERVER_PORT;
 
-/// Look until there is a leader, or until `cancel`. `own` is the HTTP address of this agent.
+/// Probes the seeds until a leader is known or `cancel` fires. `own` is this agent's HTTP address.
 pub(super) async fn watch(seeds: Vec<String>, own: SocketAddr, cancel: CancellationToken) {
     let looking = async {
         let mut backoff = Backoff::new(FIRST, LONGEST);
         loop {
-            // Half of the pause is fixed, so that a start that goes well says nothing.
+            // Half of the pause is fixed, so that a normal startup logs nothing.
             let pause = backoff.ceiling() / 2 + backoff.next_delay() / 2;
             tokio::time::sleep(pause).await;
             if has_leader(own).await {
                 return;
             }
-            tell(&seeds).await;
+            log_unreachable(&seeds).await;
         }
     };
     tokio::select! {
@@ -38,7 +37,7 @@ pub(super) async fn watch(seeds: Vec<String>, own: SocketAddr, cancel: Cancellat
     }
 }
 
-async fn tell(seeds: &[String]) {
+async fn log_unreachable(seeds: &[String]) {
     let mut failed = Vec::new();
     for seed in seeds {
         if let Err(reason) = reach(seed).await {
@@ -54,10 +53,10 @@ async fn tell(seeds: &[String]) {
 
 async fn reach(seed: &str) -> Result<(), String> {
     let target = with_port(seed);
-    match tokio::time::timeout(PATIENCE, TcpStream::connect(&target)).await {
+    match tokio::time::timeout(TIMEOUT, TcpStream::connect(&target)).await {
         Ok(Ok(_stream)) => Ok(()),
         Ok(Err(error)) => Err(error.to_string()),
-        Err(_elapsed) => Err(format!("no answer within {PATIENCE:?}")),
+        Err(_elapsed) => Err(format!("no answer within {TIMEOUT:?}")),
     }
 }
 
@@ -68,7 +67,7 @@ async fn has_leader(own: SocketAddr) -> bool {
         return false;
     };
     let asked = client.get::<Option<String>>("/v1/status/leader", &[]);
-    let answer = tokio::time::timeout(PATIENCE, asked).await;
+    let answer = tokio::time::timeout(TIMEOUT, asked).await;
     matches!(answer, Ok(Ok((Some(leader), _))) if !leader.is_empty())
 }
 
@@ -89,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn servers_get_a_port() {
+    fn addresses_get_the_default_port() {
         for (given, used) in [
             ("a", "a:4647"),
             ("a:1", "a:1"),
@@ -102,7 +101,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_address_where_nobody_listens_is_told() {
+    async fn an_unreachable_address_is_reported() {
         let taken = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = taken.local_addr().unwrap().to_string();
         assert_eq!(reach(&address).await, Ok(()));

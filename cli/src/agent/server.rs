@@ -1,4 +1,4 @@
-//! From the configuration to a server's options.
+//! Converts the configuration to server options.
 
 use super::data_dir::DataDir;
 use super::proxy::Local;
@@ -14,7 +14,6 @@ use std::time::Duration;
 /// Evaluations processed at a time. Workers mostly wait for commits, so there are more of them than cores.
 const WORKERS: usize = 32;
 
-/// A server's options.
 pub(super) fn options(
     config: &Config,
     data_dir: &DataDir,
@@ -50,7 +49,7 @@ pub(super) fn options(
             .iter()
             .map(|(name, value)| (name.clone(), value.clone()))
             .collect(),
-        // A configuration is plain data, so this cannot fail; an empty answer is better than no agent.
+        // Serializing plain data cannot fail, and an empty response is better than a failed start.
         config_json: serde_json::to_value(config).unwrap_or_default(),
         local_agent: config.client.enabled.then_some(local as Arc<dyn server::LocalAgent>),
     }
@@ -60,7 +59,7 @@ fn limits(server: &Server) -> Limits {
     let (usual, search) = (Limits::default(), &server.search);
     let source_max = bytes(&server.job_max_source_size).and_then(|bytes| bytes.try_into().ok());
     if source_max.is_none() {
-        tracing::warn!("server.job_max_source_size is no size such as \"2M\" and has no effect");
+        tracing::warn!("server.job_max_source_size is not a size such as \"2M\" and has no effect");
     }
     Limits {
         default_priority: server.job_default_priority.into(),
@@ -112,7 +111,7 @@ fn raft(config: &Config, data_dir: &DataDir, addresses: &Addresses) -> RaftOptio
     let join = server.join();
     let usual = Server::default();
     let core = RaftOptions::default();
-    // The keys' own defaults are the original's; the core has measured ones, which hold until somebody sets the keys.
+    // The keys default to Nomad's values. Drover's tuned defaults apply unless a key has a different value.
     let chosen = |set: u64, default: u64, core: u64| if set == default { core } else { set };
     RaftOptions {
         data_dir: data_dir.server.clone(),

@@ -1,21 +1,19 @@
-//! Configuration files and flags, laid over each other and checked. Also what SIGHUP reads again.
+//! Merges and validates configuration files and flags, at startup and on SIGHUP.
 
 use super::error::AgentError;
 use crate::command::agent::AgentArgs;
 use runtime::{Config, config};
 use std::path::PathBuf;
 
-/// What the agent is told at its start.
 pub(super) struct Settings {
-    /// Checked.
     pub(super) config: Config,
-    /// The files it comes from.
+    /// The files that were loaded.
     pub(super) files: Vec<PathBuf>,
-    /// Sentences for the log, once there is one.
+    /// Warnings to log once logging is set up.
     pub(super) warnings: Vec<String>,
 }
 
-/// Load, override, check.
+/// Loads the files, applies the flags and validates the result.
 pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
     let overrides = args.overrides().map_err(AgentError::Flag)?;
     let loaded = config::load(&args.config, args.dev)?;

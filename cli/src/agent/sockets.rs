@@ -1,21 +1,18 @@
-//! Everything the agent listens on, bound before anything else starts, so that a port in use costs nothing.
+//! Binds all listeners before anything else starts, so that a port conflict has no side effects.
 
 use super::error::AgentError;
 use runtime::Config;
 use std::net::SocketAddr;
 use tokio::net::TcpListener;
 
-/// The bound listeners.
 pub(super) struct Sockets {
-    /// HTTP API.
     pub(super) http: Vec<TcpListener>,
-    /// gRPC, on the RPC port and on the port of the original's membership, which old configurations name.
+    /// gRPC listeners on the RPC port and on Nomad's serf port, which existing configurations refer to.
     pub(super) rpc: Vec<TcpListener>,
-    /// Where they are.
     pub(super) addresses: Addresses,
 }
 
-/// Where the agent listens, and what it tells others. RPC and serf are missing without a server.
+/// Bound and advertised addresses. A client-only agent has no RPC and serf addresses.
 #[derive(Debug, Clone)]
 pub(super) struct Addresses {
     pub(super) http: Vec<SocketAddr>,
@@ -27,7 +24,7 @@ pub(super) struct Addresses {
 }
 
 impl Sockets {
-    /// Bind everything, or say which address is in the way.
+    /// Binds all listeners. The error names the address that failed.
     pub(super) async fn bind(config: &Config) -> Result<Sockets, AgentError> {
         let mut http = Vec::new();
         for address in config.http_listen()? {
@@ -58,7 +55,7 @@ impl Sockets {
 
 async fn bind(purpose: &'static str, address: SocketAddr) -> Result<(TcpListener, SocketAddr), AgentError> {
     let listener = server::bind(purpose, address).await.map_err(AgentError::Bind)?;
-    // The address of a socket that is bound can be asked for; if not, what was asked for is the best guess.
+    // Fall back to the requested address if the socket does not report its own.
     let bound = listener.local_addr().unwrap_or(address);
     Ok((listener, bound))
 }

@@ -1,17 +1,16 @@
-//! The flags every command with a connection has, and the environment variables behind them.
+//! The flags of all commands that contact an agent, and their environment variables.
 //!
-//! A flag wins over its variable; an empty flag counts as not given.
+//! A flag overrides its variable. An empty flag counts as unset.
 
 use clap::Args;
 
-/// Where a command looks when neither flag nor variable says so.
+/// Used when neither `-address` nor `NOMAD_ADDR` is set.
 const DEFAULT_ADDRESS: &str = "http://127.0.0.1:4646";
 
-/// General flags.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct General {
-    /// The address of the agent, or several with commas between them: the next is asked when one does not answer.
-    /// Overrides the NOMAD_ADDR environment variable if set. Default = http://127.0.0.1:4646
+    /// The address of the agent, or a comma-separated list of addresses to try in order. Overrides the NOMAD_ADDR
+    /// environment variable if set. Default = http://127.0.0.1:4646
     #[arg(long, value_name = "addr")]
     pub address: Option<String>,
     /// The region of the servers to forward commands to. Overrides the NOMAD_REGION environment variable if set.
@@ -50,10 +49,10 @@ pub struct General {
     pub token: Option<String>,
 }
 
-/// How to reach the API, after flags and environment.
+/// Connection settings, resolved from flags and environment.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Connection {
-    /// With its scheme.
+    /// Includes the scheme.
     pub address: String,
     /// Empty: the agent's own region.
     pub region: String,
@@ -77,7 +76,7 @@ impl std::fmt::Debug for Connection {
 }
 
 impl General {
-    /// Flags over environment over defaults. `environment` looks a variable up.
+    /// Resolves the settings: flags override the environment, which overrides the defaults.
     pub fn connection(&self, environment: impl Fn(&str) -> Option<String>) -> Connection {
         let pick = |flag: &Option<String>, variable: &str| {
             let flag = flag.clone().filter(|text| !text.is_empty());
@@ -96,7 +95,7 @@ impl General {
         }
     }
 
-    /// Whether output may be colored; `terminal` says whether it goes to one. No color wins over forced color.
+    /// Whether to color the output. `-no-color` overrides `-force-color`.
     pub fn color(&self, terminal: bool, environment: impl Fn(&str) -> Option<String>) -> bool {
         let set = |variable: &str| environment(variable).is_some_and(|value| !value.is_empty());
         if self.no_color || set("NOMAD_CLI_NO_COLOR") {

@@ -1,8 +1,8 @@
-//! Argv by the rules of Go's flag package, with its error texts.
+//! Parses argv by the rules of Go's flag package, with its error texts.
 //!
-//! `-name` and `--name` are the same; a boolean takes a value only behind `=`, everything else takes the next word;
-//! flags end at the first word that is none, at `-` and at `--`; of a flag given twice the last counts. Which flags
-//! exist and which are boolean is asked of clap's grammar, so there is one list of flags.
+//! `-name` equals `--name`. A boolean takes a value only after `=`; other flags also take the next word. Flags end at
+//! the first non-flag, at `-` and at `--`. The last value of a repeated flag wins. Names and types of flags come from
+//! the clap parser, so they are declared only once.
 
 use super::go_value::{GoError, boolean};
 use super::{Found, Refusal, help};
@@ -15,20 +15,20 @@ use std::error::Error;
 /// Carries the order of `-var` and `-var-file`, which clap keeps in two lists. Users cannot give it.
 const FILES_BEFORE_VAR: &str = "files-before-var";
 
-/// A line in the one form clap sees.
+/// A command line normalized for clap.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct NormalLine {
     /// `--name` or `--name=value`.
     pub(crate) flags: Vec<String>,
-    /// The words behind the flags.
+    /// The positional arguments.
     pub(crate) arguments: Vec<String>,
 }
 
-/// Split the words behind a command into flags and arguments.
+/// Splits the words after a command's name into flags and arguments.
 pub(crate) fn read(found: &Found<'_>, command: &clap::Command) -> Result<NormalLine, Refusal> {
     let refuse = |mut message: String| {
         if found.command.repeats_flag_errors {
-            // The original reads this command's flags in another place, which says it once more.
+            // Nomad parses these flags in a separate place, which repeats the error.
             message = format!("{message}\nError parsing arguments: {message:?}");
         }
         Refusal::flags(message, help::text(found))
@@ -83,7 +83,7 @@ pub(crate) fn read(found: &Found<'_>, command: &clap::Command) -> Result<NormalL
     Ok(NormalLine { flags: spell(command, values), arguments })
 }
 
-/// The flags as clap wants them: a switch stands or does not, everything else has its value behind `=`.
+/// Formats the flags for clap: a switch is present or absent, other flags become `--name=value`.
 fn spell(command: &clap::Command, values: BTreeMap<String, Vec<String>>) -> Vec<String> {
     let mut flags = Vec::new();
     for (name, values) in values {
@@ -103,13 +103,13 @@ fn flag<'a>(command: &'a clap::Command, name: &str) -> Option<&'a Arg> {
     command.get_arguments().find(|arg| arg.get_long() == Some(name))
 }
 
-/// Whether a flag takes a value only behind `=`.
+/// Whether a flag takes a value only after `=`.
 pub(crate) fn is_bool(flag: &Arg) -> bool {
     matches!(flag.get_action(), ArgAction::SetTrue)
         || flag.get_value_parser().type_id() == TypeId::of::<bool>()
 }
 
-/// What clap still can object to after the line is normalized: a value that its type does not accept.
+/// Converts a clap error to Go's wording. After normalization, only invalid values remain as errors.
 pub(crate) fn refuse(found: &Found<'_>, error: &clap::Error) -> Refusal {
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => Some(text.clone()),
@@ -122,7 +122,7 @@ pub(crate) fn refuse(found: &Found<'_>, error: &clap::Error) -> Refusal {
             let why = said.map_or_else(|| "parse error".to_owned(), ToString::to_string);
             format!("invalid value {value:?} for flag -{name}: {why}")
         }
-        // Not reachable while arity.rs and the grammar agree; still an answer a user can act on.
+        // Unreachable as long as a command's arity matches its argument struct.
         _ => error.kind().to_string(),
     };
     Refusal::flags(message, help::text(found))

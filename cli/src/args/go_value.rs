@@ -1,10 +1,10 @@
-//! Values that the original reads with functions of its own, which a boolean among them takes as the next word, and
-//! whose error texts are those of the functions.
+//! Flag values that Nomad parses with custom functions. They report those functions' errors, and such a boolean takes
+//! the next word as its value.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// The function's sentence.
+/// The error text of the Go function.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct GoError(String);
@@ -13,7 +13,7 @@ pub struct GoError(String);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GoBool(pub bool);
 
-/// A number without a sign.
+/// An unsigned integer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GoUint(pub u64);
 
@@ -21,7 +21,7 @@ pub struct GoUint(pub u64);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GoDuration(pub i64);
 
-/// True or false by Go's rules.
+/// Parses a boolean by Go's rules.
 pub(super) fn boolean(text: &str) -> Option<bool> {
     match text {
         "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
@@ -43,7 +43,7 @@ impl FromStr for GoUint {
     type Err = GoError;
 
     fn from_str(text: &str) -> Result<GoUint, GoError> {
-        text.parse().map(GoUint).map_err(|_| GoError(unsigned_fault(text)))
+        text.parse().map(GoUint).map_err(|_| GoError(unsigned_error(text)))
     }
 }
 
@@ -61,8 +61,8 @@ impl fmt::Display for GoDuration {
     }
 }
 
-/// Why a text is no number without a sign.
-pub(crate) fn unsigned_fault(text: &str) -> String {
+/// The error of `strconv.ParseUint` for an invalid number.
+pub(crate) fn unsigned_error(text: &str) -> String {
     let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let why = if digits { "value out of range" } else { "invalid syntax" };
     format!("strconv.ParseUint: parsing {text:?}: {why}")
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_functions_sentences() {
+    fn values_and_errors_match_go() {
         assert_eq!("T".parse(), Ok(GoBool(true)));
         let fault = "maybe".parse::<GoBool>().unwrap_err().to_string();
         assert_eq!(fault, "strconv.ParseBool: parsing \"maybe\": invalid syntax");

@@ -1,13 +1,12 @@
-//! Help texts, made from the grammar: usage line, what the command does, its subcommands or its flags.
+//! Generates help from a command's definition: usage, description, and subcommands or flags.
 
 use super::{Found, General, go_flags};
 use crate::definition::Kind;
 use clap::{Arg, Args};
 
-/// Text lines are broken before this column.
+/// Column at which text wraps.
 const WIDTH: usize = 80;
 
-/// The help of a command.
 pub(crate) fn text(found: &Found<'_>) -> String {
     let Found { command, path, .. } = found;
     let mut out = format!("Usage: {}\n", usage(found));

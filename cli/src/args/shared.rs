@@ -1,15 +1,15 @@
-//! Groups of flags that many commands have, each declared once, and the shapes of commands that have nothing else.
+//! Flag groups that many commands share, and argument structs for commands that need nothing else.
 
 use super::General;
 use clap::Args;
 
-/// `-json` and `-t`: an answer that is not laid out for people. Both at once are refused by the command.
+/// `-json` and `-t`, which select machine-readable output. Commands reject both together.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Format {
-    /// Output the answer in JSON format
+    /// Output the result in JSON format
     #[arg(long)]
     pub json: bool,
-    /// Format the answer with a Go template
+    /// Format the result with a Go template
     #[arg(long, value_name = "template")]
     pub t: Option<String>,
 }
@@ -21,22 +21,22 @@ impl Format {
     }
 }
 
-/// The part of a list that is wanted.
+/// Filter and pagination flags.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Page {
-    /// Expression that the listed must match
+    /// Filter the results with this expression
     #[arg(long, value_name = "expression")]
     pub filter: Option<String>,
-    /// How many per page
+    /// Number of results per page
     #[arg(long, value_name = "n")]
     pub per_page: Option<i32>,
-    /// Where the page starts
+    /// Token of the page to display
     #[arg(long, value_name = "token")]
     pub page_token: Option<String>,
 }
 
 impl Page {
-    /// The parameters that ask the API for this part; what is empty or zero is not sent.
+    /// The query parameters. Empty and zero values are omitted.
     pub fn query(&self) -> Vec<(&'static str, String)> {
         let text = |value: &Option<String>| value.clone().filter(|text| !text.is_empty());
         let count = self.per_page.filter(|count| *count != 0).map(|count| count.to_string());
@@ -47,10 +47,10 @@ impl Page {
     }
 }
 
-/// What follows a request that makes an evaluation.
+/// Flags of commands that create an evaluation and monitor it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Args)]
 pub struct Watch {
-    /// Return at once in place of monitoring the evaluation
+    /// Return immediately instead of monitoring the evaluation
     #[arg(long)]
     pub detach: bool,
     /// Display full information
@@ -58,59 +58,59 @@ pub struct Watch {
     pub verbose: bool,
 }
 
-/// How a job file is read.
+/// Flags for parsing a job file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Source {
-    /// The path names a job in JSON, with or without a "Job" object around it
+    /// Parse the job file as JSON, with or without an enclosing "Job" object
     #[arg(long)]
     pub json: bool,
     /// Whether an unknown variable is an error. Default true
     #[arg(long)]
     pub hcl2_strict: Option<bool>,
-    /// Value of a variable of the job file, name=value. May be repeated
+    /// Set a variable of the job file. May be repeated
     #[arg(long, value_name = "name=value")]
     pub var: Vec<String>,
-    /// File with values of variables. May be repeated
+    /// Read variable values from this file. May be repeated
     #[arg(long, value_name = "path")]
     pub var_file: Vec<String>,
-    /// For each `-var`, how many `-var-file` stand before it. The reader of flags fills this in.
+    /// For each `-var`, the number of `-var-file` flags before it. Set by `go_flags`.
     #[arg(long, hide = true)]
     pub files_before_var: Vec<usize>,
-    /// Accepted and passed on
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "token")]
     pub vault_token: Option<String>,
-    /// Accepted and passed on
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "namespace")]
     pub vault_namespace: Option<String>,
 }
 
 impl Source {
-    /// The values of `-var` that stand behind so many `-var-file`.
-    pub(crate) fn vars_behind(&self, files: usize) -> impl Iterator<Item = &String> {
+    /// The `-var` values that follow exactly `files` `-var-file` flags.
+    pub(crate) fn vars_after(&self, files: usize) -> impl Iterator<Item = &String> {
         let before = self.files_before_var.iter().copied().chain(std::iter::repeat(self.var_file.len()));
         self.var.iter().zip(before).filter(move |(_, before)| *before == files).map(|(value, _)| value)
     }
 }
 
-/// A command with connection and output options only.
+/// Arguments of a command with general flags only.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct Plain {
+pub struct GeneralArgs {
     #[command(flatten)]
     pub general: General,
 }
 
-/// A command that shows something.
+/// Arguments of a command with general and format flags.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct Shown {
+pub struct FormatArgs {
     #[command(flatten)]
     pub general: General,
     #[command(flatten)]
     pub format: Format,
 }
 
-/// A command that shows a list.
+/// Arguments of a command that prints a paginated list.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct Listed {
+pub struct ListArgs {
     #[command(flatten)]
     pub general: General,
     #[command(flatten)]
@@ -119,88 +119,88 @@ pub struct Listed {
     pub page: Page,
 }
 
-/// A command about one thing.
+/// Arguments of a command that acts on one object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct One {
+pub struct NameArgs {
     #[command(flatten)]
     pub general: General,
-    /// Its name, id or a prefix.
+    /// Name, ID or prefix.
     #[arg(hide = true)]
     pub name: String,
 }
 
-/// A command that shows one thing.
+/// Arguments of a command that prints one object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct ShownOne {
+pub struct NameFormatArgs {
     #[command(flatten)]
     pub general: General,
     #[command(flatten)]
     pub format: Format,
-    /// Its name, id or a prefix.
+    /// Name, ID or prefix.
     #[arg(hide = true)]
     pub name: String,
 }
 
-/// A command that writes an example to a file.
+/// Arguments of a command that writes an example file.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
 pub struct Example {
-    /// Write JSON in place of HCL
+    /// Write JSON instead of HCL
     #[arg(long)]
     pub json: bool,
-    /// Say nothing
+    /// Do not print a success message
     #[arg(long)]
     pub quiet: bool,
-    /// The file; each command has a name of its own for it.
+    /// Each command has its own default.
     #[arg(hide = true)]
     pub filename: Option<String>,
 }
 
-/// How a command beside a task is talked to.
+/// Input and terminal flags of an exec session.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct Talk {
-    /// Pass standard input on. Default true
+pub struct ExecFlags {
+    /// Pass standard input to the command. Default true
     #[arg(long)]
     pub i: Option<bool>,
-    /// Give the command a terminal. Default true where this one is talked to through a terminal
+    /// Allocate a pseudo-terminal. Default true when run from a terminal
     #[arg(long)]
     pub t: Option<bool>,
     /// Both -i and -t
     #[arg(long)]
     pub it: bool,
-    /// With a terminal: the character that, at the beginning of a line and before a '.', ends the session; none for no
-    /// such character. Default ~
+    /// Escape character for sessions with a terminal, or 'none'. At the start of a line and followed by '.', it closes
+    /// the session. Default ~
     #[arg(long, value_name = "escape_char")]
     pub e: Option<String>,
 }
 
-/// Which part of a text is displayed, and whether it goes on.
+/// Flags for tailing and following output.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Args)]
-pub struct Part {
-    /// Keep displaying what is appended
+pub struct TailFlags {
+    /// Follow the output as it grows
     #[arg(long)]
     pub f: bool,
     /// Start near the end
     #[arg(long)]
     pub tail: bool,
-    /// With -tail: that many lines (of each task, where there are several). Default 10
+    /// With -tail: the number of lines (per task, if there are several). Default 10
     #[arg(long, value_name = "lines")]
     pub n: Option<i64>,
 }
 
-/// A part that may be counted in bytes too.
+/// The tail flags plus a byte count.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Args)]
-pub struct PartInBytes {
+pub struct ByteTailFlags {
     #[command(flatten)]
-    pub part: Part,
-    /// With -tail: that many bytes
+    pub part: TailFlags,
+    /// With -tail: the number of bytes
     #[arg(long, value_name = "bytes")]
     pub c: Option<i64>,
 }
 
-/// Whether the first argument is an allocation or stands for one of a job's.
+/// Flags that select an allocation by its job.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct OfJob {
-    /// The first argument names a job: take one of its allocations, a running one if there is any
+pub struct JobSelector {
+    /// Treat the first argument as a job and use one of its allocations, preferably a running one
     #[arg(long)]
     pub job: bool,
     /// With -job: the group of the allocation
@@ -210,8 +210,8 @@ pub struct OfJob {
 
 /// A task of an allocation, by flag or as the second argument.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct TaskOf {
-    /// The task, in place of the second argument
+pub struct TaskSelector {
+    /// The task name, as an alternative to the second argument
     #[arg(long, value_name = "task")]
     pub task: Option<String>,
     /// Display full information
@@ -222,8 +222,8 @@ pub struct TaskOf {
     pub arguments: Vec<String>,
 }
 
-impl TaskOf {
-    /// The task that is named; empty for none.
+impl TaskSelector {
+    /// The task name; empty if none was given.
     pub fn name(&self) -> &str {
         self.task.as_deref().or(self.arguments.get(1).map(String::as_str)).unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-//! Lines as users type them, against what the original answers.
+//! Tests of the parser against Nomad's behaviour.
 
 use super::*;
 
@@ -31,7 +31,7 @@ fn every_command_has_a_valid_parser_and_a_unique_name() {
 }
 
 #[test]
-fn mistakes_are_said_in_the_words_of_go() {
+fn usage_errors_match_go_and_nomad() {
     for (words, stderr, exit) in [
         ("job run -nosuch", "flag provided but not defined: -nosuch\n", 1),
         ("job run --nosuch=1 x", "flag provided but not defined: -nosuch\n", 1),
@@ -93,7 +93,7 @@ fn mistakes_are_said_in_the_words_of_go() {
 }
 
 #[test]
-fn some_values_are_read_by_functions_with_words_of_their_own() {
+fn invalid_values_report_go_parser_errors() {
     for (words, stderr) in [
         (
             "operator scheduler set-config -pause-eval-broker maybe",
@@ -114,7 +114,7 @@ fn some_values_are_read_by_functions_with_words_of_their_own() {
 }
 
 #[test]
-fn groups_take_their_arguments_as_the_original_does() {
+fn arity_errors_match_nomad() {
     for (words, sentence, exit) in [
         ("job scale x", "Command requires at least two arguments and no more than three\n", 1),
         (

@@ -7,10 +7,9 @@ use runtime::config::Overrides;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// Flags of `agent`.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct AgentArgs {
-    /// Start in development mode: a server and a client on 127.0.0.1 that keep nothing beyond their end
+    /// Start in development mode: a server and a client on 127.0.0.1 without persistent state
     #[arg(long)]
     pub(crate) dev: bool,
     /// Development mode with Consul Connect (not supported yet)
@@ -29,10 +28,10 @@ pub(crate) struct AgentArgs {
     /// Run as a server
     #[arg(long)]
     pub(crate) server: Option<bool>,
-    /// The number of servers to wait for before the first cluster is made
+    /// The number of servers to wait for before bootstrapping the cluster
     #[arg(long, value_name = "num")]
     pub(crate) bootstrap_expect: Option<u32>,
-    /// The directory for everything that is kept
+    /// The directory for persistent data
     #[arg(long, value_name = "path")]
     pub(crate) data_dir: Option<String>,
     /// The datacenter of this agent
@@ -50,13 +49,13 @@ pub(crate) struct AgentArgs {
     /// The node pool of the node
     #[arg(long, value_name = "pool")]
     pub(crate) node_pool: Option<String>,
-    /// key=value that constraints can ask for. May be repeated
+    /// Node metadata for use in constraints. May be repeated
     #[arg(long, value_name = "key=value")]
     pub(crate) meta: Vec<String>,
     /// Address of an agent to join at the start. May be repeated
     #[arg(long, value_name = "address")]
     pub(crate) join: Vec<String>,
-    /// Address of an agent to join, tried until it answers. May be repeated
+    /// Address of an agent to join, retried until it succeeds. May be repeated
     #[arg(long, value_name = "address")]
     pub(crate) retry_join: Vec<String>,
     /// Gossip encryption key (not supported yet)
@@ -83,13 +82,13 @@ pub(crate) struct AgentArgs {
     /// The directory of the allocations
     #[arg(long, value_name = "path")]
     pub(crate) alloc_dir: Option<String>,
-    /// The network interface whose address tasks are told
+    /// The network interface whose address is given to tasks
     #[arg(long, value_name = "name")]
     pub(crate) network_interface: Option<String>,
     /// Enable access control (not supported yet)
     #[arg(long)]
     pub(crate) acl_enabled: Option<bool>,
-    /// Start nothing: end the tasks that this client's last agent has left running, and exit
+    /// Stop the tasks that a previous agent left running on this client, then exit
     #[arg(long)]
     pub(crate) end_tasks: bool,
 }
@@ -105,7 +104,7 @@ async fn run(args: &AgentArgs, _console: Console) -> Result<u8, Failure> {
 }
 
 impl AgentArgs {
-    /// The flags as overrides of the configuration. The error is a sentence about a flag.
+    /// Converts the flags to configuration overrides. The error names the invalid flag.
     pub(crate) fn overrides(&self) -> Result<Overrides, String> {
         for (given, flag) in [(self.dev_connect, "-dev-connect"), (self.encrypt.is_some(), "-encrypt")] {
             if given {

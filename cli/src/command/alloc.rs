@@ -10,7 +10,7 @@ pub(super) mod status;
 mod stop;
 mod why;
 
-use crate::args::TaskOf;
+use crate::args::TaskSelector;
 use crate::command::shared::{alloc_target, now_ns};
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
@@ -34,13 +34,17 @@ pub(super) fn command() -> Command {
     Command::group("alloc", "Interact with allocations", subcommands).completes(Completion::Ids(&["allocs"]))
 }
 
-/// The allocation that the arguments name; the task, if one was given, has to be in it.
-async fn of(client: &ApiClient, of: &TaskOf, task: &str) -> Result<(ApiClient, AllocStub), Failure> {
+/// Finds the allocation and checks that it contains the task, if one was given.
+async fn find_with_task(
+    client: &ApiClient,
+    of: &TaskSelector,
+    task: &str,
+) -> Result<(ApiClient, AllocStub), Failure> {
     let prefix = of.arguments.first().map_or("", String::as_str);
     let stub = find::alloc(client, prefix, of.verbose, now_ns()).await?;
     let client = client.in_namespace(&stub.namespace);
     if !task.is_empty() {
-        alloc_target::check_task(&alloc_target::whole(&client, &stub.id).await?, task)?;
+        alloc_target::check_task(&alloc_target::fetch_alloc(&client, &stub.id).await?, task)?;
     }
     Ok((client, stub))
 }

@@ -6,7 +6,7 @@ use clap::Args;
 
 #[derive(Debug, Args)]
 pub(crate) struct DemoArgs {
-    /// End when the demonstration is over instead of leaving the cluster running
+    /// Exit once the demo jobs run instead of leaving the cluster running
     #[arg(long)]
     pub(crate) exit: bool,
 }

@@ -9,7 +9,7 @@ pub(super) mod status;
 mod unblock;
 
 use crate::args::{General, Watch};
-use crate::command::shared::{decode, watched};
+use crate::command::shared::{decode, monitor_or_detach};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
 use crate::http::ApiClient;
@@ -18,7 +18,7 @@ use api::deployments::Deployment;
 use clap::Args;
 use serde_json::{Value, json};
 
-const FINDING: &str = "Error retrieving deployment";
+const FIND_ERROR: &str = "Error retrieving deployment";
 
 #[derive(Debug, Args)]
 struct DeploymentAct {
@@ -26,7 +26,7 @@ struct DeploymentAct {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     deployment: String,
 }
@@ -45,7 +45,6 @@ pub(super) fn command() -> Command {
         .completes(Completion::Ids(&["deployment"]))
 }
 
-/// What is done to a deployment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Act {
     Fail,
@@ -54,22 +53,22 @@ enum Act {
     Unblock,
 }
 
-/// The one deployment that a prefix means, as the API gives it.
+/// Finds the deployment with this prefix and returns its JSON.
 async fn find(client: &ApiClient, prefix: &str, verbose: bool) -> Result<Value, Failure> {
-    let failed = |e: &_| Failure::because(FINDING, e);
+    let failed = |e: &_| Failure::because(FIND_ERROR, e);
     let (mut all, _) =
         client.get::<Vec<Value>>("/v1/deployments", &[("prefix", prefix)]).await.map_err(|e| failed(&e))?;
     match all.len() {
         0 => {
-            // The server has the words for what no deployment can be.
+            // Request the ID directly to get the server's error message.
             let path = format!("/v1/deployment/{}", crate::http::path_segment(prefix));
             client.get::<Value>(&path, &[]).await.map(|(deployment, _)| deployment).map_err(|e| failed(&e))
         }
         1 => Ok(all.swap_remove(0)),
         _ => {
-            let all: Vec<Deployment> = decode(FINDING, &Value::Array(all))?;
+            let all: Vec<Deployment> = decode(FIND_ERROR, &Value::Array(all))?;
             let table = view::deployment::list(&all, verbose);
-            Err(Failure::new(format!("{FINDING}: Prefix matched multiple deployments\n\n{table}")))
+            Err(Failure::new(format!("{FIND_ERROR}: Prefix matched multiple deployments\n\n{table}")))
         }
     }
 }
@@ -77,7 +76,7 @@ async fn find(client: &ApiClient, prefix: &str, verbose: bool) -> Result<Value, 
 async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let answer = find(&client, &args.deployment, args.watch.verbose).await?;
-    let deployment: Deployment = decode(FINDING, &answer)?;
+    let deployment: Deployment = decode(FIND_ERROR, &answer)?;
     let client = client.in_namespace(&deployment.namespace);
     let id = &deployment.id;
     let (verb, path, body, done) = match act {
@@ -100,5 +99,5 @@ async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Fai
     if !args.watch.detach {
         console.line("");
     }
-    watched(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
 }

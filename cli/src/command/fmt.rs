@@ -1,7 +1,7 @@
 //! `fmt`: rewrite job and configuration files in the canonical format.
 
 use crate::args::PROGRAM;
-use crate::command::shared::misused;
+use crate::command::shared::usage_error;
 use crate::console::{Console, Failure};
 use crate::definition::{Command, Completion};
 use crate::view;
@@ -12,28 +12,28 @@ use std::path::{Path, PathBuf};
 /// The command's name, for its help.
 const NAME: &str = "fmt";
 
-/// How names end of files that are formatted.
+/// Extensions of the files to format.
 const SUFFIXES: [&str; 2] = [".nomad", ".hcl"];
 
-/// What diagnostics call standard input.
+/// The name of standard input in diagnostics.
 const STDIN: &str = "<stdin>";
 
-/// Directories inside of each other.
+/// Maximum directory depth.
 const DEPTH_MAX: usize = 64;
 
-/// `fmt`: without a connection, and so without general flags.
+/// `fmt` contacts no agent, so it has no general flags.
 #[derive(Debug, Args)]
 struct FmtArgs {
-    /// Change no file; the exit status is 1 if one is laid out otherwise. Overrides -write
+    /// Change no files and exit with status 1 if any needs formatting. Overrides -write
     #[arg(long)]
     check: bool,
-    /// List the files that are laid out otherwise. Default true
+    /// List the files that need formatting. Default true
     #[arg(long)]
     list: Option<bool>,
     /// Process the files of subdirectories too
     #[arg(long)]
     recursive: bool,
-    /// Write the layout back to the files. Default true
+    /// Overwrite the files with the formatted text. Default true
     #[arg(long)]
     write: Option<bool>,
     /// Files and directories; the current directory unless given. `-` is standard input.
@@ -48,7 +48,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &FmtArgs, console: Console) -> Result<u8, Failure> {
-    let mut work = Work {
+    let mut work = Formatter {
         console,
         check: args.check,
         list: args.list.unwrap_or(true),
@@ -71,23 +71,23 @@ async fn run(args: &FmtArgs, console: Console) -> Result<u8, Failure> {
     }
     let noun = if work.errors.len() == 1 { "error" } else { "errors" };
     let list: String = work.errors.iter().map(|error| format!("\t* {error}\n")).collect();
-    Err(misused(NAME, &format!("{} {noun} occurred:\n{list}\n", work.errors.len())))
+    Err(usage_error(NAME, &format!("{} {noun} occurred:\n{list}\n", work.errors.len())))
 }
 
-/// What is to be done with each text.
-struct Work {
+/// Options and results of one run.
+struct Formatter {
     console: Console,
     check: bool,
     list: bool,
     write: bool,
     recursive: bool,
-    /// A text was laid out otherwise, or was no text of the language.
+    /// A file failed `-check` or had a syntax error.
     failed: bool,
-    /// About paths, not about what is in files.
+    /// Errors in finding, reading or writing files.
     errors: Vec<String>,
 }
 
-impl Work {
+impl Formatter {
     fn stdin(&mut self) -> Result<(), Failure> {
         let mut bytes = Vec::new();
         let most = jobspec::MAX_TEXT as u64 + 1;
@@ -103,7 +103,7 @@ impl Work {
         let done = match std::fs::metadata(path) {
             Err(_) => Err(format!("No file or directory at {}", path.display())),
             Ok(data) if data.is_dir() => self.directory(path, 0),
-            Ok(_) if !named_for_it(path) => {
+            Ok(_) if !has_hcl_extension(path) => {
                 Err(format!("Only .nomad and .hcl files can be processed using {PROGRAM} fmt"))
             }
             Ok(_) => self.file(path),
@@ -115,16 +115,13 @@ impl Work {
 
     fn directory(&mut self, path: &Path, depth: usize) -> Result<(), String> {
         if depth > DEPTH_MAX {
-            return Err(format!(
-                "{}: more than {DEPTH_MAX} directories inside of each other",
-                path.display()
-            ));
+            return Err(format!("{}: more than {DEPTH_MAX} nested directories", path.display()));
         }
         let failed = |error: std::io::Error| format!("Failed to list {}: {error}", path.display());
         let mut entries: Vec<(String, bool)> = Vec::new();
         for entry in std::fs::read_dir(path).map_err(failed)? {
             let entry = entry.map_err(failed)?;
-            // A link to a directory may lead back here.
+            // Symbolic links to directories are not followed, because they may form a cycle.
             let is_dir = entry.file_type().map_err(failed)?.is_dir();
             entries.push((entry.file_name().to_string_lossy().into_owned(), is_dir));
         }
@@ -134,7 +131,7 @@ impl Work {
             let hidden = name.starts_with('.');
             if is_dir && self.recursive && !hidden {
                 self.directory(&at, depth + 1)?;
-            } else if !is_dir && !hidden && named_for_it(&at) {
+            } else if !is_dir && !hidden && has_hcl_extension(&at) {
                 self.file(&at)?;
             }
         }
@@ -178,7 +175,7 @@ impl Work {
     }
 }
 
-fn named_for_it(path: &Path) -> bool {
+fn has_hcl_extension(path: &Path) -> bool {
     let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
 }

@@ -60,7 +60,7 @@ pub(super) fn command() -> Command {
     Command::group("job", "Interact with jobs", subcommands).completes(Completion::Ids(&["jobs"]))
 }
 
-/// The one job of a kind that a prefix means.
+/// Finds the job with this prefix among the jobs of one kind.
 async fn of_kind(
     client: &ApiClient,
     prefix: &str,
@@ -69,7 +69,7 @@ async fn of_kind(
 ) -> Result<JobStub, Failure> {
     let none = || Failure::new(format!("No {kind} job(s) with prefix or ID {prefix:?} found"));
     let (mut jobs, _) = client
-        .shape::<Vec<JobStub>>("/v1/jobs", &[("prefix", prefix)])
+        .get_typed::<Vec<JobStub>>("/v1/jobs", &[("prefix", prefix)])
         .await
         .map_err(|e| Failure::because(&format!("Error querying job prefix {prefix:?}"), &e))?;
     jobs.retain(is);

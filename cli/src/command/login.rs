@@ -10,10 +10,10 @@ use serde_json::Value;
 struct Login {
     #[command(flatten)]
     general: General,
-    /// The authentication method. Default: the one that the servers take
+    /// The authentication method. Default: the cluster's default method
     #[arg(long, value_name = "name")]
     method: Option<String>,
-    /// A token of another party
+    /// Login token from a third-party identity provider
     #[arg(long, value_name = "token")]
     login_token: Option<String>,
     #[command(flatten)]

@@ -16,16 +16,16 @@ struct Monitor {
     /// TRACE, DEBUG, INFO, WARN or ERROR. Default INFO
     #[arg(long, value_name = "level")]
     log_level: Option<String>,
-    /// Lines as JSON
+    /// Output log lines as JSON
     #[arg(long)]
     json: bool,
-    /// Accepted; lines never name the source
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     log_include_location: bool,
-    /// Id or prefix of the node whose agent is followed
+    /// ID or prefix of the node to monitor
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
-    /// Name or id of the server that is followed, or leader
+    /// Name or ID of the server to monitor, or 'leader'
     #[arg(long, value_name = "server-id")]
     server_id: Option<String>,
 }
@@ -53,7 +53,7 @@ async fn print(
     query: &[(&str, &str)],
     node_prefix: Option<&str>,
 ) -> Result<u8, Failure> {
-    let doing = "Error starting monitor";
+    let error_prefix = "Error starting monitor";
     let client = client(general)?;
     let node;
     let mut query = query.to_vec();
@@ -62,10 +62,10 @@ async fn print(
         query.push(("node_id", &node));
     }
     let stream = client.stream(path, &query).await;
-    let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because(doing, &e))?);
+    let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because(error_prefix, &e))?);
     loop {
         tokio::select! {
-            // The user has seen enough; that is no failure.
+            // Ctrl-C is the normal way to stop monitoring.
             _ = tokio::signal::ctrl_c() => return Ok(0),
             piece = stream.next() => match piece {
                 Some(piece) => console.write(&piece.map_err(|e| Failure::because("Error monitoring logs", &e))?),

@@ -12,7 +12,7 @@ use crate::http::ApiClient;
 use crate::{find, output};
 use serde_json::Value;
 
-const FINDING: &str = "Error retrieving namespaces";
+const FIND_ERROR: &str = "Error retrieving namespaces";
 
 pub(super) fn command() -> Command {
     let subcommands =
@@ -28,16 +28,16 @@ fn table(all: &[Value]) -> String {
     output::list(&rows)
 }
 
-/// The one namespace that a prefix means; an exact name wins.
+/// Finds the namespace with this prefix. An exact match wins.
 async fn find(client: &ApiClient, prefix: &str) -> Result<Value, Failure> {
     let (mut all, _) = client
         .get::<Vec<Value>>("/v1/namespaces", &[("prefix", prefix)])
         .await
-        .map_err(|e| Failure::because(FINDING, &e))?;
+        .map_err(|e| Failure::because(FIND_ERROR, &e))?;
     match find::exact_or_only(&all, |one| one["Name"].as_str() == Some(prefix)) {
         Some(at) => Ok(all.swap_remove(at)),
         None if all.is_empty() => {
-            Err(Failure::new(format!("{FINDING}: Namespace {prefix:?} matched no namespaces")))
+            Err(Failure::new(format!("{FIND_ERROR}: Namespace {prefix:?} matched no namespaces")))
         }
         None => Err(Failure::new(format!("Prefix matched multiple namespaces\n\n{}", table(&all)))),
     }

@@ -31,7 +31,7 @@ fn usage(sentence: &str, command: &str) -> Failure {
     Failure::new(format!("{sentence}\nFor additional help try 'drover node {command} -help'"))
 }
 
-/// The id of the node that is meant: that of the agent which answers, or the one of a prefix.
+/// Resolves `-self` or a prefix to a node ID.
 async fn target(
     client: &ApiClient,
     own: bool,
@@ -45,21 +45,23 @@ async fn target(
             .map_err(|e| Failure::because("Error querying agent info", &e))?;
         let id = agent["stats"]["client"]["node_id"].as_str().unwrap_or_default();
         if id.is_empty() {
-            return Err(Failure::new("The agent that answers is no client"));
+            return Err(Failure::new("The queried agent is not a client"));
         }
         return Ok(id.to_owned());
     }
     match prefix {
-        // The words of these two commands differ from those of `node status`.
+        // `drain` and `eligibility` word their errors differently from `node status`.
         Some(prefix) => match find::node(client, prefix).await {
             Ok(node) => Ok(node.id),
             Err(failure) => {
-                let doing = if command == "drain" {
+                let error_prefix = if command == "drain" {
                     "Error updating drain specification"
                 } else {
                     "Error updating scheduling eligibility"
                 };
-                Err(Failure::new(find::or_id(failure).message.replace("Error querying node info", doing)))
+                Err(Failure::new(
+                    find::or_id(failure).message.replace("Error querying node info", error_prefix),
+                ))
             }
         },
         None => Err(usage("Node ID must be specified if -self isn't being used", command)),

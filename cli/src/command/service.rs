@@ -6,7 +6,7 @@ mod list;
 
 use crate::definition::Command;
 
-const LISTING: &str = "Error listing service registrations";
+const LIST_ERROR: &str = "Error listing service registrations";
 
 const NONE: &str = "No service registrations found";
 

@@ -8,7 +8,7 @@ pub(super) mod passthrough;
 pub(super) mod spec;
 pub(super) mod tail;
 
-use crate::args::{self, Format, General, Watch, unsigned_fault};
+use crate::args::{self, Format, General, Watch, unsigned_error};
 use crate::console::{Console, Failure, client};
 use crate::http::{ApiClient, Meta};
 use crate::{monitor, output};
@@ -16,17 +16,18 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// An answer as a documented shape; `doing` begins the sentence when it is none.
-pub(super) fn decode<T: DeserializeOwned>(doing: &str, value: &Value) -> Result<T, Failure> {
-    api::json::from_value(value).map_err(|e| Failure::new(format!("{doing}: decoding the answer: {e}")))
+/// Decodes a response into an API type. `error_prefix` is the error prefix.
+pub(super) fn decode<T: DeserializeOwned>(error_prefix: &str, value: &Value) -> Result<T, Failure> {
+    api::json::from_value(value)
+        .map_err(|e| Failure::new(format!("{error_prefix}: decoding the response: {e}")))
 }
 
-/// A command that was used wrongly: the sentence, and where its help is.
-pub(super) fn misused(path: &str, sentence: &str) -> Failure {
-    Failure::new(format!("{sentence}\n{}", args::advice(path)))
+/// A usage error followed by a pointer to the command's help.
+pub(super) fn usage_error(path: &str, sentence: &str) -> Failure {
+    Failure::new(format!("{sentence}\n{}", args::help_pointer(path)))
 }
 
-/// A client for a job file: what the file says of region and namespace wins over flags and environment.
+/// A client for a job. The job's region and namespace override flags and environment.
 pub(super) fn job_client(general: &General, job: &Value) -> Result<ApiClient, Failure> {
     let mut general = general.clone();
     if let Some(namespace) = job_file::field(job, "Namespace") {
@@ -38,8 +39,8 @@ pub(super) fn job_client(general: &General, job: &Value) -> Result<ApiClient, Fa
     client(&general)
 }
 
-/// The end of a command that made an evaluation: its id, with `before` in front, or the watching of it.
-pub(super) async fn watched(
+/// Monitors an evaluation or, with `-detach`, prints `before` and its ID.
+pub(super) async fn monitor_or_detach(
     client: &ApiClient,
     console: Console,
     id: &Value,
@@ -57,7 +58,7 @@ pub(super) async fn watched(
     monitor::evaluation(client, console, id, how.verbose).await
 }
 
-/// How an answer is wanted that is not laid out for people.
+/// A machine-readable output format.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Raw {
     Json,
@@ -74,7 +75,7 @@ pub(super) fn raw(format: &Format) -> Result<Option<Raw>, Failure> {
     }
 }
 
-/// How to get the next page, where there is one.
+/// Prints the command for the next page, if there is one.
 pub(super) fn print_page(console: Console, command: &str, meta: &Meta) {
     if !meta.next_token.is_empty() {
         console.line(format!(
@@ -89,7 +90,7 @@ pub(super) fn print_raw<T: Serialize>(console: Console, raw: &Raw, value: &T) ->
     print_typed(console, raw, value, "")
 }
 
-/// The same for a value of which is known what type the original has it in, as its messages about templates say.
+/// Like `print_raw`. `name` is the value's Go type in Nomad, which template errors mention.
 pub(super) fn print_typed<T: Serialize>(
     console: Console,
     raw: &Raw,
@@ -113,8 +114,8 @@ pub(super) fn now_ns() -> i64 {
     runtime::Clock::system().now_ns()
 }
 
-/// A number given as text, with the error that Go's parser gives.
+/// Parses an unsigned flag value, with Go's error text.
 pub(super) fn parse_index(name: &str, text: &str) -> Result<u64, Failure> {
-    let fault = || Failure::new(format!("Error parsing {name} value {text:?}: {}", unsigned_fault(text)));
+    let fault = || Failure::new(format!("Error parsing {name} value {text:?}: {}", unsigned_error(text)));
     text.parse().map_err(|_| fault())
 }

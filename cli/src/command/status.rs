@@ -1,6 +1,6 @@
 //! `status`: display the status of the resource with the given ID.
 
-use crate::args::{Format, General, ShownOne};
+use crate::args::{Format, General, NameFormatArgs};
 use crate::command::deployment::status::DeploymentStatus;
 use crate::command::eval::status::EvalStatus;
 use crate::command::shared::raw;
@@ -21,8 +21,8 @@ struct StatusArgs {
     /// Output the status in JSON format
     #[arg(long)]
     json: bool,
-    /// Id or prefix of a job, allocation, node, evaluation or deployment; without one, jobs are listed. Of several the
-    /// last counts.
+    /// ID or prefix of a job, allocation, node, evaluation or deployment. Only the last is used. Without one, jobs are
+    /// listed.
     #[arg(hide = true)]
     identifiers: Vec<String>,
 }
@@ -46,7 +46,7 @@ async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
     match context.as_str() {
         "jobs" => {
             let job = find::job(&client, &id).await?;
-            job::status::of(&client, console, &job, &general, verbose, raw).await
+            job::status::print_found(&client, console, &job, &general, verbose, raw).await
         }
         "allocs" => {
             let (alloc, _) = client
@@ -54,9 +54,9 @@ async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
                 .await
                 .map_err(|e| Failure::because("Error querying allocation", &e))?;
             let client = client.in_namespace(alloc["Namespace"].as_str().unwrap_or_default());
-            alloc::status::one(&client, console, &id, false, verbose, raw).await
+            alloc::status::print_one(&client, console, &id, false, verbose, raw).await
         }
-        "nodes" => node::status::of(&client, console, &id, verbose, raw).await,
+        "nodes" => node::status::print_found(&client, console, &id, verbose, raw).await,
         "evals" => {
             let args = EvalStatus { general, monitor: false, verbose, format, evaluation: id };
             eval::status::run(&args, console).await
@@ -72,7 +72,7 @@ async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
             };
             deployment::status::run(&args, console).await
         }
-        "namespaces" => namespace::status::run(&ShownOne { general, format, name: id }, console).await,
+        "namespaces" => namespace::status::run(&NameFormatArgs { general, format, name: id }, console).await,
         _ => Err(Failure::new(format!("Unable to resolve ID: {asked:?}"))),
     }
 }

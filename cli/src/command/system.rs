@@ -3,7 +3,7 @@
 mod gc;
 mod reconcile;
 
-use crate::args::Plain;
+use crate::args::GeneralArgs;
 use crate::console::{Failure, client};
 use crate::definition::Command;
 use serde_json::{Value, json};
@@ -13,8 +13,8 @@ pub(super) fn command() -> Command {
     Command::group("system", "Run cluster maintenance tasks", subcommands)
 }
 
-async fn put(args: &Plain, path: &str, doing: &str) -> Result<u8, Failure> {
+async fn put(args: &GeneralArgs, path: &str, error_prefix: &str) -> Result<u8, Failure> {
     let client = client(&args.general)?;
-    client.put::<_, Value>(path, &[], &json!({})).await.map_err(|e| Failure::because(doing, &e))?;
+    client.put::<_, Value>(path, &[], &json!({})).await.map_err(|e| Failure::because(error_prefix, &e))?;
     Ok(0)
 }

@@ -9,10 +9,10 @@ use clap::Args;
 pub(crate) struct TopArgs {
     #[command(flatten)]
     pub(crate) general: General,
-    /// Print one picture and end, also on a terminal
+    /// Print the view once and exit, even on a terminal
     #[arg(long)]
     pub(crate) once: bool,
-    /// Seconds between two looks. Default 1
+    /// Seconds between refreshes. Default 1
     #[arg(long, value_name = "seconds")]
     pub(crate) interval: Option<u64>,
     /// Display full identifiers

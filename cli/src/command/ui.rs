@@ -13,13 +13,13 @@ use std::process::Stdio;
 struct Ui {
     #[command(flatten)]
     general: General,
-    /// Sign in with a token that can be used once
+    /// Sign in with a one-time token (not supported yet)
     #[arg(long)]
     authenticate: bool,
-    /// Print the URL in place of opening it
+    /// Print the URL instead of opening it
     #[arg(long)]
     show_url: bool,
-    /// Id or prefix of what is to be shown.
+    /// ID or prefix of the object to open.
     #[arg(hide = true)]
     identifier: Option<String>,
 }

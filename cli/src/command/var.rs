@@ -11,7 +11,9 @@ mod spec;
 
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
-use crate::http::{ApiClient, path_segment};
+use crate::http::{ApiClient, HttpError, path_segment};
+use crate::{output, view};
+use serde_json::Value;
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
@@ -25,27 +27,44 @@ pub(super) fn command() -> Command {
     Command::group("var", "Interact with variables", subcommands).completes(Completion::Ids(&["vars"]))
 }
 
-/// A mistake in the flags, with the help that is recommended.
+/// A usage error of a `var` subcommand.
 fn usage(sentence: &str, command: &str) -> Failure {
     Failure::new(format!("{sentence}\nFor additional help try 'drover var {command} -help'"))
 }
 
 fn path_of(path: &str) -> String {
-    // Slashes in a path of a variable are slashes of the URL.
+    // Slashes in a variable's path are not escaped.
     let segments: Vec<String> = path.split('/').map(path_segment).collect();
     format!("/v1/var/{}", segments.join("/"))
 }
 
-/// A path as it is stored: without slashes around it.
+/// Strips leading and trailing slashes and spaces.
 fn trimmed(path: &str) -> &str {
     path.trim_matches([' ', '/'])
 }
 
-/// Variables lie in one namespace.
+/// Rejects the wildcard namespace.
 fn one_namespace(client: &ApiClient) -> Result<(), Failure> {
     match client.connection().namespace.as_str() {
         "*" => Err(Failure::new("The wildcard namespace (\"*\") is not valid for this command.")),
         _ => Ok(()),
+    }
+}
+
+/// Formats a failed write as a check-and-set conflict or as the server's error.
+fn conflict_or(error_prefix: &str, given: u64, error: &HttpError) -> Failure {
+    let conflict = error.body_with_status(409).and_then(|body| serde_json::from_str::<Value>(body).ok());
+    match conflict {
+        // Servers show a locked variable with the index 0. Where that is the index given, only the lock can conflict.
+        Some(stored) if given == 0 && stored["ModifyIndex"] == 0 => Failure::new(format!(
+            "{error_prefix}: the variable is locked; only the holder of the lock can change it until the lock is released or expires"
+        )),
+        Some(stored) => {
+            let number = |name: &str| stored[name].as_i64().unwrap_or(0);
+            let changed = output::absolute(number("ModifyTime"));
+            Failure::new(view::var::conflict(given, number("ModifyIndex"), &changed))
+        }
+        None => Failure::because(error_prefix, error),
     }
 }
 
@@ -55,7 +74,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn paths_and_conflicts() {
+    fn paths_are_escaped_and_conflicts_reported() {
         assert_eq!(path_of(trimmed("/app/my db/")), "/v1/var/app/my%20db");
         let body = json!({"ModifyIndex": 389, "ModifyTime": 1_795_224_070_071_099_222_i64}).to_string();
         let error = HttpError::Status { code: 409, body };

@@ -6,7 +6,7 @@ use clap::Args;
 
 #[derive(Debug, Args)]
 struct VersionArgs {
-    /// Arguments are ignored, as the original does.
+    /// Arguments are ignored, as in Nomad.
     #[arg(hide = true)]
     ignored: Vec<String>,
 }

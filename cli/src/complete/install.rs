@@ -1,17 +1,17 @@
-//! The lines in the start files of shells that make them ask this program.
+//! Installs and removes completion in shell startup files.
 
 use crate::args::PROGRAM;
 use crate::console::{Console, Failure};
 use std::path::{Path, PathBuf};
 
-/// A shell, and where its line belongs.
+/// A shell and its startup files.
 struct Shell {
     name: &'static str,
-    /// Below the home directory; the first that is there, or the first of all.
+    /// Relative to the home directory. The first that exists is used, otherwise the first.
     files: &'static [&'static str],
-    /// What a shell that is set up has there; without it, nothing is installed for it.
+    /// A path that shows that the user has this shell. Without it, the shell is skipped.
     sign: &'static str,
-    /// The file is only ours.
+    /// The file contains only Drover's completion.
     own: bool,
     text: fn(&str) -> String,
 }
@@ -28,7 +28,7 @@ const SHELLS: [Shell; 3] = [
     },
 ];
 
-/// Before the zsh line: the shell understands bash's only with this.
+/// zsh needs this line before it accepts bash's `complete`.
 const ZSH_PREPARES: &str = "autoload -U +X bashcompinit && bashcompinit";
 
 fn bash(program: &str) -> String {
@@ -46,7 +46,7 @@ fn fish(program: &str) -> String {
     )
 }
 
-/// Make the shells of the user complete this program's lines, or stop it. Gives what was done, one sentence each.
+/// Installs or removes completion for the user's shells and prints each change.
 pub fn run(install: bool, console: Console) -> Result<u8, Failure> {
     let home = std::env::home_dir().filter(|home| home.is_dir());
     let home = home.ok_or_else(|| Failure::new("There is no home directory to install into"))?;
@@ -90,8 +90,8 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
     }
     if done.is_empty() {
         return Err(Failure::new(match install {
-            true => "Nothing to install: no shell is set up, or all of them complete already",
-            false => "Nothing to uninstall: no shell completes by this program",
+            true => "Nothing to install: no supported shell was found, or completion is already installed",
+            false => "Nothing to uninstall: completion is not installed",
         }));
     }
     Ok(done)
@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_installed_can_be_taken_away() {
+    fn completion_can_be_installed_and_removed() {
         let home = tempfile::tempdir().unwrap();
         let read = |name: &str| std::fs::read_to_string(home.path().join(name)).unwrap();
         assert!(change(home.path(), "/bin/drover", true).is_err(), "no shell is set up");

@@ -1,64 +1,76 @@
-//! What a half-typed line is about to say.
+//! Classifies the last word of a partial command line.
 
 use crate::args::{self, Found};
 use crate::definition::{Command, Kind};
 
-/// What the last word is going to be.
-pub(super) enum Half<'a> {
-    /// A command of a group.
-    Command { group: Found<'a>, last: String },
-    /// A flag.
-    Flag { command: &'a Command, last: String },
-    /// The value of a flag; `words` are all words behind the command.
-    Value { flag: String, words: Vec<String>, last: String },
-    /// An argument, the first one or another.
-    Argument { found: Found<'a>, first: bool, last: String },
-    /// Nothing that is known.
+/// The kind of word under the cursor.
+pub(super) enum PartialWord<'a> {
+    Command {
+        group: Found<'a>,
+        last: String,
+    },
+    Flag {
+        command: &'a Command,
+        last: String,
+    },
+    /// A flag's value. `words` are all words after the command's name.
+    Value {
+        flag: String,
+        words: Vec<String>,
+        last: String,
+    },
+    /// A positional argument.
+    Argument {
+        found: Found<'a>,
+        first: bool,
+        last: String,
+    },
+    /// The line names no known command.
     Nothing,
 }
 
-impl Half<'_> {
-    /// What of it is there.
+impl PartialWord<'_> {
+    /// The part of the word typed so far.
     pub(super) fn last(&self) -> &str {
         match self {
-            Half::Command { last, .. }
-            | Half::Flag { last, .. }
-            | Half::Value { last, .. }
-            | Half::Argument { last, .. } => last,
-            Half::Nothing => "",
+            PartialWord::Command { last, .. }
+            | PartialWord::Flag { last, .. }
+            | PartialWord::Value { last, .. }
+            | PartialWord::Argument { last, .. } => last,
+            PartialWord::Nothing => "",
         }
     }
 }
 
 /// Read a line that begins with the program's name.
-pub(super) fn read<'a>(root: &'a Command, line: &str) -> Half<'a> {
+pub(super) fn read<'a>(root: &'a Command, line: &str) -> PartialWord<'a> {
     let mut words: Vec<String> = line.split_whitespace().skip(1).map(str::to_owned).collect();
     let last =
         if line.ends_with(char::is_whitespace) { String::new() } else { words.pop().unwrap_or_default() };
     let found = args::resolve(root, &words);
     match found.command.kind {
-        Kind::Group if found.rest.is_empty() => return Half::Command { group: found, last },
-        Kind::Group | Kind::Unsupported => return Half::Nothing,
+        Kind::Group if found.rest.is_empty() => return PartialWord::Command { group: found, last },
+        Kind::Group | Kind::Unsupported => return PartialWord::Nothing,
         Kind::Runnable { .. } => {}
     }
-    // Behind the first argument there are no flags any more.
+    // Flags end at the first argument.
     let (open, arguments) = scan(&found.command.parser(), &found.rest);
     match open {
-        Some(flag) => Half::Value { flag, words: found.rest, last },
-        None if arguments == 0 && last.starts_with('-') => with_sign(found.command, found.rest, last),
-        None => Half::Argument { found, first: arguments == 0, last },
+        Some(flag) => PartialWord::Value { flag, words: found.rest, last },
+        None if arguments == 0 && last.starts_with('-') => flag_or_value(found.command, found.rest, last),
+        None => PartialWord::Argument { found, first: arguments == 0, last },
     }
 }
 
-/// A flag, or behind its equals sign the value of it.
-fn with_sign(command: &Command, words: Vec<String>, last: String) -> Half<'_> {
+/// Classifies a word that starts with a dash: a flag or, after `=`, its value.
+fn flag_or_value(command: &Command, words: Vec<String>, last: String) -> PartialWord<'_> {
     match last.trim_start_matches('-').split_once('=') {
-        Some((flag, value)) => Half::Value { flag: flag.to_owned(), words, last: value.to_owned() },
-        None => Half::Flag { command, last },
+        Some((flag, value)) => PartialWord::Value { flag: flag.to_owned(), words, last: value.to_owned() },
+        None => PartialWord::Flag { command, last },
     }
 }
 
-/// The flag that the next word is the value of, and how many arguments there are.
+/// Returns the flag that still needs a value, if any, and the number of arguments.
 fn scan(command: &clap::Command, words: &[String]) -> (Option<String>, usize) {
     let mut words = words.iter();
     while let Some(word) = words.next() {
@@ -75,7 +87,6 @@ fn scan(command: &clap::Command, words: &[String]) -> (Option<String>, usize) {
     (None, 0)
 }
 
-/// The flags of a command.
 pub(super) fn flags(command: &Command) -> Vec<String> {
     let parser = command.parser();
     let shown = parser.get_arguments().filter(|arg| !arg.is_hide_set());
@@ -86,21 +97,21 @@ pub(super) fn flags(command: &Command) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn told(line: &str) -> String {
+    fn classify(line: &str) -> String {
         match read(&crate::command::root(), line) {
-            Half::Command { group, last } => format!("command of {:?}: {last}", group.path),
-            Half::Flag { last, .. } => format!("flag: {last}"),
-            Half::Value { flag, last, .. } => format!("value of {flag}: {last}"),
-            Half::Argument { found: Found { path, rest: words, .. }, first, last } => {
+            PartialWord::Command { group, last } => format!("command of {:?}: {last}", group.path),
+            PartialWord::Flag { last, .. } => format!("flag: {last}"),
+            PartialWord::Value { flag, last, .. } => format!("value of {flag}: {last}"),
+            PartialWord::Argument { found: Found { path, rest: words, .. }, first, last } => {
                 let which = if first { "first argument" } else { "argument" };
                 format!("{which} of {path:?} behind {words:?}: {last}")
             }
-            Half::Nothing => "nothing".to_owned(),
+            PartialWord::Nothing => "nothing".to_owned(),
         }
     }
 
     #[test]
-    fn what_comes_next() {
+    fn the_last_word_is_classified() {
         for (line, next) in [
             ("drover", "command of []: "),
             ("drover jo", "command of []: jo"),
@@ -124,7 +135,7 @@ mod tests {
             ),
             ("drover nosuch x", "nothing"),
         ] {
-            assert_eq!(told(line), next, "{line}");
+            assert_eq!(classify(line), next, "{line}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What arguments and values of flags may be: ids that the cluster knows, and files.
+//! Completion candidates for arguments and flag values: IDs from the cluster, and files.
 
 use crate::args::General;
 use crate::console::client;
@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
 
-/// How long a shell may be kept waiting.
-const PATIENCE: Duration = Duration::from_secs(2);
-/// Files that are offered at most.
+/// Maximum time to block the shell per request.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum number of files to offer.
 const FILES_MAX: usize = 1_000;
 
 pub(super) async fn of_argument(
@@ -42,7 +42,7 @@ pub(super) async fn of_flag(flag: &str, words: &[String], last: &str) -> Vec<Str
     }
 }
 
-/// Flags that say which cluster is asked.
+/// Extracts the connection flags from a partial line.
 fn general(words: &[String]) -> General {
     let given = |name: &str| {
         words.iter().enumerate().rev().find_map(|(at, word)| {
@@ -63,21 +63,21 @@ fn general(words: &[String]) -> General {
     }
 }
 
-/// Ids that begin so. A cluster that does not answer in time knows none.
+/// IDs with this prefix. An error or timeout ends the search.
 async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
     let Ok(client) = client(&general(words)) else { return Vec::new() };
     let mut found = Vec::new();
     for context in contexts {
         let body = json!({ "Prefix": prefix, "Context": context });
         let asking = client.put::<_, Value>("/v1/search", &[], &body);
-        let Ok(Ok((answer, _))) = tokio::time::timeout(PATIENCE, asking).await else { return found };
+        let Ok(Ok((answer, _))) = tokio::time::timeout(TIMEOUT, asking).await else { return found };
         let Ok(answer) = api::json::from_value::<SearchResponse>(&answer) else { return found };
         found.extend(answer.matches.into_values().flatten().flatten());
     }
     found
 }
 
-/// Job files and directories that begin so.
+/// Job files and directories with this prefix.
 fn files(prefix: &str) -> Vec<String> {
     let (directory, name) =
         prefix.rsplit_once('/').map_or(("", prefix), |(directory, name)| (directory, name));
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_say_which_cluster_is_asked() {
+    fn connection_flags_are_extracted() {
         let words = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
         let general = general(&words("-address http://a:1 --namespace=n -verbose -region=r"));
         assert_eq!(general.address.as_deref(), Some("http://a:1"));

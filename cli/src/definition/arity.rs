@@ -1,6 +1,6 @@
 //! A rule for a command's number of arguments. Its options reproduce the irregularities of Nomad's errors.
 
-use crate::args::{Refusal, advice};
+use crate::args::{Refusal, help_pointer};
 use std::ops::RangeInclusive;
 
 pub(crate) struct Arity {
@@ -62,8 +62,8 @@ impl Arity {
             return Ok(());
         }
         let message = match self.help {
-            Help::Own => format!("{}\n{}", self.message, advice(path)),
-            Help::Of(other) => format!("{}\n{}", self.message, advice(other)),
+            Help::Own => format!("{}\n{}", self.message, help_pointer(path)),
+            Help::Of(other) => format!("{}\n{}", self.message, help_pointer(other)),
             Help::None => self.message.clone(),
         };
         Err(Refusal { exit: self.exit, ..Refusal::error(message) })

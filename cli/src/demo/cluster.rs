@@ -1,6 +1,6 @@
 //! The processes of the demonstration, their ports and their directory.
 
-use super::picture::Picture;
+use super::overview::Overview;
 use super::process::Process;
 use crate::agent::END_TASKS_WITH_AGENT;
 use crate::http::ApiClient;
@@ -11,16 +11,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// Servers of the demonstration.
 pub(super) const SERVERS: usize = 3;
-/// Client agents of the demonstration.
 pub(super) const CLIENTS: usize = 2;
 
-/// How long an agent may take to end by itself; tasks have a second of that.
-const PATIENCE: Duration = Duration::from_secs(8);
-/// How long a client agent that was killed may take to find its tasks again.
-const FIND_AGAIN: Duration = Duration::from_secs(5);
-/// Ports of the range each node hands out, so that the nodes of one machine do not collide.
+/// Timeout for an agent's graceful shutdown. Tasks get one second of it.
+const TIMEOUT: Duration = Duration::from_secs(8);
+/// Timeout for a restarted client agent to reattach to its tasks.
+const REATTACH_TIMEOUT: Duration = Duration::from_secs(5);
+/// Size of each node's dynamic port range. The ranges are disjoint, because the nodes share one machine.
 const PORTS_PER_NODE: u16 = 1_000;
 const FIRST_TASK_PORT: u16 = 20_000;
 
@@ -38,7 +36,7 @@ struct Ports {
 }
 
 impl Cluster {
-    /// Start every agent. None of them is waited for.
+    /// Starts all agents without waiting for them.
     pub(super) fn start() -> io::Result<Cluster> {
         let dir = tempfile::Builder::new().prefix("drover-demo-").tempdir()?;
         let ports = free_ports(SERVERS + CLIENTS)?;
@@ -77,14 +75,13 @@ impl Cluster {
         Ok(Cluster { servers, clients, dir })
     }
 
-    /// Where everything is kept.
     pub(super) fn dir(&self) -> &Path {
         self.dir.path()
     }
 
-    /// What to try next, with the addresses of this cluster.
-    pub(super) fn hints(&self, picture: &Picture) -> Vec<String> {
-        let Some(address) = picture.address() else {
+    /// Commands for the user to try, with this cluster's addresses.
+    pub(super) fn hints(&self, overview: &Overview) -> Vec<String> {
+        let Some(address) = overview.address() else {
             return Vec::new();
         };
         let address = format!("http://{address}");
@@ -97,11 +94,11 @@ impl Cluster {
             format!("curl -s '{address}/v1/jobs?pretty'"),
             format!("curl -s '{address}/v1/allocations?pretty'"),
         ];
-        // What can be broken without ending the cluster depends on what is broken already.
-        if let Some(pid) = picture.leader_to_spare() {
+        // Suggest killing only processes that the cluster can still afford to lose.
+        if let Some(pid) = overview.leader_to_spare() {
             hints.push(format!("kill -9 {pid}    # the leader: another server takes over, the tasks go on"));
         }
-        if let Some(pid) = picture.client_to_spare() {
+        if let Some(pid) = overview.client_to_spare() {
             hints.push(format!(
                 "kill -9 {pid}    # a client agent: its part of the service moves to the other node"
             ));
@@ -109,30 +106,30 @@ impl Cluster {
         hints
     }
 
-    /// The ends of all logs, for a cluster that did not come to work.
-    pub(super) fn last_words(&self) -> String {
+    /// The tails of all logs, for a cluster that failed to start.
+    pub(super) fn log_tail(&self) -> String {
         let all = self.servers.iter().chain(&self.clients);
-        let words = all.map(|process| format!("--- {}\n{}", process.name, process.last_words()));
+        let words = all.map(|process| format!("--- {}\n{}", process.name, process.log_tail()));
         words.collect::<Vec<_>>().join("\n")
     }
 
-    /// End tasks, agents and directory, in this order.
+    /// Stops the tasks, then the agents, then removes the directory.
     pub(super) async fn stop(mut self) {
         self.clients.iter_mut().for_each(Process::terminate);
         for client in &mut self.clients {
-            if client.ended(PATIENCE).await {
+            if client.ended(TIMEOUT).await {
                 continue;
             }
-            // Only an agent ends its tasks. One that was killed has left them behind: it is started again to do so.
+            // Only an agent can stop its tasks, so a killed agent is restarted first.
             if client.start_again().is_ok() {
-                found_again(&client.http).await;
+                wait_for_reattach(&client.http).await;
                 client.terminate();
-                client.ended(PATIENCE).await;
+                client.ended(TIMEOUT).await;
             }
         }
         self.servers.iter_mut().for_each(Process::terminate);
         for server in &mut self.servers {
-            server.ended(PATIENCE).await;
+            server.ended(TIMEOUT).await;
         }
         let path: PathBuf = self.dir.path().to_owned();
         client_agent::detach_below(&path);
@@ -143,8 +140,8 @@ impl Cluster {
     }
 }
 
-/// Wait until an agent answers, which it does once it knows its tasks again.
-async fn found_again(http: &str) {
+/// Waits until an agent responds, which it does after reattaching to its tasks.
+async fn wait_for_reattach(http: &str) {
     let Ok(client) = ApiClient::at(http) else {
         return;
     };
@@ -153,8 +150,8 @@ async fn found_again(http: &str) {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    // Without an answer there is nothing more that could be done for its tasks.
-    let _late = tokio::time::timeout(FIND_AGAIN, answers).await;
+    // After a timeout, nothing more can be done about its tasks.
+    let _late = tokio::time::timeout(REATTACH_TIMEOUT, answers).await;
 }
 
 fn config(name: &str, home: &Path, ports: &Ports, role: Value) -> Value {
@@ -184,7 +181,7 @@ fn free_ports(agents: usize) -> io::Result<Vec<Ports>> {
     Ok(ports.chunks_exact(3).map(|three| Ports { http: three[0], rpc: three[1], serf: three[2] }).collect())
 }
 
-/// How the user called this program, as far as it is known.
+/// The name under which the user ran this program, if known.
 fn program() -> String {
     let called = std::env::args().next().filter(|word| !word.is_empty());
     called.unwrap_or_else(|| crate::args::PROGRAM.to_owned())

@@ -2,11 +2,8 @@
 
 use serde_json::{Value, json};
 
-/// Id of the service.
 pub(super) const SERVICE: &str = "demo-service";
-/// Id of the batch job.
 pub(super) const BATCH: &str = "demo-batch";
-/// Instances of the service.
 pub(super) const SERVICE_COUNT: usize = 2;
 
 const MS: i64 = 1_000_000;

@@ -11,12 +11,11 @@ use tokio::process::{Child, Command};
 
 /// Name of an agent's configuration in its directory.
 const CONFIG: &str = "agent.json";
-/// Name of its log.
 const LOG: &str = "agent.log";
 /// Bytes of a log that are shown when something went wrong.
-const LAST_WORDS: u64 = 2_000;
+const LOG_TAIL_BYTES: u64 = 2_000;
 
-/// An agent and where it is reached.
+/// A child agent and its address.
 pub(super) struct Process {
     /// Its node or server name.
     pub(super) name: String,
@@ -48,7 +47,7 @@ impl Process {
         }
     }
 
-    /// Start it again with what it has on disk. Does nothing while it runs.
+    /// Restarts the agent with its existing data. Does nothing if it is running.
     pub(super) fn start_again(&mut self) -> io::Result<()> {
         if self.pid().is_none() {
             self.child = spawn(&self.dir)?;
@@ -56,18 +55,18 @@ impl Process {
         Ok(())
     }
 
-    /// Ask it to end.
+    /// Sends SIGTERM.
     pub(super) fn terminate(&mut self) {
         let pid = self.pid().and_then(|pid| i32::try_from(pid).ok());
         if let Some(pid) = pid {
-            // It may have ended just now, which is what is wanted.
+            // The process may have exited already.
             let _gone = kill(Pid::from_raw(pid), Signal::SIGTERM);
         }
     }
 
-    /// Wait for its end, and end it the hard way after `patience`. Gives whether it ended as an agent that was asked to.
-    pub(super) async fn ended(&mut self, patience: Duration) -> bool {
-        match tokio::time::timeout(patience, self.child.wait()).await {
+    /// Waits for the agent to exit and kills it after `timeout`. Returns whether it shut down gracefully.
+    pub(super) async fn ended(&mut self, timeout: Duration) -> bool {
+        match tokio::time::timeout(timeout, self.child.wait()).await {
             Ok(Ok(status)) => status.success(),
             Ok(Err(_)) => false,
             Err(_late) => {
@@ -79,11 +78,11 @@ impl Process {
     }
 
     /// The end of its log.
-    pub(super) fn last_words(&self) -> String {
+    pub(super) fn log_tail(&self) -> String {
         let read = || -> io::Result<String> {
             let mut file = File::open(self.dir.join(LOG))?;
             let size = file.metadata()?.len();
-            file.seek(SeekFrom::Start(size.saturating_sub(LAST_WORDS)))?;
+            file.seek(SeekFrom::Start(size.saturating_sub(LOG_TAIL_BYTES)))?;
             let mut bytes = Vec::new();
             file.read_to_end(&mut bytes)?;
             Ok(String::from_utf8_lossy(&bytes).into_owned())
@@ -101,7 +100,7 @@ fn spawn(dir: &std::path::Path) -> io::Result<Child> {
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log)
-        // Ctrl-C is for the demonstration alone: it ends the agents in an order.
+        // Ctrl-C must reach only the demo, which stops the agents in order.
         .process_group(0)
         .kill_on_drop(true)
         .spawn()

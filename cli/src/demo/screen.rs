@@ -1,16 +1,15 @@
-//! Where the picture goes: drawn over on a terminal, otherwise only the lines that are new.
+//! The demo's output: redrawn on a terminal, otherwise only changed lines are printed.
 
-use super::picture::Picture;
+use super::overview::Overview;
 use crate::console::Console;
 use crate::output;
 use std::collections::BTreeSet;
 
-/// What was said stays above the picture, this many lines of it.
-const SAID_MOST: usize = 8;
-/// Clears the terminal and goes to its corner.
+/// Number of recent messages kept above the tables.
+const MESSAGES_MAX: usize = 8;
+/// Clears the terminal and moves the cursor home.
 const CLEAR: &str = "\u{1b}[2J\u{1b}[H";
 
-/// The output of the demonstration.
 pub(super) struct Screen {
     console: Console,
     said: Vec<String>,
@@ -25,37 +24,37 @@ impl Screen {
         Screen { console, said: Vec::new(), drawn: String::new(), printed: BTreeSet::new(), hinted: false }
     }
 
-    /// A sentence about what happens.
+    /// Prints a progress message.
     pub(super) fn say(&mut self, sentence: &str) {
         self.console.line(format!("==> {sentence}"));
         self.said.push(format!("==> {sentence}"));
-        if self.said.len() > SAID_MOST {
+        if self.said.len() > MESSAGES_MAX {
             self.said.remove(0);
         }
     }
 
-    /// Show the picture if it is another than the last one.
-    pub(super) fn show(&mut self, picture: &Picture, hints: &[String]) {
+    /// Displays the overview if it has changed.
+    pub(super) fn show(&mut self, overview: &Overview, hints: &[String]) {
         if self.console.terminal() {
-            let drawing = self.drawing(picture, hints);
+            let drawing = self.render_frame(overview, hints);
             if drawing != self.drawn {
                 self.console.write(format!("{CLEAR}{drawing}").as_bytes());
                 self.drawn = drawing;
             }
             return;
         }
-        for line in self.new_lines(picture) {
+        for line in self.new_lines(overview) {
             self.console.line(line);
         }
-        if !self.hinted && picture.is_done() && !hints.is_empty() {
+        if !self.hinted && overview.is_done() && !hints.is_empty() {
             self.hinted = true;
             self.console.line(format!("Try next:\n  {}", hints.join("\n  ")));
         }
     }
 
-    fn drawing(&self, picture: &Picture, hints: &[String]) -> String {
+    fn render_frame(&self, overview: &Overview, hints: &[String]) -> String {
         let mut text = format!("{}\n", self.said.join("\n"));
-        for (title, rows) in picture.tables() {
+        for (title, rows) in overview.tables() {
             let table = if rows.len() > 1 { output::list_with_blanks(&rows) } else { "none yet".to_owned() };
             text.push_str(&format!("\n{}\n{table}\n", self.console.heading(title)));
         }
@@ -70,10 +69,10 @@ impl Screen {
         text
     }
 
-    /// Every row as a line of its own, those that the last picture had left out.
-    fn new_lines(&mut self, picture: &Picture) -> Vec<String> {
+    /// One line for each row that the previous overview did not have.
+    fn new_lines(&mut self, overview: &Overview) -> Vec<String> {
         let mut all = Vec::new();
-        for (title, rows) in picture.tables() {
+        for (title, rows) in overview.tables() {
             let singular = title.trim_end_matches('s').to_lowercase();
             let Some(heading) = rows.first() else { continue };
             for row in &rows[1..] {
@@ -97,11 +96,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_drawing_says_how_to_end_it() {
+    fn the_screen_says_how_to_quit() {
         let screen = Screen::new(Console::plain());
-        let text = screen.drawing(&Picture::default(), &["drover job status".to_owned()]);
+        let text = screen.render_frame(&Overview::default(), &["drover job status".to_owned()]);
         assert!(text.contains("\nServers\nnone yet\n") && text.contains("\n  drover job status\n"));
         assert!(text.ends_with("Ctrl-C ends the cluster and removes everything.\n"));
-        assert!(!screen.drawing(&Picture::default(), &[]).contains("Try next"));
+        assert!(!screen.render_frame(&Overview::default(), &[]).contains("Try next"));
     }
 }

@@ -1,8 +1,8 @@
-//! The address of an agent, read by the rules of Go's URL parser as far as its error texts show.
+//! Parses an agent's address, with the error texts of Go's URL parser.
 
 use super::HttpError;
 
-/// An address whose form is right; whether it can be used shows when a request is made, as in Go.
+/// A syntactically valid address. As in Go, an unusable one only fails when a request is made.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Address {
     scheme: String,
@@ -10,7 +10,7 @@ pub(super) struct Address {
     host: String,
     /// Scheme, host and path without a slash at the end.
     base: String,
-    /// The path of a Unix socket, in place of a port.
+    /// The path of a Unix socket, used instead of TCP.
     socket: Option<String>,
 }
 
@@ -59,7 +59,7 @@ impl Address {
         self.socket.as_deref()
     }
 
-    /// An error text when no request can be made to it.
+    /// Fails if requests cannot be sent to this address.
     pub(super) fn usable(&self) -> Result<(), String> {
         if self.scheme != "http" {
             return Err(format!("unsupported protocol scheme {:?}", self.scheme));

@@ -1,7 +1,7 @@
-//! The agents that a client may ask: one, or several of a list separated by commas, each of which answers for the cluster.
+//! The list of agents that a client fails over between.
 //!
-//! The next one is asked when no connection to one comes about, and then only: once a connection stands, a request may
-//! have been heard, and a write must not be sent twice.
+//! The client tries the next agent only if connecting fails. Once connected, the request may have been received, and a
+//! write must not be sent twice.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,23 +10,23 @@ use std::time::Duration;
 use super::HttpError;
 use super::address::Address;
 
-/// Time that connecting may take.
+/// Connect timeout.
 const CONNECT_LIMIT: Duration = Duration::from_secs(10);
-/// The same where another agent can be asked instead.
+/// Connect timeout when other agents are available.
 const CONNECT_LIMIT_OF_SEVERAL: Duration = Duration::from_secs(2);
-/// Most addresses in a list.
+/// Maximum number of addresses.
 const ADDRESSES_MAX: usize = 16;
 
-/// One agent, and what to ask it with.
+/// An agent's address and HTTP client.
 #[derive(Debug, Clone)]
 pub(super) struct Agent {
     pub(super) http: reqwest::Client,
     pub(super) address: Address,
-    /// Time that connecting may take.
+    /// Connect timeout.
     pub(super) connect_limit: Duration,
 }
 
-/// All of them, and which answered last. Clones share that.
+/// All agents and the index of the last reachable one, which clones share.
 #[derive(Debug, Clone)]
 pub(super) struct Agents {
     all: Arc<[Agent]>,
@@ -34,7 +34,7 @@ pub(super) struct Agents {
 }
 
 impl Agents {
-    /// Reads an address, or several with commas between them. Does not connect yet.
+    /// Parses a comma-separated list of addresses without connecting.
     pub(super) fn parse(text: &str) -> Result<Agents, HttpError> {
         let invalid = |reason: String| HttpError::InvalidAddress { address: text.to_owned(), reason };
         let texts: Vec<&str> = text.split(',').map(str::trim).collect();
@@ -47,12 +47,12 @@ impl Agents {
         }
         let connect_limit = if several { CONNECT_LIMIT_OF_SEVERAL } else { CONNECT_LIMIT };
         let mut all = Vec::with_capacity(texts.len());
-        // Alone, it is read as it was given, blanks and all.
+        // A single address is not trimmed.
         for one in if several { texts } else { vec![text] } {
             let address = Address::parse(one)?;
             let mut builder = reqwest::Client::builder()
                 .connect_timeout(connect_limit)
-                // An address names the agent itself; a proxy of the environment is meant for the outside.
+                // Connect directly: proxy environment variables are meant for external traffic.
                 .no_proxy()
                 .user_agent(concat!("drover/", env!("CARGO_PKG_VERSION")));
             if let Some(path) = address.socket() {
@@ -64,28 +64,28 @@ impl Agents {
         Ok(Agents { all: all.into(), current: Arc::default() })
     }
 
-    /// The one that answered last, or the first.
+    /// The last reachable agent, initially the first.
     pub(super) fn current(&self) -> &Agent {
         &self.all[self.current.load(Ordering::Relaxed) % self.all.len()]
     }
 
-    /// All of them in the order in which they are to be asked, the current one first.
+    /// All agents in the order to try them, starting with the current one.
     pub(super) fn in_turn(&self) -> impl Iterator<Item = (usize, &Agent)> {
         let (count, first) = (self.all.len(), self.current.load(Ordering::Relaxed));
         (0..count).map(move |step| (first + step) % count).map(|at| (at, &self.all[at]))
     }
 
-    /// Ask this one first from now on.
+    /// Makes this agent the current one.
     pub(super) fn prefer(&self, at: usize) {
         self.current.store(at, Ordering::Relaxed);
     }
 }
 
-/// Requests that did not reach anybody: the first one's error, with the reasons of all of them.
+/// Collects connection failures into the first error, with the reasons of all attempts.
 #[derive(Debug, Default)]
-pub(super) struct Unreached(Option<HttpError>);
+pub(super) struct ConnectErrors(Option<HttpError>);
 
-impl Unreached {
+impl ConnectErrors {
     pub(super) fn add(&mut self, error: HttpError) {
         match (&mut self.0, error) {
             (Some(HttpError::Request { reason: all, .. }), HttpError::Request { reason, .. }) => {
@@ -98,7 +98,8 @@ impl Unreached {
     }
 
     pub(super) fn error(self) -> HttpError {
-        let nobody = || HttpError::InvalidAddress { address: String::new(), reason: "no address".to_owned() };
-        self.0.unwrap_or_else(nobody)
+        let no_address =
+            || HttpError::InvalidAddress { address: String::new(), reason: "no address".to_owned() };
+        self.0.unwrap_or_else(no_address)
     }
 }

@@ -4,59 +4,49 @@ use std::error::Error;
 use std::io;
 use thiserror::Error as ThisError;
 
-/// Why a request gave no result.
 #[derive(Debug, Clone, PartialEq, Eq, ThisError)]
 pub enum HttpError {
-    /// The address is no URL, or one that this program cannot use.
+    /// The address is malformed or unsupported.
     #[error("invalid address '{address}': {reason}")]
     InvalidAddress {
-        /// As it was given.
+        /// The user's input.
         address: String,
-        /// What is wrong.
         reason: String,
     },
-    /// No answer came.
+    /// The request got no response.
     #[error("{} \"{url}\": {reason}", title(.method))]
     Request {
         /// `GET`, `PUT`, `DELETE`.
         method: String,
-        /// With its parameters.
+        /// Includes the query.
         url: String,
-        /// Why.
         reason: String,
     },
-    /// The server refused.
+    /// The server returned an error status.
     #[error("Unexpected response code: {code} ({body})")]
     Status {
-        /// The HTTP status.
         code: u16,
-        /// The server's sentence.
+        /// The server's error message.
         body: String,
     },
-    /// The answer broke off, or is too large.
-    #[error("reading the answer: {reason}")]
-    Body {
-        /// Why.
-        reason: String,
-    },
-    /// The answer is not what this program expects.
-    #[error("decoding the answer: {reason}")]
-    Decode {
-        /// Why.
-        reason: String,
-    },
+    /// The response is truncated or too large.
+    #[error("reading the response: {reason}")]
+    Body { reason: String },
+    /// The response has an unexpected format.
+    #[error("decoding the response: {reason}")]
+    Decode { reason: String },
 }
 
 impl HttpError {
-    /// The server's sentence, if it refused with this status.
-    pub fn said(&self, status: u16) -> Option<&str> {
+    /// The response body, if the error has this status.
+    pub fn body_with_status(&self, status: u16) -> Option<&str> {
         match self {
             HttpError::Status { code, body } if *code == status => Some(body),
             _ => None,
         }
     }
 
-    /// Whether the server said that the thing does not exist.
+    /// Whether the server reported that the object does not exist.
     pub fn is_not_found(&self) -> bool {
         matches!(self, HttpError::Status { code: 404, .. })
     }
@@ -69,7 +59,7 @@ fn title(method: &str) -> String {
     letters.next().map(|first| first.to_ascii_uppercase().to_string() + letters.as_str()).unwrap_or_default()
 }
 
-/// A connection that did not come about, in Go's words.
+/// Formats a connection failure as Go does.
 pub(super) fn dial(error: &reqwest::Error, host: &str) -> String {
     let network = if host.starts_with('/') { "unix" } else { "tcp" };
     let dial = format!("dial {network} {host}");
@@ -79,7 +69,7 @@ pub(super) fn dial(error: &reqwest::Error, host: &str) -> String {
     dialed(io_kind(error), innermost(error), host)
 }
 
-/// The same for a connection that is made without the library for requests.
+/// Like `dial`, for connections made without reqwest.
 pub(super) fn dialed(kind: Option<io::ErrorKind>, text: String, host: &str) -> String {
     let network = if host.starts_with('/') { "unix" } else { "tcp" };
     let dial = format!("dial {network} {host}");
@@ -110,7 +100,7 @@ fn io_kind(error: &reqwest::Error) -> Option<io::ErrorKind> {
     None
 }
 
-/// The text of the error at the end of the chain, which is the one that says what happened.
+/// The message of the root cause.
 pub(super) fn innermost(error: &reqwest::Error) -> String {
     let mut last: &dyn Error = error;
     while let Some(inner) = last.source() {

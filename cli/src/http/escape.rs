@@ -6,7 +6,7 @@ pub fn path_segment(text: &str) -> String {
     encode(text, b"$&+-.:=@_~", false)
 }
 
-/// A name or value of a query; a blank becomes `+`.
+/// Encodes a query name or value. A space becomes `+`.
 pub(super) fn query_word(text: &str) -> String {
     encode(text, b"-._~", true)
 }
@@ -28,7 +28,7 @@ fn encode(text: &str, plain: &[u8], blank_as_plus: bool) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn slashes_blanks_and_letters() {
+    fn escaping_matches_go() {
         assert_eq!(super::path_segment("a/b c:é"), "a%2Fb%20c:%C3%A9");
         assert_eq!(super::query_word("a b&c=*"), "a+b%26c%3D%2A");
     }

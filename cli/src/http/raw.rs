@@ -1,35 +1,31 @@
-//! Requests that users word, and answers as they come: `operator api`, snapshots.
+//! Arbitrary requests with unparsed responses, for `operator api` and snapshots.
 
 use super::{ApiClient, HttpError, read};
 use reqwest::Method;
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 
-/// A request that the user words.
+/// A request that the caller specifies in full.
 #[derive(Debug, Clone)]
 pub struct Request {
-    /// The method.
     pub method: String,
     /// The whole URL, with its parameters.
     pub url: String,
-    /// Headers; they win over the client's own.
+    /// These override the client's headers.
     pub headers: Vec<(String, String)>,
-    /// The body, if there is one.
     pub body: Option<Vec<u8>>,
 }
 
-/// An answer as it came, whatever its status.
+/// An unparsed response with any status.
 #[derive(Debug, Clone)]
 pub struct Answer {
     /// `HTTP/1.1 200 OK`.
     pub status: String,
-    /// The headers.
     pub headers: Vec<(String, String)>,
-    /// The body.
     pub body: Vec<u8>,
 }
 
 impl ApiClient {
-    /// What the user words, and what comes back.
+    /// Sends the request. An error status is returned as a normal response.
     pub async fn raw(&self, request: Request) -> Result<Answer, HttpError> {
         let Request { method, url, headers, body } = request;
         let invalid =
@@ -42,7 +38,7 @@ impl ApiClient {
             let name = HeaderName::from_bytes(name.as_bytes()).map_err(|_| fault())?;
             own.append(name, HeaderValue::from_str(value).map_err(|_| fault())?);
         }
-        // A URL of one agent is the same below the address of another.
+        // On failover, the URL is rebased onto the next agent's address.
         let base = self.agents.current().address.base().to_owned();
         let asked = self.ask(&verb, |agent, call| {
             call.url = match url.strip_prefix(&base) {

@@ -1,6 +1,6 @@
-//! Conversations: a websocket to a path of the API.
+//! WebSocket connections to the API.
 
-use super::agents::Unreached;
+use super::agents::ConnectErrors;
 use super::{ApiClient, Call, HttpError, Query, error};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -12,15 +12,15 @@ use tokio_tungstenite::tungstenite::http::HeaderValue;
 use tokio_tungstenite::tungstenite::{Error, handshake::client::Request};
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream};
 
-/// Time that an agent may take to begin a conversation.
+/// Timeout of the WebSocket handshake.
 const UPGRADE_LIMIT: Duration = Duration::from_secs(10);
 
-/// A conversation that has begun.
+/// An open WebSocket.
 pub type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
 
 impl ApiClient {
-    /// Begin a conversation. What the servers find wrong later comes as the reason of a close frame.
-    pub async fn converse(&self, path: &str, query: Query<'_>) -> Result<Socket, HttpError> {
+    /// Opens a WebSocket. Later server errors arrive as the reason of a close frame.
+    pub async fn open_session(&self, path: &str, query: Query<'_>) -> Result<Socket, HttpError> {
         let (stream, call) = self.connect(path, query).await?;
         let request = self.upgrade(&call.url).map_err(|reason| call.failed(reason))?;
         let upgraded = tokio_tungstenite::client_async(request, MaybeTlsStream::Plain(stream));
@@ -39,9 +39,9 @@ impl ApiClient {
         }
     }
 
-    /// A connection to the first agent to which one comes about.
+    /// Connects to the first reachable agent.
     async fn connect(&self, path: &str, query: Query<'_>) -> Result<(TcpStream, Call), HttpError> {
-        let mut unreached = Unreached::default();
+        let mut unreached = ConnectErrors::default();
         for (at, agent) in self.agents.in_turn() {
             let url = self.url_at(agent, path, query);
             let call = Call { method: Method::GET, url, host: agent.address.host().to_owned() };
@@ -69,8 +69,8 @@ impl ApiClient {
         let url = format!("ws{}", url.strip_prefix("http").unwrap_or(url));
         let mut request = url.into_client_request().map_err(|failed| failed.to_string())?;
         let mut add = |name: &'static str, value: &str| {
-            let value =
-                HeaderValue::from_str(value).map_err(|_| format!("{name} cannot be sent: not one line"))?;
+            let value = HeaderValue::from_str(value)
+                .map_err(|_| format!("{name} cannot be sent: it must be a single line"))?;
             request.headers_mut().insert(name, value);
             Ok::<(), String>(())
         };

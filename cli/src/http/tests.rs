@@ -1,4 +1,4 @@
-//! Against a socket that answers with a fixed text, and against addresses where nobody is.
+//! Tests of the client against canned responses and closed ports.
 
 use super::*;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -14,7 +14,7 @@ fn connection(address: &str) -> Connection {
     }
 }
 
-/// Answers one request with a text; gives the head of that request.
+/// Serves one canned response. The task returns the request head.
 async fn answering(answer: &'static str) -> (String, tokio::task::JoinHandle<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
@@ -68,16 +68,16 @@ async fn a_request_carries_token_region_and_namespace_and_gives_the_index() {
 }
 
 #[tokio::test]
-async fn a_refusal_passes_the_sentence_on() {
+async fn an_error_includes_the_servers_message() {
     let answer = "HTTP/1.1 500 Oops\r\nContent-Length: 18\r\nConnection: close\r\n\r\nNo path to region\n";
     let (address, _served) = answering(answer).await;
     assert_eq!(error(&address, "/v1/jobs", &[]).await, "Unexpected response code: 500 (No path to region)");
     let (address, _served) =
         answering("HTTP/1.1 200 OK\r\nContent-Length: 1\r\nConnection: close\r\n\r\n{").await;
-    assert!(error(&address, "/v1/jobs", &[]).await.starts_with("decoding the answer: EOF"));
+    assert!(error(&address, "/v1/jobs", &[]).await.starts_with("decoding the response: EOF"));
     let (address, _served) =
         answering("HTTP/1.1 200 OK\r\nContent-Length: 9\r\nConnection: close\r\n\r\n{").await;
-    assert!(error(&address, "/v1/jobs", &[]).await.starts_with("reading the answer: "));
+    assert!(error(&address, "/v1/jobs", &[]).await.starts_with("reading the response: "));
 }
 
 #[tokio::test]
@@ -94,7 +94,7 @@ async fn a_stream_arrives_in_pieces() {
 }
 
 #[tokio::test]
-async fn unreachable_and_wrong_addresses_are_told_as_go_does() {
+async fn address_and_connection_errors_match_go() {
     let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
     assert_eq!(
         error(&format!("http://{free}"), "/v1/allocations", &[("prefix", "11")]).await,
@@ -127,7 +127,7 @@ async fn unreachable_and_wrong_addresses_are_told_as_go_does() {
 }
 
 #[tokio::test]
-async fn the_next_address_is_asked_when_one_does_not_answer() {
+async fn an_unreachable_address_fails_over_to_the_next() {
     let free = || async { TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap() };
     let (dead, other) = (free().await, free().await);
     let answer = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n[]";
@@ -136,7 +136,7 @@ async fn the_next_address_is_asked_when_one_does_not_answer() {
     let (value, _) = client.put::<_, serde_json::Value>("/v1/jobs", &[], &1).await.unwrap();
     assert_eq!(value, serde_json::json!([]));
     assert!(served.await.unwrap().starts_with("PUT /v1/jobs"));
-    // It is the first one from then on.
+    // The reachable address is tried first from now on.
     assert_eq!(client.url("/v1/jobs", &[]), format!("{address}/v1/jobs"));
     assert_eq!(
         error(&format!("http://{dead},http://{other}"), "/v1/jobs", &[]).await,
@@ -153,10 +153,10 @@ async fn the_next_address_is_asked_when_one_does_not_answer() {
 }
 
 #[tokio::test]
-async fn what_may_have_been_heard_is_not_sent_to_another() {
+async fn a_request_that_may_have_arrived_is_not_retried() {
     let deaf = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let first = deaf.local_addr().unwrap();
-    // Takes the connection and what comes on it, and closes without an answer.
+    // Accept the connection, read the request and close without a response.
     let heard = tokio::spawn(async move {
         let (mut stream, _) = deaf.accept().await.unwrap();
         stream.read(&mut [0; 4096]).await.unwrap()
@@ -167,7 +167,7 @@ async fn what_may_have_been_heard_is_not_sent_to_another() {
     let refused = client.put::<_, ()>("/v1/jobs", &[], &1).await.unwrap_err().to_string();
     assert!(refused.starts_with(&format!("Put \"http://{first}/v1/jobs\": ")), "{refused}");
     assert!(heard.await.unwrap() > 0);
-    // Nobody knocks at the second one: the request has ended.
+    // The second address must get no connection.
     let knock = tokio::time::timeout(std::time::Duration::from_millis(50), second.accept()).await;
     assert!(knock.is_err(), "{knock:?}");
 }

@@ -1,4 +1,4 @@
-//! Watching a deployment until it ends: a block for every change, or on a terminal one block that is drawn over.
+//! Monitors a deployment until it ends. Prints a block per change, or redraws one block on a terminal.
 
 use crate::console::{Console, Failure};
 use crate::http::{ApiClient, path_segment};
@@ -8,16 +8,16 @@ use api::allocations::AllocStub;
 use api::deployments::Deployment;
 use std::time::Duration;
 
-/// Pause between two looks.
+/// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
 const SPINNER: [&str; 10] = ["⠋", "⠙", "⠹", "⠸", "⠼", "⠴", "⠦", "⠧", "⠇", "⠏"];
 
-/// How often the deployment of a roll-back is looked for.
-const ROLL_BACK_LOOKS: usize = 10;
-/// What a failed deployment says whose job goes back to an earlier version.
+/// Number of polls for the rollback deployment.
+const ROLLBACK_POLLS: usize = 10;
+/// Part of the status description of a deployment that is rolled back.
 const ROLLS_BACK: &str = "rolling back to job version";
 
-/// Watch until the deployment has ended, and the one that rolls it back. Gives whether the first ended well.
+/// Monitors a deployment and its rollback, if any. Returns whether the first deployment succeeded.
 pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool) -> Result<bool, Failure> {
     let ended = until_ended(client, console, id, verbose).await?;
     if ended.status == "failed"
@@ -30,12 +30,12 @@ pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool
     Ok(ended.status == "successful")
 }
 
-/// The deployment that leads back, which comes a moment later; nothing when the version before needs none.
+/// Waits briefly for the rollback deployment. `None` if the earlier version needs no deployment.
 async fn roll_back(client: &ApiClient, ended: &Deployment) -> Result<Option<String>, Failure> {
     let path = format!("/v1/job/{}/deployment", path_segment(&ended.job_id));
-    for _ in 0..ROLL_BACK_LOOKS {
+    for _ in 0..ROLLBACK_POLLS {
         let (latest, _) = client
-            .shape::<Option<Deployment>>(&path, &[])
+            .get_typed::<Option<Deployment>>(&path, &[])
             .await
             .map_err(|e| Failure::because("Error fetching deployment of previous job version", &e))?;
         if let Some(latest) = latest.filter(|latest| latest.id != ended.id) {
@@ -56,16 +56,16 @@ async fn until_ended(
     loop {
         let failed = |e: &_| Failure::because("Error fetching deployment", e);
         let path = format!("/v1/deployment/{id}");
-        let (deployment, _) = client.shape::<Deployment>(&path, &[]).await.map_err(|e| failed(&e))?;
+        let (deployment, _) = client.get_typed::<Deployment>(&path, &[]).await.map_err(|e| failed(&e))?;
         let allocs = if verbose {
             let path = format!("/v1/deployment/allocations/{id}");
-            let answer = client.shape::<Vec<AllocStub>>(&path, &[]).await;
+            let answer = client.get_typed::<Vec<AllocStub>>(&path, &[]).await;
             answer.map_err(|e| failed(&e))?.0
         } else {
             Vec::new()
         };
         let now_ns = runtime::Clock::system().now_ns();
-        let mut block = view::deployment::whole(console, &deployment, verbose);
+        let mut block = view::deployment::details(console, &deployment, verbose);
         if verbose {
             block.push_str(&format!(
                 "\n\n{}\n{}",
@@ -82,11 +82,11 @@ async fn until_ended(
     }
 }
 
-/// What is on the screen.
+/// The state of the terminal.
 struct Screen {
     console: Console,
     shown: String,
-    /// Lines of the last drawing, to go back over.
+    /// Height of the previous frame in lines.
     height: usize,
     turn: usize,
 }
@@ -99,7 +99,7 @@ impl Screen {
     fn show(&mut self, deployment: &Deployment, block: &str, ended: bool, now_ns: i64) {
         if self.console.terminal() {
             let size = terminal::size().unwrap_or(terminal::SIZE_DEFAULT);
-            let text = self.drawing(deployment, block, ended, now_ns, size);
+            let text = self.render_frame(deployment, block, ended, now_ns, size);
             self.console.write(text.as_bytes());
         } else if self.shown != block {
             block.clone_into(&mut self.shown);
@@ -107,8 +107,8 @@ impl Screen {
         }
     }
 
-    /// The whole picture with what it takes to put it over the last one.
-    fn drawing(
+    /// Renders a frame, with the escape codes that overwrite the previous one.
+    fn render_frame(
         &mut self,
         deployment: &Deployment,
         block: &str,
@@ -129,8 +129,8 @@ impl Screen {
             text.push_str(&format!("  {line}\n"));
         }
         if !ended {
-            // What is drawn over has to fit: one cannot go back to lines that were scrolled away.
-            text = fitting(&text, usize::from(height), usize::from(width));
+            // The frame must fit, because lines that scrolled away cannot be overwritten.
+            text = crop(&text, usize::from(height), usize::from(width));
         }
         let up = if self.height > 0 { format!("\u{1b}[{}A\u{1b}[J", self.height) } else { String::new() };
         self.height = text.lines().count();
@@ -138,11 +138,11 @@ impl Screen {
     }
 }
 
-/// The lines that a terminal has room for, none of which it breaks.
-fn fitting(text: &str, height: usize, width: usize) -> String {
+/// Crops text to the terminal, so that no line wraps.
+fn crop(text: &str, height: usize, width: usize) -> String {
     let lines = text.lines().take(height.saturating_sub(1));
     let cut = |line: &str| match line.contains('\u{1b}') {
-        // Headings: they are short, and their colors must end.
+        // Headings are short, and cropping could cut off their color reset.
         true => format!("{line}\n"),
         false => line.chars().take(width).chain(['\n']).collect(),
     };
@@ -158,24 +158,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_drawing_fits_into_its_terminal() {
+    fn a_frame_is_cropped_to_the_terminal() {
         let text = "0123456789\nb\n\u{1b}[1mheading\u{1b}[0m\nd\n";
-        assert_eq!(fitting(text, 4, 5), "01234\nb\n\u{1b}[1mheading\u{1b}[0m\n");
-        assert_eq!(fitting(text, 0, 0), "");
+        assert_eq!(crop(text, 4, 5), "01234\nb\n\u{1b}[1mheading\u{1b}[0m\n");
+        assert_eq!(crop(text, 0, 0), "");
     }
 
     #[test]
-    fn a_drawing_goes_over_the_last_one() {
+    fn a_frame_overwrites_the_previous_one() {
         let mut screen = Screen::new(Console::plain());
         let mut deployment = Deployment {
             id: "6c9aa227-0000-0000-0000-000000000000".to_owned(),
             status: "running".to_owned(),
             ..Deployment::default()
         };
-        let first = screen.drawing(&deployment, "a\nb", false, 0, (24, 80));
+        let first = screen.render_frame(&deployment, "a\nb", false, 0, (24, 80));
         assert_eq!(first, "  ⠙ Deployment \"6c9aa227\" in progress...\n\n  N/A\n  a\n  b\n");
         deployment.status = "successful".to_owned();
-        let last = screen.drawing(&deployment, "c", true, 0, (24, 80));
+        let last = screen.render_frame(&deployment, "c", true, 0, (24, 80));
         assert_eq!(last, "\u{1b}[5A\u{1b}[J  ✓ Deployment \"6c9aa227\" successful\n\n  N/A\n  c\n");
     }
 }

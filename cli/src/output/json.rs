@@ -1,4 +1,4 @@
-//! `-json`: four blanks of indentation, as the original prints.
+//! `-json` output, indented by four spaces as in Nomad.
 
 use api::json::Numbers;
 use serde::Serialize;
@@ -16,7 +16,7 @@ pub fn pretty<T: Serialize>(value: &T) -> Result<String, serde_json::Error> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn four_blanks() {
+    fn json_is_indented_by_four_spaces() {
         let value = serde_json::json!([{"a": []}]);
         assert_eq!(super::pretty(&value).unwrap(), "[\n    {\n        \"a\": []\n    }\n]");
     }

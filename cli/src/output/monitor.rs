@@ -1,4 +1,4 @@
-//! Lines of a monitor, which tells what happens while a command waits.
+//! Timestamped progress lines.
 
 use super::absolute;
 
@@ -11,7 +11,7 @@ pub fn monitor_line(now_ns: i64, heading: bool, text: &str) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn headings_stand_out() {
+    fn headings_get_an_arrow() {
         let now = 1_795_224_051_000_000_000;
         let heading = super::monitor_line(now, true, "Monitoring evaluation \"52dee78a\"");
         assert!(

@@ -1,32 +1,31 @@
-//! Colors of parts of a text, for the texts that the original colors in part.
+//! Inline colors, for the texts that Nomad colors.
 
-/// How a part looks. The codes are the original's; scripts that compare colored output exist.
+/// A text style. The codes match Nomad's, because some scripts compare colored output.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Color {
-    /// Back to what the terminal has.
+    /// The terminal's default style.
     Reset,
     /// Bold, in the color that is set.
     Bold,
-    /// What is taken away.
+    /// Removals.
     Red,
-    /// What is added, and what went well.
+    /// Additions and success.
     Green,
-    /// What is replaced, and warnings.
+    /// Replacements and warnings.
     Yellow,
-    /// What is moved.
+    /// Migrations.
     Blue,
-    /// What changes in place.
+    /// In-place updates.
     Cyan,
-    /// What is different.
+    /// Edits.
     LightYellow,
 }
 
-/// Colors, or none where they are not wanted.
+/// Applies colors if they are enabled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Paint(bool);
 
 impl Paint {
-    /// Colors if they are wanted.
     pub fn new(wanted: bool) -> Paint {
         Paint(wanted)
     }
@@ -48,12 +47,12 @@ impl Paint {
         }
     }
 
-    /// A part in a color, and reset behind it.
+    /// Colors the text and resets afterwards.
     pub fn part(self, color: Color, text: &str) -> String {
         format!("{}{text}{}", self.begin(color), self.begin(Color::Reset))
     }
 
-    /// A sentence in bold and a color. It is reset twice, as all that the original ends in a reset of its own.
+    /// Makes the text bold and colored. Resets twice, as Nomad does.
     pub fn sentence(self, color: Color, text: &str) -> String {
         let (bold, reset) = (self.begin(Color::Bold), self.begin(Color::Reset));
         format!("{bold}{}{reset}", self.part(color, text))

@@ -1,6 +1,6 @@
-//! Columns separated by two blanks, and `Key = value` blocks. No borders, no colors.
+//! Tables with two spaces between columns, and `Key = value` blocks.
 
-/// What an empty cell shows.
+/// Placeholder for empty cells.
 pub(super) const NONE: &str = "<none>";
 const GAP: &str = "  ";
 
@@ -13,7 +13,7 @@ where
     columns(rows, GAP, NONE)
 }
 
-/// The same with empty cells left blank.
+/// Like `list`, but leaves empty cells blank.
 pub fn list_with_blanks<R, C>(rows: &[R]) -> String
 where
     R: AsRef<[C]>,
@@ -22,7 +22,7 @@ where
     columns(rows, GAP, "")
 }
 
-/// A block of `Key = value` lines with the equals signs below each other. Empty values show `<none>`.
+/// Aligned `Key = value` lines. Empty values show `<none>`.
 pub fn key_values<K, V>(pairs: &[(K, V)]) -> String
 where
     K: AsRef<str>,
@@ -32,8 +32,8 @@ where
     columns(&rows, " = ", NONE)
 }
 
-/// Every cell but the last of its row is filled up to the width of its column, also where the rest of the row is
-/// empty: the original does, and its recordings end in blanks there.
+/// Pads every cell except the last of a row, even if the rest of the row is empty. Nomad prints those trailing spaces
+/// too.
 fn columns<R, C>(rows: &[R], gap: &str, empty: &str) -> String
 where
     R: AsRef<[C]>,
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tables_look_as_recorded() {
+    fn tables_match_nomad() {
         let rows = [
             ["ID", "Node Pool", "Class", "Drain"].to_vec(),
             ["b08ef1e9", "default", "", "false"].to_vec(),

@@ -1,11 +1,11 @@
-//! Times as the original shows them: `5m ago`, `2h13m from now`, `2026-11-21T01:20:51Z`.
+//! Formats times as Nomad does: `5m ago`, `2h13m from now`, `2026-11-21T01:20:51Z`.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 
 const SECOND_NS: i128 = 1_000_000_000;
 
-/// Units from the smallest to the largest, with how many make the next.
+/// Units in ascending order, each with the factor to the next.
 const UNITS: &[(&str, u64)] = &[("s", 60), ("m", 60), ("h", 24), ("d", 30), ("mo", 12), ("y", u64::MAX)];
 
 /// From `then_ns` to `now_ns` (nanoseconds since 1970) in at most two units, rounded to seconds: `1h3m ago`, or
@@ -41,7 +41,7 @@ pub fn absolute(ns: i64) -> String {
     in_zone(ns, &TimeZone::system())
 }
 
-/// A time of the API (RFC 3339) as `absolute` shows it; `N/A` for none, Go's zero time, and what is no time.
+/// Like `absolute`, for an RFC 3339 string. Returns `N/A` for a missing, zero or invalid time.
 pub fn absolute_text(text: Option<&str>) -> String {
     let parsed = text.and_then(|text| text.parse::<Timestamp>().ok());
     let ns = parsed.and_then(|time| i64::try_from(time.as_nanosecond()).ok());
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn at_most_two_units() {
+    fn relative_times_have_at_most_two_units() {
         const S: i64 = 1_000_000_000;
         let now = 1_795_224_051 * S;
         for (seconds, text) in [

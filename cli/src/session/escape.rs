@@ -1,6 +1,6 @@
 //! The escape character: at the beginning of a line and before a dot, it ends the session.
 
-/// What was typed so far, as far as it matters.
+/// Detects the escape sequence in typed input.
 #[derive(Debug)]
 pub(super) struct Escape {
     byte: u8,
@@ -11,7 +11,7 @@ pub(super) struct Escape {
 enum At {
     LineStart,
     Line,
-    /// Behind an escape character that is not sent yet.
+    /// After an escape character that has not been sent yet.
     Escaped,
 }
 
@@ -20,7 +20,7 @@ impl Escape {
         Escape { byte, at: At::LineStart }
     }
 
-    /// What of the bytes is to be sent, and whether the session ends there. The escape character twice is one.
+    /// Returns the bytes to send and whether the session ends. A doubled escape character sends one.
     pub(super) fn pass(&mut self, bytes: &[u8]) -> (Vec<u8>, bool) {
         let mut sent = Vec::with_capacity(bytes.len());
         for byte in bytes {
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_at_the_beginning_of_a_line_and_before_a_dot() {
+    fn the_escape_sequence_counts_only_at_the_start_of_a_line() {
         for (typed, sent, ends) in [
             ("ls\n", "ls\n", false),
             ("~.", "", true),

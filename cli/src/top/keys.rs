@@ -1,16 +1,15 @@
-//! What is pressed while the picture is shown.
+//! Keyboard input of `top`.
 
 use std::io::Read;
 use tokio::sync::mpsc;
 
-/// Keys that wait.
+/// Capacity of the key queue.
 const KEYS_MAX: usize = 16;
 
-/// What a key means.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Key {
     Quit,
-    /// To the next table.
+    /// Selects the next table.
     Next,
     Up,
     Down,
@@ -18,7 +17,7 @@ pub(super) enum Key {
     PageDown,
 }
 
-/// Keys as they are pressed.
+/// A stream of key presses.
 pub(super) struct Keys {
     pressed: mpsc::Receiver<Key>,
 }
@@ -40,13 +39,13 @@ impl Keys {
         Keys { pressed }
     }
 
-    /// The next one; nothing when there is no input any more.
+    /// The next key, or `None` at end of input.
     pub(super) async fn next(&mut self) -> Option<Key> {
         self.pressed.recv().await
     }
 }
 
-/// Keys of what arrived at once; others are passed over.
+/// Decodes a chunk of input. Unknown keys are ignored.
 fn read(mut bytes: &[u8]) -> Vec<Key> {
     const KNOWN: [(&[u8], Key); 12] = [
         (b"\x1b[A", Key::Up),
@@ -80,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sequences_and_letters() {
+    fn escape_sequences_and_letters_are_decoded() {
         assert_eq!(read(b"\x1b[A\x1b[6~x\tq"), [Key::Up, Key::PageDown, Key::Next, Key::Quit]);
         assert_eq!(read(b"\x03"), [Key::Quit]);
         assert!(read(b"\x1b").is_empty());

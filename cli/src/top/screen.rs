@@ -1,24 +1,24 @@
-//! The picture on a terminal: as much of each table as fits, the chosen one with the most room.
+//! Lays out the tables of `top` on a terminal. The selected table gets the most rows.
 
 use super::keys::Key;
-use super::picture::Picture;
+use super::overview::Overview;
 use crate::output;
 
-/// To the corner; what is drawn over needs no clearing, which would flicker.
+/// Moves the cursor home. Overwriting avoids the flicker of clearing the screen.
 const HOME: &str = "\u{1b}[H";
-/// The rest of the line, and everything below.
+/// Escape codes that clear the rest of the line and of the screen.
 const CLEAR_LINE: &str = "\u{1b}[K";
 const CLEAR_BELOW: &str = "\u{1b}[J";
 const BOLD: &str = "\u{1b}[1m";
 const REVERSE: &str = "\u{1b}[7m";
 const PLAIN: &str = "\u{1b}[0m";
-/// Lines of a table that is not chosen: title, heading and this many rows.
-const ROWS_LEAST: usize = 3;
+/// Minimum rows of an unselected table, besides its title and heading.
+const ROWS_MIN: usize = 3;
 /// Lines that a page key moves.
 const PAGE: usize = 10;
 const TABLES: usize = 3;
 
-/// Which table is chosen, and where each begins.
+/// The selected table and each table's scroll position.
 pub(super) struct Screen {
     verbose: bool,
     chosen: usize,
@@ -43,10 +43,10 @@ impl Screen {
         }
     }
 
-    /// Everything, without a terminal.
-    pub(super) fn whole(&self, picture: &Picture) -> String {
-        let mut text = picture.head().join("\n");
-        for (title, rows) in picture.tables(self.verbose) {
+    /// Renders all rows, for output without a terminal.
+    pub(super) fn whole(&self, overview: &Overview) -> String {
+        let mut text = overview.head().join("\n");
+        for (title, rows) in overview.tables(self.verbose) {
             let table = if rows.len() > 1 { output::list_with_blanks(&rows) } else { "none".to_owned() };
             text.push_str(&format!("\n\n{title}\n{table}"));
         }
@@ -54,16 +54,16 @@ impl Screen {
         text
     }
 
-    /// As much as fits into lines and columns.
-    pub(super) fn drawing(&mut self, picture: &Picture, (height, width): (u16, u16)) -> String {
+    /// Renders as much as fits the terminal.
+    pub(super) fn render_frame(&mut self, overview: &Overview, (height, width): (u16, u16)) -> String {
         let (height, width) = (usize::from(height), usize::from(width));
-        let mut lines: Vec<(&str, String)> = picture.head().into_iter().map(|line| ("", line)).collect();
-        let tables = picture.tables(self.verbose);
-        let room = height.saturating_sub(lines.len() + 1);
+        let mut lines: Vec<(&str, String)> = overview.head().into_iter().map(|line| ("", line)).collect();
+        let tables = overview.tables(self.verbose);
+        let available = height.saturating_sub(lines.len() + 1);
         let lengths = tables.each_ref().map(|(_, rows)| rows.len().saturating_sub(1));
-        let shares = shares(lengths, self.chosen, room);
+        let shares = shares(lengths, self.chosen, available);
         for (at, (title, rows)) in tables.iter().enumerate() {
-            // Rows that went away may have been the last ones shown.
+            // Clamp the scroll position, because rows may have disappeared.
             self.first[at] = self.first[at].min(lengths[at].saturating_sub(shares[at]));
             let table = output::list_with_blanks(rows);
             let mut body = table.lines();
@@ -91,15 +91,15 @@ impl Screen {
     }
 }
 
-/// How many rows of each table are shown. Each has an empty line, a title and a heading beside them.
-fn shares(lengths: [usize; TABLES], chosen: usize, room: usize) -> [usize; TABLES] {
-    let mut rest = room.saturating_sub(3 * TABLES);
+/// Distributes rows among the tables. Each table also needs a blank line, a title and a heading.
+fn shares(lengths: [usize; TABLES], chosen: usize, available: usize) -> [usize; TABLES] {
+    let mut rest = available.saturating_sub(3 * TABLES);
     let mut shares = lengths.map(|length| {
-        let share = length.min(ROWS_LEAST).min(rest);
+        let share = length.min(ROWS_MIN).min(rest);
         rest -= share;
         share
     });
-    // The chosen one first, then the others from the top.
+    // Fill the selected table first, then the others from the top.
     for at in [chosen].into_iter().chain(0..TABLES) {
         let more = (lengths[at] - shares[at]).min(rest);
         shares[at] += more;
@@ -114,7 +114,7 @@ mod tests {
     use api::allocations::AllocStub;
     use api::jobs::JobStub;
 
-    fn picture() -> Picture {
+    fn overview() -> Overview {
         let alloc = |number: usize| AllocStub {
             id: format!("{number:08}-0000-0000-0000-000000000000"),
             name: format!("web.g[{number}]"),
@@ -122,13 +122,13 @@ mod tests {
             ..AllocStub::default()
         };
         let job = JobStub { id: "web".to_owned(), status: "running".to_owned(), ..JobStub::default() };
-        Picture { jobs: vec![job], allocs: (0..40).map(alloc).collect(), ..Picture::default() }
+        Overview { jobs: vec![job], allocs: (0..40).map(alloc).collect(), ..Overview::default() }
     }
 
     #[test]
-    fn one_picture_has_everything() {
-        let text = Screen::new(false).whole(&picture());
-        assert!(text.starts_with("Leader: nobody   Nodes: 0 of 0 ready"), "{text}");
+    fn plain_output_has_all_tables() {
+        let text = Screen::new(false).whole(&overview());
+        assert!(text.starts_with("Leader: none   Nodes: 0 of 0 ready"), "{text}");
         assert!(
             text.contains("\nJobs: 1 running\nAllocations: 40 running\n\nNodes\nnone\n\nJobs\nID "),
             "{text}"
@@ -137,24 +137,24 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_picture_is_the_golden_one() {
+    fn plain_output_matches_the_golden_file() {
         let golden: serde_json::Value = serde_json::from_str(include_str!("golden.json")).unwrap();
-        let picture = Picture {
+        let overview = Overview {
             leader: golden["Leader"].as_str().unwrap().to_owned(),
             nodes: api::json::from_value(&golden["Nodes"]).unwrap(),
             jobs: api::json::from_value(&golden["Jobs"]).unwrap(),
             allocs: api::json::from_value(&golden["Allocs"]).unwrap(),
-            trouble: String::new(),
+            refresh_error: String::new(),
             now_ns: golden["NowNs"].as_i64().unwrap(),
         };
-        let text = Screen::new(false).whole(&picture);
+        let text = Screen::new(false).whole(&overview);
         assert_eq!(text, include_str!("golden.txt"), "it is:\n{text}");
     }
 
     #[test]
-    fn a_drawing_fits_and_scrolls() {
+    fn a_frame_fits_the_terminal_and_scrolls() {
         let mut screen = Screen::new(false);
-        let text = screen.drawing(&picture(), (24, 30));
+        let text = screen.render_frame(&overview(), (24, 30));
         assert_eq!(text.matches("\r\n").count(), 23, "{text}");
         assert!(
             text.contains("> Allocations 1-") && text.contains("web.g[0]") && !text.contains("web.g[39]")
@@ -162,19 +162,19 @@ mod tests {
         for _ in 0..10 {
             screen.press(Key::PageDown);
         }
-        let text = screen.drawing(&picture(), (24, 80));
+        let text = screen.render_frame(&overview(), (24, 80));
         assert!(
             text.contains("-40 of 40") && text.contains("web.g[39]") && !text.contains("web.g[0]"),
             "{text}"
         );
         screen.press(Key::Next);
-        assert!(screen.drawing(&picture(), (24, 80)).contains("> Nodes"));
-        // A window of nothing is no reason to fall.
-        screen.drawing(&picture(), (0, 0));
+        assert!(screen.render_frame(&overview(), (24, 80)).contains("> Nodes"));
+        // A zero-sized window must not cause a panic.
+        screen.render_frame(&overview(), (0, 0));
     }
 
     #[test]
-    fn the_chosen_table_gets_the_room() {
+    fn the_selected_table_gets_the_spare_rows() {
         assert_eq!(shares([2, 50, 50], 2, 39), [2, 3, 25]);
         assert_eq!(shares([2, 50, 50], 1, 39), [2, 25, 3]);
         assert_eq!(shares([1, 1, 1], 0, 100), [1, 1, 1]);

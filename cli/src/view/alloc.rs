@@ -54,7 +54,7 @@ pub fn list(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> String {
     output::list(&rows)
 }
 
-/// The block about an allocation itself.
+/// The allocation's key-value block.
 pub fn block(alloc: &Allocation, verbose: bool, now_ns: i64) -> String {
     let id = |id: &str| output::id(id, verbose).to_owned();
     let time = |ns: i64| output::timestamp(ns, now_ns, verbose);
@@ -137,7 +137,7 @@ pub fn addresses(alloc: &Allocation) -> Option<String> {
     let mut rows = vec![["Label", "Dynamic", "Address"].map(str::to_owned)];
     for port in ports {
         let inside = if port.to > 0 { format!(" -> {}", port.to) } else { String::new() };
-        // The star and the "yes" of fixed ports are the original's.
+        // The asterisk and the "yes" for static ports match Nomad.
         rows.push([
             format!("*{}", port.label),
             "yes".to_owned(),

@@ -1,4 +1,4 @@
-//! Answers of checks, one block each.
+//! Check results, one block each.
 
 use crate::output;
 use serde_json::{Map, Value, json};
@@ -33,8 +33,8 @@ pub fn list(checks: &Map<String, Value>) -> String {
     text
 }
 
-/// The checks with the fields that the API leaves out when they say nothing.
-pub fn whole(checks: &Map<String, Value>) -> Map<String, Value> {
+/// Adds the empty fields that the API omits.
+pub fn with_all_fields(checks: &Map<String, Value>) -> Map<String, Value> {
     let mut checks = checks.clone();
     for fields in checks.values_mut().filter_map(Value::as_object_mut) {
         fields.entry("StatusCode").or_insert(json!(0));
@@ -65,6 +65,6 @@ mod tests {
         );
         assert!(text.contains("Task      = (group)\n") && text.contains("StatusCode = 503\n"), "{text}");
         assert!(text.ends_with("Output     = <none>\n\n"), "{text}");
-        assert_eq!(whole(&checks)["a"]["StatusCode"], 0);
+        assert_eq!(with_all_fields(&checks)["a"]["StatusCode"], 0);
     }
 }

@@ -36,7 +36,7 @@ pub fn basics(deployment: &Deployment, verbose: bool) -> String {
 }
 
 /// The block and the groups.
-pub fn whole(console: Console, deployment: &Deployment, verbose: bool) -> String {
+pub fn details(console: Console, deployment: &Deployment, verbose: bool) -> String {
     with_groups(console, basics(deployment, verbose), deployment)
 }
 
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let group = GroupDeployment {
             desired_total: 1,
             desired_canaries: 1,
@@ -123,7 +123,7 @@ mod tests {
             healthy_allocs: 1,
             ..GroupDeployment::default()
         };
-        let text = whole(Console::plain(), &deployment(&[("g", group)]), false);
+        let text = details(Console::plain(), &deployment(&[("g", group)]), false);
         assert_eq!(
             text,
             "ID          = 54330498\n\

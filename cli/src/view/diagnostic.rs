@@ -1,11 +1,11 @@
-//! What is wrong with a text, for people: the sentence, the line it is about, and what to do.
+//! Formats an HCL diagnostic: summary, source line and detail.
 
 use jobspec::Diagnostic;
 
-/// Sentences are broken before this column.
+/// Column at which text wraps.
 const WIDTH: usize = 80;
 
-/// One diagnostic and an empty line; `text` is what it is about.
+/// Formats one diagnostic, followed by a blank line. `text` is the source.
 pub fn block(diagnostic: &Diagnostic, text: &str) -> String {
     let mut out = format!("Error: {}\n\n", diagnostic.summary);
     if let Some(subject) = &diagnostic.subject {
@@ -26,10 +26,10 @@ pub fn block(diagnostic: &Diagnostic, text: &str) -> String {
     out
 }
 
-/// The header of the outermost block around a place, if the block is closed.
+/// The header of the outermost block that contains `byte`, if that block is closed.
 fn around(text: &str, byte: usize) -> Option<String> {
     let before = text.get(..byte)?;
-    // Blocks of a file begin at the margin, and their closing braces stand there.
+    // Top-level blocks open and close in the first column.
     let start = before.rfind("\n}").map_or(0, |at| at + 2);
     let (header, inside) = before[start..].split_once('{')?;
     let closed = text[byte..].lines().skip(1).any(|line| line.starts_with('}'));
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn the_line_is_quoted_and_the_sentence_broken() {
+    fn the_source_line_is_quoted_and_the_detail_wrapped() {
         assert_eq!(
             shown("job \"b\" {\n"),
             "Error: Unclosed configuration block\n\n  on f.hcl line 1:\n   1: job \"b\" {\n\n\
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_inside_of_a_block_names_it() {
+    fn the_enclosing_block_is_named() {
         let text = shown("a = 1\njob \"b\" {\n  type = \n}\n");
         assert!(text.contains("\n  on f.hcl line 3, in job \"b\":\n   3:   type = \n"), "{text}");
     }

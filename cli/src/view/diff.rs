@@ -1,12 +1,12 @@
-//! The difference of two versions of a job, as `job plan` and `job history -p` show it.
+//! Job diffs, for `job plan` and `job history -p`.
 //!
-//! Every line begins with a marker; the markers of one list are as wide as its widest, so that the names stand below
-//! each other. What is new or gone as a whole is told by its name alone unless everything is asked for.
+//! Every line starts with a marker, padded so that the names of one list align. Added and deleted objects show only
+//! their name unless the output is verbose.
 
 use crate::output::{Color, Paint};
 use api::diff::{ADDED, DELETED, EDITED, FieldDiff, GroupDiff, JobDiff, NONE, ObjectDiff, TaskDiff};
 
-/// The lines of a job's difference, joined, without a line feed at the end.
+/// Formats a job diff without a final line feed.
 pub fn job(diff: &JobDiff, verbose: bool, paint: Paint) -> String {
     let fields = diff.fields.as_deref().unwrap_or_default();
     let objects = diff.objects.as_deref().unwrap_or_default();
@@ -32,7 +32,7 @@ pub fn job(diff: &JobDiff, verbose: bool, paint: Paint) -> String {
     lines.out.join("\n") + paint.begin(Color::Reset)
 }
 
-/// What a kind of update is colored with; the server names the kinds.
+/// The color of an update type reported by the server.
 fn color(update: &str) -> Option<Color> {
     match update {
         "create" => Some(Color::Green),
@@ -45,7 +45,7 @@ fn color(update: &str) -> Option<Color> {
     }
 }
 
-/// The lines as they come about.
+/// Collects the output lines.
 struct Lines {
     out: Vec<String>,
     paint: Paint,
@@ -57,7 +57,7 @@ impl Lines {
         self.paint.begin(color)
     }
 
-    /// A line behind the marker of its kind. Blanks behind the sign make the marker `width` wide.
+    /// Adds a line with the marker for `kind`, padded to `width`.
     fn push(&mut self, start: usize, kind: &str, width: usize, text: &str) {
         let sign = lead(kind).trim_end();
         let blanks = width.saturating_sub(sign.len());
@@ -95,7 +95,7 @@ impl Lines {
 
     fn task(&mut self, diff: &TaskDiff, start: usize, width: usize) {
         let bold = self.begin(Color::Bold);
-        // The blank is bold as well, as in the original.
+        // The space is bold too, as in Nomad.
         let forces = match self.annotations(diff.annotations.as_ref()) {
             Some(forces) => format!(" {}({forces})", self.begin(Color::Reset)),
             None => String::new(),
@@ -126,14 +126,14 @@ impl Lines {
             let fields = object.fields.as_deref().unwrap_or_default();
             let objects = object.objects.as_deref().unwrap_or_default();
             self.push(start, &object.kind, width, &format!("{} {{", object.name));
-            // What is within stands behind the name's blanks: a shorter marker moves it to the right.
+            // Nested lines are indented by the marker's padding too.
             let within = start + 2 + width.saturating_sub(lead(&object.kind).len());
             self.parts(fields, objects, within, self::width(kinds(fields, objects)));
             self.push(start, NONE, width, "}");
         }
     }
 
-    /// What a change forces, each in the color of its update.
+    /// Formats a change's annotations, each in the color of its update type.
     fn annotations(&self, all: Option<&Vec<String>>) -> Option<String> {
         let all = all.filter(|all| !all.is_empty())?;
         let one = |text: &String| match color(text.trim_start_matches("forces ")) {
@@ -144,7 +144,7 @@ impl Lines {
     }
 }
 
-/// Quotes around it, and nothing escaped, as the original shows values.
+/// Quotes a value without escaping, as Nomad does.
 fn quoted(text: &str) -> String {
     format!("\"{text}\"")
 }
@@ -153,7 +153,7 @@ fn kinds<'a>(fields: &'a [FieldDiff], objects: &'a [ObjectDiff]) -> impl Iterato
     fields.iter().map(|field| field.kind.as_str()).chain(objects.iter().map(|object| object.kind.as_str()))
 }
 
-/// Columns of the widest marker with the blank behind it.
+/// Width of the widest marker, including its trailing space.
 fn width<'a>(kinds: impl Iterator<Item = &'a str>) -> usize {
     kinds.map(|kind| lead(kind).len()).max().unwrap_or(0)
 }
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_gone_as_a_whole_stands_under_its_name() {
+    fn a_deleted_object_is_listed_under_its_name() {
         let object = |name: &str, kind: &str, inner: FieldDiff| ObjectDiff {
             name: name.to_owned(),
             kind: kind.to_owned(),
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let config = ObjectDiff {
             name: "Config".to_owned(),
             kind: EDITED.to_owned(),
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn colors_are_those_of_the_recording() {
+    fn colors_match_nomad() {
         let task = TaskDiff {
             name: "t".to_owned(),
             kind: ADDED.to_owned(),

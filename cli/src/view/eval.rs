@@ -42,7 +42,7 @@ pub fn table(evals: &[Evaluation], verbose: bool) -> String {
     output::list(&rows)
 }
 
-/// The table of evaluations that belong to one; `None` without any.
+/// The table of related evaluations, if any.
 pub fn related(eval: &Evaluation, verbose: bool) -> Option<String> {
     let all = eval.related_evals.as_ref().filter(|all| !all.is_empty())?;
     let heading = ["ID", "Priority", "Triggered By", "Node ID", "Status", "Description"];
@@ -61,7 +61,7 @@ pub fn related(eval: &Evaluation, verbose: bool) -> Option<String> {
     Some(output::list(&rows))
 }
 
-/// What could not be placed, and what waits for it; `None` when everything was.
+/// The placement failures and the blocked evaluation, if any.
 pub fn failed_placements(eval: &Evaluation, verbose: bool) -> Option<String> {
     let failed = eval.failed_tg_allocs.as_ref().filter(|groups| !groups.is_empty())?;
     let mut lines = Vec::new();
@@ -113,7 +113,7 @@ pub fn block(eval: &Evaluation, verbose: bool, now_ns: i64) -> String {
     output::key_values(&pairs)
 }
 
-/// What the plan set out to do, by group; `None` when the evaluation does not say.
+/// The planned changes by group, if the evaluation has annotations.
 pub fn annotations(eval: &Evaluation, verbose: bool) -> Option<String> {
     let plan = eval.plan_annotations.as_ref()?;
     let mut heading = vec!["Task Group", "Ignore", "Place", "Stop", "InPlace", "Destructive"];
@@ -144,7 +144,7 @@ pub fn annotations(eval: &Evaluation, verbose: bool) -> Option<String> {
     Some(output::list(&rows))
 }
 
-/// The table of what an evaluation placed; `None` when it is nothing. Long ids do not make it a longer table.
+/// The table of placed allocations, if any. `verbose` lengthens IDs but adds no columns.
 pub fn placed(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> Option<String> {
     if allocs.is_empty() {
         return None;
@@ -179,7 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let eval = |id: &str, triggered_by: &str, status: &str, create_index| Evaluation {
             id: id.to_owned(),
             priority: 50,

@@ -1,4 +1,4 @@
-//! Why: a job's placement group by group, an allocation's score, and what an imagined change would move.
+//! Views for `job explain`, `alloc why` and `operator whatif`.
 
 use super::metric;
 use crate::output;
@@ -6,7 +6,6 @@ use api::evaluations::{Metric, Score};
 use api::explain::{GroupExplanation, JobExplanation};
 use api::whatif::WhatIf;
 
-/// A job's explanation.
 pub fn job(job: &JobExplanation, verbose: bool) -> String {
     let head = output::key_values(&[
         ("ID", job.id.clone()),
@@ -57,7 +56,7 @@ fn group(group: &GroupExplanation, verbose: bool) -> String {
     parts.join("\n\n")
 }
 
-/// The nodes that were scored, the best first, with what their score is made of.
+/// The scored nodes, best first, with the components of each score.
 pub fn scores(metric: &Metric, verbose: bool) -> String {
     let mut all: Vec<&Score> = metric.score_meta_data.iter().flatten().collect();
     all.sort_by(|a, b| b.norm_score.total_cmp(&a.norm_score));
@@ -75,13 +74,13 @@ pub fn scores(metric: &Metric, verbose: bool) -> String {
     output::list(&rows)
 }
 
-/// At most three significant digits, as the original writes scores.
+/// Formats a score with at most three significant digits, as Nomad does.
 fn short(score: f64) -> String {
     let text = format!("{score:.3}");
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// What would move, and what would find no place.
+/// The moves and placement failures of a simulated change.
 pub fn whatif(answer: &WhatIf, verbose: bool) -> String {
     let mut parts = Vec::new();
     if answer.moves.is_empty() {
@@ -101,13 +100,13 @@ pub fn whatif(answer: &WhatIf, verbose: bool) -> String {
         parts.push(format!("Moves\n{}", output::list(&rows)));
     }
     if answer.unplaced.is_empty() {
-        parts.push("Everything would find a place".to_owned());
+        parts.push("All allocations would be placed".to_owned());
     }
     for unplaced in &answer.unplaced {
         let count = unplaced.count;
         let noun = if count == 1 { "allocation" } else { "allocations" };
         let mut lines = vec![format!(
-            "Job {:?}, group {:?}: {count} {noun} would find no place",
+            "Job {:?}, group {:?}: {count} {noun} could not be placed",
             unplaced.job_id, unplaced.group
         )];
         lines.extend(unplaced.metric.iter().flat_map(|entry| metric::lines(entry, "  ")));
@@ -163,8 +162,11 @@ mod tests {
     }
 
     #[test]
-    fn moves_and_what_finds_no_place() {
-        assert_eq!(whatif(&WhatIf::default(), false), "Nothing would move\n\nEverything would find a place");
+    fn whatif_lists_moves_and_placement_failures() {
+        assert_eq!(
+            whatif(&WhatIf::default(), false),
+            "Nothing would move\n\nAll allocations would be placed"
+        );
         let answer = WhatIf {
             moves: vec![Move {
                 alloc_id: "c678d685-3afd-de3a-07d5-000938ae6183".to_owned(),
@@ -188,7 +190,7 @@ mod tests {
             whatif(&answer, false),
             "Moves\nAllocation  Job  Group  From  To  Why\n\
              c678d685    web  g      n1    n2  alloc is being migrated\n\n\
-             Job \"db\", group \"g\": 1 allocation would find no place\n  * No nodes were eligible for evaluation"
+             Job \"db\", group \"g\": 1 allocation could not be placed\n  * No nodes were eligible for evaluation"
         );
     }
 }

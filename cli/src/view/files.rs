@@ -8,9 +8,8 @@ use serde::Deserialize;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct Entry {
-    /// Its name alone.
+    /// The name without its directory.
     pub name: String,
-    /// It has entries of its own.
     pub is_dir: bool,
     /// Bytes.
     pub size: i64,
@@ -18,7 +17,7 @@ pub struct Entry {
     pub file_mode: String,
     /// RFC 3339.
     pub mod_time: String,
-    /// Only where one path is described.
+    /// Set only by `stat`.
     pub content_type: String,
 }
 
@@ -30,7 +29,7 @@ pub fn listed(entries: &[Entry], machine: bool) -> String {
     output::list(&std::iter::once(heading).chain(rows).collect::<Vec<_>>())
 }
 
-/// One path with what its content is.
+/// One entry with its content type, for `-stat`.
 pub fn described(entry: &Entry, machine: bool) -> String {
     let heading = ["Mode", "Size", "Modified Time", "Content Type", "Name"].map(str::to_owned);
     let content = entry.content_type.clone();

@@ -13,8 +13,8 @@ use api::evaluations::Evaluation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
 
-/// Groups whose placement failure is shown; the rest is for the evaluation's own status.
-const FAILED_GROUPS_MOST: usize = 5;
+/// Maximum number of groups whose placement failures are shown. `eval status` shows all.
+const FAILED_GROUPS_MAX: usize = 5;
 
 /// The table of jobs, with their namespaces where there can be several.
 pub fn list(jobs: &[JobStub], all_namespaces: bool) -> String {
@@ -53,7 +53,7 @@ fn status(status: &str, stop: bool) -> String {
     if stop { format!("{status} (stopped)") } else { status.to_owned() }
 }
 
-/// The block about the job itself.
+/// The job's key-value block.
 pub fn block(job: &Job, now_ns: i64) -> String {
     let text = |value: &Option<String>| value.clone().unwrap_or_default();
     let number = |value: Option<i64>| value.unwrap_or_default().to_string();
@@ -76,7 +76,7 @@ pub fn block(job: &Job, now_ns: i64) -> String {
     output::key_values(&pairs)
 }
 
-/// The commands that tasks of the job have names for; nothing where there are none.
+/// The table of the job's actions, if any.
 fn actions(job: &Job) -> Option<String> {
     let mut rows = vec![["Action Name", "Task Group", "Task"].map(str::to_owned)];
     for group in job.task_groups.iter().flatten() {
@@ -89,23 +89,21 @@ fn actions(job: &Job) -> Option<String> {
     (rows.len() > 1).then(|| output::list(&rows))
 }
 
-/// What belongs below the block.
+/// Data for the sections after the key-value block.
 #[derive(Debug, Default)]
 pub struct Details {
     /// Counts by group and status; missing while the job is purged.
     pub summary: Option<JobSummary>,
-    /// Allocations of the job.
     pub allocs: Vec<AllocStub>,
-    /// Its evaluations.
     pub evals: Vec<Evaluation>,
     /// Its newest deployment.
     pub deployment: Option<Deployment>,
 }
 
-/// How much of them is shown.
+/// Display options for those sections.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Depth {
-    /// The table of evaluations.
+    /// Include the table of evaluations.
     pub evals: bool,
     /// Long ids and absolute times.
     pub verbose: bool,
@@ -156,7 +154,7 @@ fn counts(summary: &JobSummary) -> String {
     output::list(&rows)
 }
 
-/// The newest evaluation with failures, while one still waits for room.
+/// The newest evaluation with placement failures, if an evaluation is still blocked.
 fn failed_placement(evals: &[Evaluation]) -> Option<&Evaluation> {
     if !evals.iter().any(|eval| eval.status == "blocked") {
         return None;
@@ -171,7 +169,7 @@ fn failure(eval: &Evaluation) -> String {
     let groups = eval.failed_tg_allocs.iter().flatten();
     let mut lines = Vec::new();
     for (index, (group, reason)) in groups.enumerate() {
-        if index == FAILED_GROUPS_MOST {
+        if index == FAILED_GROUPS_MAX {
             lines.push(String::new());
             lines.push("Placement failures truncated. To see remainder run:".to_owned());
             lines.push(format!("drover status {}", output::id(&eval.id, false)));

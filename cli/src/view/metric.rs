@@ -1,4 +1,4 @@
-//! Why a group could not be placed.
+//! The reasons for a group's placement failure.
 
 use api::evaluations::Metric;
 
@@ -18,7 +18,7 @@ pub fn lines(metric: &Metric, indent: &str) -> Vec<String> {
         say(format!("Class {class:?}: {count} nodes excluded by filter"));
     }
     for (constraint, count) in metric.constraint_filtered.iter().flatten() {
-        // The attribute's name is part of the text as it stands, so it is not escaped.
+        // The constraint is printed verbatim, without escaping.
         say(format!("Constraint \"{constraint}\": {count} nodes excluded by filter"));
     }
     if metric.nodes_exhausted > 0 {

@@ -9,12 +9,11 @@ use std::collections::BTreeMap;
 
 const MIB: u64 = 1024 * 1024;
 
-/// Which columns the list has beyond the usual ones.
+/// Optional columns of the node list.
 #[derive(Debug, Clone, Default)]
 pub struct Columns {
     /// Long ids, address and version.
     pub verbose: bool,
-    /// The operating system.
     pub os: bool,
     /// Running allocations by node id.
     pub running: Option<BTreeMap<String, usize>>,
@@ -60,7 +59,7 @@ pub fn rows(nodes: &[NodeStub], columns: Columns) -> Vec<Vec<String>> {
     rows
 }
 
-/// The block about a node itself.
+/// The node's key-value block.
 pub fn block(node: &Node, short: bool) -> String {
     let names = |map: &Option<BTreeMap<String, Value>>| {
         let names: Vec<&str> = map.iter().flatten().map(|(name, _)| name.as_str()).collect();
@@ -106,7 +105,7 @@ pub fn events(node: &Node) -> String {
     output::list(&rows)
 }
 
-/// What running allocations were given of what the node offers.
+/// The resources of running allocations against the node's capacity.
 pub fn allocated(node: &Node, allocs: &[Allocation]) -> String {
     let number = |root: &Value, path: &str| root.pointer(path).and_then(Value::as_u64).unwrap_or(0);
     let offered = |path: &str| {
@@ -140,7 +139,7 @@ mod tests {
     use api::nodes::Driver;
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let stub = NodeStub {
             id: "b08ef1e9-44c3-05be-dc50-951a897f323e".to_owned(),
             node_pool: "default".to_owned(),

@@ -14,8 +14,8 @@ pub fn list(pools: &[NodePool]) -> String {
     output::list(&rows)
 }
 
-/// Everything about one. `heading` makes a title stand out.
-pub fn whole(pool: &NodePool, heading: impl Fn(&str) -> String) -> String {
+/// The details of a pool. `heading` formats section titles.
+pub fn details(pool: &NodePool, heading: impl Fn(&str) -> String) -> String {
     let ttl = go_duration::format(pool.node_identity_ttl.0);
     let block = output::key_values(&[
         ("Name", pool.name.as_str()),
@@ -45,7 +45,7 @@ pub fn whole(pool: &NodePool, heading: impl Fn(&str) -> String) -> String {
     )
 }
 
-/// A pool as the original's clients write it: on one line, with its duration as text.
+/// A pool as Nomad's CLI serializes it: on one line, with the duration as a string.
 #[derive(Serialize)]
 #[serde(rename_all = "PascalCase")]
 struct Written<'a> {
@@ -73,7 +73,7 @@ fn written(pool: &NodePool) -> Written<'_> {
 
 /// One pool as JSON.
 pub fn json(pool: &NodePool) -> String {
-    // Nothing in a pool can fail to be written.
+    // Serializing a pool cannot fail.
     serde_json::to_string(&written(pool)).unwrap_or_default()
 }
 
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let pool = NodePool {
             name: "blue".to_owned(),
             description: "the blue ones".to_owned(),
@@ -112,7 +112,7 @@ mod tests {
             ..NodePool::default()
         };
         assert_eq!(
-            whole(&pool, str::to_owned),
+            details(&pool, str::to_owned),
             "Name              = blue\nDescription       = the blue ones\nNode Identity TTL = 24h0m0s\n\nMetadata\nk = v\n\n\
              Scheduler Configuration\nNo scheduler configuration"
         );
@@ -123,6 +123,6 @@ mod tests {
         assert_eq!(json_list(&[]), "[]");
         assert_eq!(list(&[pool]), "Name  Description\nblue  the blue ones");
         let plain = NodePool::default();
-        assert!(whole(&plain, str::to_owned).contains("\nMetadata\nNo metadata\n"));
+        assert!(details(&plain, str::to_owned).contains("\nMetadata\nNo metadata\n"));
     }
 }

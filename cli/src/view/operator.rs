@@ -1,10 +1,9 @@
-//! What operators look at: configurations, health, keys.
+//! Views for the `operator` commands: configurations, health and keys.
 
 use crate::output;
 use api::operator::{Autopilot, AutopilotHealth, SchedulerConfiguration};
 use serde_json::Value;
 
-/// The scheduler's configuration.
 pub fn scheduler(config: &SchedulerConfiguration) -> String {
     output::key_values(&[
         ("Scheduler Algorithm", config.algorithm.clone()),
@@ -20,7 +19,7 @@ pub fn scheduler(config: &SchedulerConfiguration) -> String {
     ])
 }
 
-/// The autopilot's configuration, not aligned, as the original shows it.
+/// The autopilot configuration. It is unaligned, as in Nomad.
 pub fn autopilot(config: &Autopilot) -> String {
     let duration = |ns: i64| model::go_duration::format(ns);
     let pairs = [
@@ -36,7 +35,6 @@ pub fn autopilot(config: &Autopilot) -> String {
     pairs.map(|(name, value)| format!("{name} = {value}")).join("\n")
 }
 
-/// The health of the servers.
 pub fn health(health: &AutopilotHealth) -> String {
     let heading = [
         "ID",
@@ -106,7 +104,7 @@ pub fn keys(keys: &[Value], verbose: bool) -> String {
     output::list(&rows)
 }
 
-/// What an agent says of itself, by section.
+/// An agent's statistics by section.
 pub fn agent(stats: &Value) -> String {
     let mut lines = Vec::new();
     for (section, figures) in stats.as_object().into_iter().flatten() {
@@ -127,7 +125,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn configurations_look_as_recorded() {
+    fn configurations_match_nomad() {
         let config = SchedulerConfiguration {
             algorithm: "binpack".to_owned(),
             modify_index: 5,
@@ -153,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_keys_and_figures_are_listed() {
+    fn servers_keys_and_statistics_are_listed() {
         let server = ServerHealth {
             id: "7".to_owned(),
             stable_since: "2026-11-21T11:59:07.969311937Z".to_owned(),

@@ -22,8 +22,8 @@ pub fn list(all: &[ScalingPolicyStub], verbose: bool) -> String {
     output::list(&rows)
 }
 
-/// Everything about one. `content` is what the policy says to autoscalers.
-pub fn whole(policy: &ScalingPolicyAnswer, content: &Value, verbose: bool) -> String {
+/// The details of a policy. `content` is the opaque policy for autoscalers.
+pub fn details(policy: &ScalingPolicyAnswer, content: &Value, verbose: bool) -> String {
     let block = output::key_values(&[
         ("ID", output::id(&policy.id, verbose).to_owned()),
         ("Enabled", policy.enabled.to_string()),
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let target = [("Group", "g"), ("Job", "sca"), ("Namespace", "default")];
         let target: BTreeMap<String, String> =
             target.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
@@ -60,12 +60,12 @@ mod tests {
             ..ScalingPolicyAnswer::default()
         };
         assert_eq!(
-            whole(&policy, &Value::Null, false),
+            details(&policy, &Value::Null, false),
             "ID      = f341be94\nEnabled = true\nTarget  = Namespace:default,Job:sca,Group:g\nMin     = 0\nMax     = 3\n\n\
              Policy:\n<empty>"
         );
         let content = serde_json::json!({"cooldown": "1m"});
-        assert!(whole(&policy, &content, true).ends_with("Policy:\n{\n    \"cooldown\": \"1m\"\n}"));
+        assert!(details(&policy, &content, true).ends_with("Policy:\n{\n    \"cooldown\": \"1m\"\n}"));
         let stub = ScalingPolicyStub {
             id: policy.id,
             enabled: true,

@@ -1,4 +1,4 @@
-//! Servers: the members of the region and of the consensus.
+//! Server members and Raft peers.
 
 use crate::output;
 use api::agent::{Member, RaftServer};

@@ -46,7 +46,7 @@ pub fn table(registrations: &[ServiceRegistration]) -> String {
     output::list(&rows)
 }
 
-/// Everything about one registration.
+/// The details of a registration.
 pub fn block(one: &ServiceRegistration) -> String {
     output::key_values(&[
         ("ID", one.id.clone()),
@@ -61,7 +61,7 @@ pub fn block(one: &ServiceRegistration) -> String {
     ])
 }
 
-/// An address of version 6 stands in brackets before its port; a service without a port has none.
+/// Formats the address with its port, if any. An IPv6 address gets brackets before a port.
 fn address(one: &ServiceRegistration) -> String {
     match (one.port, one.address.contains(':')) {
         (port, _) if port <= 0 => one.address.clone(),
@@ -76,7 +76,7 @@ mod tests {
     use api::services::ServiceStub;
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let stub = |name: &str, tags: &[&str]| ServiceStub {
             service_name: name.to_owned(),
             tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),

@@ -1,7 +1,7 @@
 //! Sizes in binary units.
 
 const UNITS: &[&str] = &["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-/// Below this a number of units has one decimal.
+/// Values below this get one decimal place.
 const DECIMAL_BELOW: f64 = 10.0;
 
 /// `110 MiB`, `1.3 MiB`, `8 B`.
@@ -25,7 +25,7 @@ pub fn bytes(size: u64) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         for (size, text) in [
             (0, "0 B"),
             (9, "9 B"),

@@ -5,7 +5,7 @@ use api::variables::VariableDecrypted;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// Text of a conflict is broken before this column, and then indented.
+/// Column at which a conflict message wraps, before indentation.
 const WIDTH: usize = 80;
 
 /// The table of variables.
@@ -17,7 +17,7 @@ pub fn list(all: &[VariableDecrypted]) -> String {
     output::list(&rows)
 }
 
-/// A variable with its items, as blocks. `heading` makes a title stand out.
+/// A variable and its items as key-value blocks. `heading` formats section titles.
 pub fn table(variable: &VariableDecrypted, heading: impl Fn(&str) -> String) -> String {
     let mut pairs = vec![
         ("Namespace", variable.namespace.clone()),
@@ -32,7 +32,7 @@ pub fn table(variable: &VariableDecrypted, heading: impl Fn(&str) -> String) -> 
     format!("{}\n\n{}\n{}", output::key_values(&pairs), heading("Items"), output::key_values(&items))
 }
 
-/// A variable as JSON, indented by two blanks and in an order of its own.
+/// A variable as JSON, with two-space indentation and a fixed field order.
 pub fn json(variable: &VariableDecrypted) -> String {
     #[derive(Serialize)]
     #[serde(rename_all = "PascalCase")]
@@ -57,7 +57,7 @@ pub fn json(variable: &VariableDecrypted) -> String {
         items: variable.items.iter().flatten().collect(),
         lock: &variable.lock,
     };
-    // Nothing in a variable can fail to be written.
+    // Serializing a variable cannot fail.
     serde_json::to_string_pretty(&written).unwrap_or_default()
 }
 
@@ -85,7 +85,7 @@ pub fn hcl(variable: &VariableDecrypted) -> String {
     )
 }
 
-/// A key as HCL has it: in quotes unless it is a word.
+/// Quotes a key unless it is an HCL identifier.
 fn key_text(key: &str) -> String {
     let word = key.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
         && key.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '-'));
@@ -107,7 +107,7 @@ fn escaped(text: &str) -> String {
     out
 }
 
-/// What is said when the index that was given is not the variable's. `changed` is when it was last.
+/// The message for a check-and-set conflict. `changed` is the last modification time.
 pub fn conflict(given: u64, index: i64, changed: &str) -> String {
     let when = if index == 0 {
         String::new()
@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn as_recorded() {
+    fn output_matches_nomad() {
         let one = variable(&[("a", "1"), ("b", "two words")]);
         assert_eq!(
             json(&one),
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_as_hcl_can_be_read() {
+    fn hcl_output_can_be_parsed() {
         let strange = variable(&[("a b", "x\ny"), ("q", "\"\\"), ("tab", "\t")]);
         let text = hcl(&strange);
         assert!(text.contains("  \"a b\" = \"x\\ny\"\n  q     = \"\\\"\\\\\"\n"), "{text}");

@@ -1,17 +1,17 @@
-//! Lists of addresses: a real agent behind one where nobody is.
+//! Failover from a dead address to a running agent.
 
 use std::net::TcpListener;
 
 use crate::agent::{Agent, Done, drover, eventually, job};
 
-/// An address where nobody is.
+/// The address of a closed port.
 fn dead() -> String {
     let free = TcpListener::bind("127.0.0.1:0").unwrap();
     format!("http://{}", free.local_addr().unwrap())
 }
 
 #[test]
-fn an_agent_behind_a_dead_address_is_found() {
+fn commands_fail_over_from_a_dead_address() {
     let agent = Agent::with_node(&["-dev"], "");
     let list = format!("{},{}", dead(), agent.address);
     let run = |words: &[&str]| {
@@ -32,7 +32,7 @@ fn an_agent_behind_a_dead_address_is_found() {
     let history = run(&["job", "history", "-address", &list, "a"]).ok();
     assert_eq!(history.matches("Version ").count(), 1, "{history}");
 
-    let nobody = format!("{},{}", dead(), dead());
-    let refused = run(&["job", "status", "-address", &nobody]).failed(1);
+    let all_dead = format!("{},{}", dead(), dead());
+    let refused = run(&["job", "status", "-address", &all_dead]).failed(1);
     assert_eq!(refused.matches("connect: connection refused").count(), 2, "{refused}");
 }

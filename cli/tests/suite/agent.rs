@@ -10,10 +10,10 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
 
-/// Everything that is waited for comes within this time or never.
-const PATIENCE: Duration = Duration::from_secs(30);
+/// Timeout of every wait.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The binary with nothing of the tester's environment that it reads.
+/// A command for the binary, isolated from the developer's environment.
 pub(crate) fn drover(temporary: &Path) -> Command {
     drover_under(&[], temporary)
 }
@@ -38,12 +38,12 @@ pub(crate) fn drover_under(wrapper: &[&str], temporary: &Path) -> Command {
 
 /// Polls until `found` gives something.
 pub(crate) fn eventually<T>(what: &str, mut found: impl FnMut() -> Option<T>) -> T {
-    let end = Instant::now() + PATIENCE;
+    let end = Instant::now() + TIMEOUT;
     loop {
         if let Some(value) = found() {
             return value;
         }
-        assert!(Instant::now() < end, "{what} did not come within {PATIENCE:?}");
+        assert!(Instant::now() < end, "{what} did not come within {TIMEOUT:?}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
@@ -51,14 +51,14 @@ pub(crate) fn eventually<T>(what: &str, mut found: impl FnMut() -> Option<T>) ->
 /// A running agent. Dropping it ends it.
 pub(crate) struct Agent {
     child: Child,
-    /// Where its temporary directories go, and configuration files of the test.
+    /// Holds the agent's temporary directories and the test's configuration files.
     pub(crate) dir: TempDir,
     /// `http://ip:port`.
     pub(crate) address: String,
     log: Arc<Mutex<String>>,
 }
 
-/// What the process printed so far on one output.
+/// Collects one output stream of the process.
 fn gather(from: impl std::io::Read + Send + 'static, into: Arc<Mutex<String>>) {
     std::thread::spawn(move || {
         for line in BufReader::new(from).lines().map_while(Result::ok) {
@@ -69,7 +69,7 @@ fn gather(from: impl std::io::Read + Send + 'static, into: Arc<Mutex<String>>) {
     });
 }
 
-/// Free ports for everything, for the front of a configuration file.
+/// A configuration block that lets the OS choose all ports.
 pub(crate) const FREE_PORTS: &str = "ports {\n  http = 0\n  rpc = 0\n  serf = 0\n}\n";
 
 impl Agent {
@@ -78,7 +78,7 @@ impl Agent {
         Agent::start_under(&[], flags, config)
     }
 
-    /// The same behind a command such as `env A=b`, which runs the rest of its arguments.
+    /// Like `start`, under a wrapper command such as `env A=b`.
     pub(crate) fn start_under(wrapper: &[&str], flags: &[&str], config: &str) -> Agent {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("agent.hcl");
@@ -106,7 +106,7 @@ impl Agent {
         Agent { child, dir, address, log }
     }
 
-    /// The same, and waits until a node is ready for work.
+    /// Like `start`, and waits until a node is ready.
     pub(crate) fn with_node(flags: &[&str], config: &str) -> Agent {
         let agent = Agent::start(flags, config);
         agent.wait_for_node();
@@ -117,7 +117,7 @@ impl Agent {
         eventually("a ready node", || self.run(&["node", "status"]).text().contains("ready").then_some(()));
     }
 
-    /// A command against this agent. The address goes behind the names of the command, as Go's flags have it.
+    /// Runs a command against this agent.
     pub(crate) fn run(&self, words: &[&str]) -> Done {
         let output = drover(self.dir.path())
             .args(words)
@@ -139,7 +139,7 @@ impl Agent {
         self.run(&["job", "run", "-detach", "job.json"]).ok();
     }
 
-    /// Waits until the task of a job has printed so many lines.
+    /// Waits until the job's task has printed `lines` lines.
     pub(crate) fn output(&self, job: &str, lines: usize) -> String {
         let printed = || self.run(&["alloc", "logs", "-job", job]).text();
         eventually("the output of the task", || Some(printed()).filter(|text| text.lines().count() >= lines))
@@ -171,7 +171,7 @@ impl Agent {
         eventually(part, || self.log.lock().unwrap().contains(part).then_some(()));
     }
 
-    /// Ends it as an operator does and gives its exit status.
+    /// Stops the agent gracefully and returns its exit status.
     pub(crate) fn end(&mut self) -> Option<i32> {
         self.signal(Signal::SIGTERM);
         eventually("the end of the agent", || self.child.try_wait().unwrap()).code()
@@ -183,9 +183,9 @@ impl Drop for Agent {
         if !matches!(self.child.try_wait(), Ok(None)) {
             return;
         }
-        // The gentle way first: a development agent ends its tasks.
+        // Try SIGTERM first, so that a development agent stops its tasks.
         self.signal(Signal::SIGTERM);
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         while Instant::now() < end && matches!(self.child.try_wait(), Ok(None)) {
             std::thread::sleep(Duration::from_millis(50));
         }
@@ -197,7 +197,7 @@ impl Drop for Agent {
     }
 }
 
-/// What a command gave.
+/// A finished command's output.
 pub(crate) struct Done(pub(crate) Output);
 
 impl Done {
@@ -213,14 +213,14 @@ impl Done {
         String::from_utf8_lossy(&self.0.stderr).into_owned()
     }
 
-    /// Its standard output, once it is known to have gone well.
+    /// Asserts success and returns standard output.
     #[track_caller]
     pub(crate) fn ok(self) -> String {
         assert_eq!(self.exit(), Some(0), "{}{}", self.text(), self.errors());
         self.text()
     }
 
-    /// Standard error, once it is known to have failed with that status.
+    /// Asserts the exit status and returns standard error.
     #[track_caller]
     pub(crate) fn failed(self, exit: i32) -> String {
         assert_eq!(self.exit(), Some(exit), "{}{}", self.text(), self.errors());

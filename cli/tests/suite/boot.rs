@@ -22,7 +22,7 @@ fn a_port_in_use_is_named_with_its_purpose() {
             "{text}"
         );
     }
-    // Nothing was begun.
+    // The agent created no files.
     let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
     assert_eq!(left.len(), 1, "{left:?}");
 }
@@ -39,7 +39,7 @@ fn configuration_is_checked_before_anything_starts() {
 }
 
 #[test]
-fn signals_reload_dump_and_end() {
+fn signals_reload_dump_metrics_and_stop_the_agent() {
     let mut agent = Agent::with_node(&["-dev"], "log_level = \"WARN\"\n");
     agent.file("agent.hcl", &format!("{FREE_PORTS}log_level = \"INFO\"\n"));
     agent.signal(Signal::SIGHUP);
@@ -57,7 +57,7 @@ fn signals_reload_dump_and_end() {
 }
 
 #[test]
-fn an_agent_without_a_server_passes_questions_on() {
+fn a_client_only_agent_forwards_requests() {
     let server = Agent::start(&["-dev", "-client=false"], "");
     let rpc = eventually("the server among its members", || {
         let done = server.run(&["server", "members", "-json"]);

@@ -1,4 +1,4 @@
-//! Keys of the configuration do what they say, and `config validate` names what is wrong with them.
+//! Configuration keys take effect, and `config validate` reports their errors.
 
 use crate::agent::{Agent, Done, drover, eventually, job};
 use nix::sys::signal::Signal;
@@ -28,7 +28,7 @@ fn validate_names_all_errors_at_once() {
 }
 
 #[test]
-fn a_node_is_what_its_keys_say() {
+fn a_node_reflects_its_configuration() {
     let config = r#"
         bind_addr = "{{ GetAllInterfaces | include \"network\" \"127.0.0.0/8\" | attr \"address\" }}"
         log_rotate_duration = "1d"
@@ -64,7 +64,7 @@ fn a_node_is_what_its_keys_say() {
 }
 
 #[test]
-fn ended_allocations_go_beyond_a_limit() {
+fn terminal_allocations_are_collected_above_the_limit() {
     for (limit, last_stays) in [("gc_max_allocs = 3", true), ("gc_disk_usage_threshold = 0.000001", false)] {
         let agent = Agent::with_node(&["-dev"], &format!("client {{ gc_interval = \"50ms\"  {limit} }}"));
         agent.submit(&job("runs", "service", "echo up; exec sleep 600", ""));
@@ -95,7 +95,7 @@ fn the_log_file_is_rotated() {
 }
 
 #[test]
-fn a_moved_log_file_is_opened_anew_and_names_tasks() {
+fn a_moved_log_file_is_reopened_and_lines_name_their_task() {
     let logs = tempfile::tempdir().unwrap();
     let file = logs.path().join("agent.log");
     let agent = Agent::with_node(&["-dev"], &format!("log_file = {file:?}"));

@@ -1,9 +1,9 @@
-//! The demonstration, from its start to nothing being left of it.
+//! The demo, from startup to cleanup.
 
 use crate::agent::{Done, drover};
 
 #[test]
-fn it_ends_when_all_runs_and_leaves_nothing_behind() {
+fn the_demo_exits_and_cleans_up() {
     let dir = tempfile::tempdir().unwrap();
     let output = drover(dir.path()).args(["demo", "-exit"]).output().unwrap();
     let text = Done(output).ok();
@@ -12,7 +12,7 @@ fn it_ends_when_all_runs_and_leaves_nothing_behind() {
         "state=leader",
         "==> Registered job demo-service through server-",
         "job id=demo-batch type=batch status=dead running=0 complete=1 failed=0",
-        "==> All runs, after ",
+        "==> All jobs have started, after ",
     ] {
         assert!(text.contains(part), "{part}: {text}");
     }

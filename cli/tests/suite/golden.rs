@@ -1,5 +1,5 @@
-//! The output of commands that the original does not have, from fixed answers, compared as a whole with the text files
-//! in `golden`. An answer is looked up by its path; text is sent as it is, everything else as JSON.
+//! Golden tests for commands that Nomad lacks. A mock server returns canned responses by path (strings verbatim, other
+//! values as JSON), and the output is compared with the files in `golden`.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -11,12 +11,12 @@ use crate::agent::{Done, drover};
 
 const ANSWERS: &str = include_str!("golden/answers.json");
 
-/// An address where every question has a fixed answer.
+/// Starts the mock server and returns its address.
 fn answering() -> String {
     let answers: Value = serde_json::from_str(ANSWERS).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
-    // It ends with the process of the test.
+    // The thread ends with the test process.
     std::thread::spawn(move || {
         for stream in listener.incoming().map_while(Result::ok) {
             answer(stream, &answers);
@@ -57,7 +57,7 @@ fn answer(mut stream: TcpStream, answers: &Value) {
         .unwrap();
 }
 
-/// Runs a command against the fixed answers and compares all it prints.
+/// Runs a command against the mock server and compares all of its output.
 #[track_caller]
 fn compare(name: &str, exit: i32, words: &[&str]) {
     let dir = tempfile::tempdir().unwrap();
@@ -76,29 +76,29 @@ fn compare(name: &str, exit: i32, words: &[&str]) {
 }
 
 #[test]
-fn why_a_job_is_where_it_is() {
+fn job_explain_output() {
     compare("job-explain", 0, &["job", "explain", "web"]);
     compare("job-explain-verbose", 0, &["job", "explain", "-verbose", "web"]);
 }
 
 #[test]
-fn why_an_allocation_is_where_it_is() {
+fn alloc_why_output() {
     compare("alloc-why", 0, &["alloc", "why", "5c5b03ab"]);
 }
 
 #[test]
-fn what_would_move() {
+fn operator_whatif_output() {
     compare("operator-whatif", 0, &["operator", "whatif", "-drain", "9085906e"]);
     compare("operator-whatif-nothing", 1, &["operator", "whatif"]);
 }
 
 #[test]
-fn waiting_for_a_job() {
+fn job_wait_output() {
     compare("job-wait", 0, &["job", "wait", "done"]);
     compare("job-wait-in-vain", 1, &["job", "wait", "-timeout", "0", "web"]);
 }
 
 #[test]
-fn logs_of_a_whole_job() {
+fn job_logs_output() {
     compare("job-logs", 0, &["job", "logs", "-task", "server", "web"]);
 }

@@ -1,4 +1,4 @@
-//! Agents in surroundings that are not a developer's: low limits, odd networks, containers, `kill -9`.
+//! Agents on difficult hosts: low limits, unusual networks, containers, `kill -9`.
 
 use std::process::Command;
 
@@ -7,7 +7,7 @@ use nix::unistd::Pid;
 
 use crate::agent::{Agent, Done, drover_under, eventually, job};
 
-/// Whether a shell command works here; says that the test is skipped if not.
+/// Whether a shell command succeeds. If not, prints that the test is skipped.
 fn can(script: &str) -> bool {
     let works = Command::new("sh").args(["-c", script]).output().is_ok_and(|done| done.status.success());
     if !works {
@@ -41,7 +41,7 @@ fn tasks_get_their_user_and_the_limit_that_the_agent_was_given() {
 }
 
 #[test]
-fn a_collector_that_cannot_be_used_stops_no_agent() {
+fn an_unusable_trace_collector_does_not_stop_the_agent() {
     let collector = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("OTEL_EXPORTER_OTLP_ENDPOINT=https://{}", collector.local_addr().unwrap());
     let wrapper = ["env", &endpoint, "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf"];
@@ -96,7 +96,7 @@ fn a_restart_of_the_agents_container_counts_against_no_task() {
 }
 
 #[test]
-fn what_a_killed_development_agent_leaves_is_cleared() {
+fn leftovers_of_a_killed_dev_agent_are_cleared() {
     let mut killed = Agent::with_node(&["-dev"], "");
     let [lasting, ending] = ["lasting", "ending"].map(|name| {
         killed.submit(&job(name, "service", "echo $$ $PPID; exec sleep 600", ""));

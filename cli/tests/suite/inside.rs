@@ -1,9 +1,9 @@
-//! What goes on inside of allocations, from the command line, and the completion of lines about them.
+//! Commands that access running allocations, and shell completion of IDs.
 
 use crate::agent::{Agent, drover, eventually, job};
 use serde_json::Value;
 
-/// A job that runs, and the id of its allocation.
+/// Starts a job and returns its allocation's ID.
 fn running(agent: &Agent) -> String {
     let script = "printf 'one\\ntwo\\n' > local/f.txt; echo begun; exec sleep 600";
     agent.file("in.json", &job("in", "batch", script, ""));
@@ -16,7 +16,7 @@ fn running(agent: &Agent) -> String {
 }
 
 #[test]
-fn tasks_are_talked_to_and_their_files_read() {
+fn exec_and_fs_reach_a_running_task() {
     let agent = Agent::with_node(&["-dev"], "");
     let id = running(&agent);
     let exec = |words: &[&str]| agent.run(&[&["alloc", "exec"], words].concat());
@@ -42,14 +42,14 @@ fn tasks_are_talked_to_and_their_files_read() {
         Some(agent.run(&["top"]).ok()).filter(|text| text.contains("\nAllocations: 1 running\n"))
     });
     assert!(picture.contains("in.g[0]"), "{picture}");
-    // What is gone is told in one sentence.
+    // A purged job gives a one-line error.
     agent.run(&["job", "stop", "-purge", "-yes", "in"]).ok();
     let gone = exec(&[&id, "/bin/true"]).failed(1);
     assert!(gone.contains("is not running") || gone.contains(&id), "{gone}");
 }
 
 #[test]
-fn half_typed_lines_become_ids_of_the_cluster() {
+fn completion_offers_ids_from_the_cluster() {
     let agent = Agent::with_node(&["-dev"], "");
     let id = running(&agent);
     let completed = |line: &str| {

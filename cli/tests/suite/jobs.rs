@@ -1,4 +1,4 @@
-//! The life of jobs, driven from the command line.
+//! The job lifecycle through the command line.
 
 use crate::agent::{Agent, eventually, job};
 use serde_json::Value;
@@ -6,7 +6,7 @@ use serde_json::Value;
 const QUICK_UPDATE: &str = r#""Update": {"MinHealthyTime": 100000000, "HealthyDeadline": 10000000000, "ProgressDeadline": 20000000000},"#;
 
 #[test]
-fn a_service_is_run_looked_at_and_stopped() {
+fn a_service_is_run_inspected_and_stopped() {
     let agent = Agent::with_node(&["-dev"], "");
     assert_eq!(agent.run(&["job", "status"]).ok(), "No running jobs\n");
     let script = "for i in 1 2 3; do echo line $i; echo err $i >&2; done; exec sleep 600";
@@ -53,7 +53,7 @@ fn a_service_is_run_looked_at_and_stopped() {
 }
 
 #[test]
-fn what_cannot_be_done_is_told_with_its_exit_status() {
+fn errors_have_a_message_and_an_exit_status() {
     let agent = Agent::with_node(&["-dev"], "");
     let nowhere =
         r#""Constraints": [{"LTarget": "${attr.kernel.name}", "RTarget": "plan9", "Operand": "="}],"#;

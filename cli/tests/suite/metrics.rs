@@ -1,4 +1,4 @@
-//! `/v1/metrics` has Nomad's names and labels, with the values of what runs.
+//! `/v1/metrics` reports live values with Nomad's names and labels.
 
 use crate::agent::{Agent, eventually, job};
 
@@ -14,7 +14,7 @@ fn value(text: &str, name: &str, labels: &str) -> Option<f64> {
 }
 
 #[test]
-fn metrics_tell_of_jobs_nodes_and_tasks() {
+fn metrics_cover_jobs_nodes_and_tasks() {
     let config = "name = \"n1\"\ntelemetry { use_node_name = true }\nclient { memory_total_mb = 100 }";
     let agent = Agent::with_node(&["-dev"], config);
     agent.submit(&job("web", "service", "echo up; exec sleep 600", ""));
@@ -53,7 +53,7 @@ fn metrics_tell_of_jobs_nodes_and_tasks() {
 }
 
 #[test]
-fn telemetry_chooses_what_is_served() {
+fn the_telemetry_block_selects_the_metrics() {
     let config = r#"telemetry {
         prometheus_metrics = true
         disable_hostname = true

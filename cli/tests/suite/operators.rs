@@ -1,11 +1,11 @@
-//! What operators look at and change beside jobs, driven from the command line.
+//! Operator commands for everything except jobs.
 
 use crate::agent::{Agent, drover, eventually, job};
 use serde_json::Value;
 use std::io::Write;
 use std::process::Stdio;
 
-/// A command with something on its standard input.
+/// Runs a command with the given standard input.
 fn with_input(agent: &Agent, words: &[&str], input: &str) -> (Option<i32>, String) {
     let mut child = drover(agent.dir.path())
         .args(words)
@@ -84,7 +84,7 @@ fn variables_are_written_read_and_locked() {
 }
 
 #[test]
-fn servers_are_configured_and_looked_into() {
+fn servers_are_configured_and_inspected() {
     let agent = Agent::with_node(&["-dev"], "name = \"alone\"\n");
     let set =
         ["operator", "scheduler", "set-config", "-scheduler-algorithm", "spread", "-pause-eval-broker=true"];
@@ -119,7 +119,7 @@ fn servers_are_configured_and_looked_into() {
 }
 
 #[test]
-fn any_request_can_be_made_and_hints_name_the_interface() {
+fn operator_api_works_and_hints_link_to_the_ui() {
     let agent = Agent::with_node(&["-dev"], "");
     let (exit, answer) =
         with_input(&agent, &["operator", "api", "-X", "PUT", "/v1/namespace/x"], "{\"Name\": \"x\"}");
@@ -150,7 +150,7 @@ fn any_request_can_be_made_and_hints_name_the_interface() {
 }
 
 #[test]
-fn an_agent_that_is_not_there_is_one_clear_sentence() {
+fn an_unreachable_agent_gives_a_clear_error() {
     let dir = tempfile::tempdir().unwrap();
     for words in [
         &["var", "list"][..],

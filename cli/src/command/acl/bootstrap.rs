@@ -1,7 +1,7 @@
 //! `acl bootstrap`: create the initial ACL token.
 
 use crate::args::{Format, General};
-use crate::command::shared::passthrough::{Ask, ask};
+use crate::command::shared::passthrough::{Method, send};
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
@@ -32,5 +32,5 @@ async fn run(args: &AclBootstrap, _console: Console) -> Result<u8, Failure> {
         }
     };
     let body = json!({ "BootstrapSecret": secret.trim() });
-    ask(&args.general, &args.format, Ask::Put(body), "/v1/acl/bootstrap", "Error bootstrapping").await
+    send(&args.general, &args.format, Method::Put(body), "/v1/acl/bootstrap", "Error bootstrapping").await
 }

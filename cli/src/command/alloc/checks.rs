@@ -19,7 +19,7 @@ struct AllocChecks {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     allocation: String,
 }
@@ -43,7 +43,7 @@ async fn run(args: &AllocChecks, console: Console) -> Result<u8, Failure> {
         .map_err(|e| Failure::because("Error querying allocation checks", &e))?;
     let checks = answer.unwrap_or_default();
     if let Some(raw) = &raw {
-        return print_raw(console, raw, &view::checks::whole(&checks));
+        return print_raw(console, raw, &view::checks::with_all_fields(&checks));
     }
     console.write(view::checks::list(&checks).as_bytes());
     Ok(0)

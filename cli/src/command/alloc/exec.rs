@@ -1,13 +1,13 @@
 //! `alloc exec`: execute a command in a task.
 
-use crate::args::{General, OfJob, Talk};
+use crate::args::{ExecFlags, General, JobSelector};
 use crate::command::shared::alloc_target::{Target, check_task, only_task};
-use crate::command::shared::exec::{converse, failed};
-use crate::command::shared::misused;
+use crate::command::shared::exec::{failed, open_session};
+use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
 use crate::http::path_segment;
-use crate::session::{Manner, terminal};
+use crate::session::{SessionOptions, terminal};
 use clap::Args;
 
 /// The command's name, for its help.
@@ -17,13 +17,13 @@ const NAME: &str = "alloc exec";
 struct AllocExec {
     #[command(flatten)]
     general: General,
-    /// The task to run the command beside
+    /// The task to run the command in
     #[arg(long, value_name = "task")]
     task: Option<String>,
     #[command(flatten)]
-    of: OfJob,
+    of: JobSelector,
     #[command(flatten)]
-    talk: Talk,
+    talk: ExecFlags,
     /// Allocation (or with -job the job), then the command with its arguments, flags included.
     #[arg(hide = true)]
     words: Vec<String>,
@@ -38,12 +38,12 @@ pub(super) fn command() -> Command {
 async fn run(args: &AllocExec, console: Console) -> Result<u8, Failure> {
     let Some((named, command)) = args.words.split_first().filter(|(named, _)| !named.is_empty()) else {
         let what = if args.of.job { "A job ID is required" } else { "An allocation ID is required" };
-        return Err(misused(NAME, what));
+        return Err(usage_error(NAME, what));
     };
     if command.is_empty() {
-        return Err(misused(NAME, "A command is required"));
+        return Err(usage_error(NAME, "A command is required"));
     }
-    let manner = Manner::of(&args.talk, terminal::both_ways()).map_err(Failure::new)?;
+    let options = SessionOptions::of(&args.talk, terminal::is_interactive()).map_err(Failure::new)?;
     let client = client(&args.general)?;
     let target = Target { named, of_job: args.of.job, group: args.of.group.as_deref() };
     let (client, alloc) = target.find(&client, false).await?;
@@ -56,5 +56,5 @@ async fn run(args: &AllocExec, console: Console) -> Result<u8, Failure> {
     };
     let words = serde_json::to_string(command).map_err(|error| failed(&error.to_string()))?;
     let path = format!("/v1/client/allocation/{}/exec", path_segment(&alloc.id));
-    converse(&client, console, &path, &[("task", &task), ("command", &words)], manner).await
+    open_session(&client, console, &path, &[("task", &task), ("command", &words)], options).await
 }

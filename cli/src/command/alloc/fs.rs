@@ -1,9 +1,9 @@
 //! `alloc fs`: inspect the contents of an allocation directory.
 
-use crate::args::{General, OfJob, PartInBytes};
+use crate::args::{ByteTailFlags, General, JobSelector};
 use crate::command::shared::alloc_target::Target;
-use crate::command::shared::misused;
 use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
+use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
 use crate::frames::Frames;
@@ -27,12 +27,12 @@ struct AllocFs {
     #[arg(long)]
     verbose: bool,
     #[command(flatten)]
-    of: OfJob,
-    /// Describe the path in place of displaying it
+    of: JobSelector,
+    /// Display file information instead of the contents
     #[arg(long)]
     stat: bool,
     #[command(flatten)]
-    part: PartInBytes,
+    part: ByteTailFlags,
     /// Allocation (or with -job the job), then a path in its directory.
     #[arg(hide = true)]
     targets: Vec<String>,
@@ -47,10 +47,10 @@ pub(super) fn command() -> Command {
 async fn run(args: &AllocFs, console: Console) -> Result<u8, Failure> {
     let Some(named) = args.targets.first().filter(|named| !named.is_empty()) else {
         let what = if args.of.job { "A job ID is required" } else { "An allocation ID is required" };
-        return Err(misused(NAME, what));
+        return Err(usage_error(NAME, what));
     };
     if args.targets.len() > 2 {
-        return Err(misused(NAME, "This command takes one or two arguments: <allocation> [<path>]"));
+        return Err(usage_error(NAME, "This command takes one or two arguments: <allocation> [<path>]"));
     }
     let path = args.targets.get(1).filter(|path| !path.is_empty()).map_or("/", String::as_str);
     let (part, bytes) = (args.part.part, args.part.c);
@@ -61,13 +61,13 @@ async fn run(args: &AllocFs, console: Console) -> Result<u8, Failure> {
     let target = Target { named, of_job: args.of.job, group: args.of.group.as_deref() };
     let (client, alloc) = target.find(&client, args.verbose).await?;
     let files = Files { client: &client, console, alloc: path_segment(&alloc.id), path };
-    let entry: Entry = files.ask("stat").await?;
+    let entry: Entry = files.fetch("stat").await?;
     if args.stat {
         console.line(view::files::described(&entry, args.machine));
         return Ok(0);
     }
     if entry.is_dir {
-        let entries: Vec<Entry> = files.ask("ls").await?;
+        let entries: Vec<Entry> = files.fetch("ls").await?;
         console.line(view::files::listed(&entries, args.machine));
         return Ok(0);
     }
@@ -93,28 +93,28 @@ async fn run(args: &AllocFs, console: Console) -> Result<u8, Failure> {
 struct Files<'a> {
     client: &'a ApiClient,
     console: Console,
-    /// As it stands in a URL.
+    /// The allocation ID, escaped for a URL.
     alloc: String,
     path: &'a str,
 }
 
 impl Files<'_> {
-    async fn ask<T: serde::de::DeserializeOwned>(&self, what: &str) -> Result<T, Failure> {
+    async fn fetch<T: serde::de::DeserializeOwned>(&self, what: &str) -> Result<T, Failure> {
         let url = format!("/v1/client/fs/{what}/{}", self.alloc);
-        let answer = self.client.shape::<T>(&url, &[("path", self.path)]).await;
-        // The original says no more than the agent does.
+        let answer = self.client.get_typed::<T>(&url, &[("path", self.path)]).await;
+        // Nomad prints the agent's error without a prefix.
         answer.map(|(answer, _)| answer).map_err(|error| Failure::new(error.to_string()))
     }
 
-    /// The file, or the last `lines` of what is read of it.
+    /// Prints the response, or only its last `lines` lines.
     async fn print(&self, what: &str, query: &[(&str, &str)], lines: Option<i64>) -> Result<(), Failure> {
         let url = format!("/v1/client/fs/{what}/{}", self.alloc);
         let query: Vec<(&str, &str)> = [("path", self.path)].iter().chain(query).copied().collect();
-        let chunks = self.client.stream(&url, &query).await.map_err(|e| unread(&e))?;
+        let chunks = self.client.stream(&url, &query).await.map_err(|e| read_error(&e))?;
         let mut chunks = std::pin::pin!(chunks);
         let mut tail = lines.map(Tail::of);
         while let Some(chunk) = chunks.next().await {
-            let chunk = chunk.map_err(|e| unread(&e))?;
+            let chunk = chunk.map_err(|e| read_error(&e))?;
             match &mut tail {
                 Some(tail) => tail.push(&chunk),
                 None => self.console.write(&chunk),
@@ -126,18 +126,18 @@ impl Files<'_> {
         Ok(())
     }
 
-    /// From `offset` bytes behind the start or before the end on, until the connection ends. Of what is there, no more
-    /// than the last `lines` are displayed; 0 for all.
+    /// Streams the file from `offset` bytes relative to `origin` until the connection closes. Existing content is
+    /// limited to the last `lines` lines; 0 means no limit.
     async fn follow(&self, origin: &str, offset: i64, lines: i64) -> Result<(), Failure> {
         let url = format!("/v1/client/fs/stream/{}", self.alloc);
         let offset = offset.to_string();
         let query = [("path", self.path), ("offset", &offset), ("origin", origin), ("follow", "true")];
-        let chunks = self.client.stream(&url, &query).await.map_err(|e| unread(&e))?;
+        let chunks = self.client.stream(&url, &query).await.map_err(|e| read_error(&e))?;
         let mut chunks = std::pin::pin!(chunks);
         let mut frames = Frames::default();
         let mut tail = (lines > 0).then(|| Tail::of(lines));
         while let Some(chunk) = chunks.next().await {
-            for frame in frames.push(&chunk.map_err(|e| unread(&e))?).map_err(Failure::new)? {
+            for frame in frames.push(&chunk.map_err(|e| read_error(&e))?).map_err(Failure::new)? {
                 match tail.take() {
                     Some(mut first) => {
                         first.push(&frame.data);
@@ -154,6 +154,6 @@ impl Files<'_> {
     }
 }
 
-fn unread(error: &HttpError) -> Failure {
+fn read_error(error: &HttpError) -> Failure {
     Failure::because("Failed to read file", error)
 }

@@ -1,6 +1,6 @@
 //! `alloc logs`: stream the logs of a task.
 
-use crate::args::{General, OfJob, PartInBytes};
+use crate::args::{ByteTailFlags, General, JobSelector};
 use crate::command::shared::alloc_target::{Target, only_task};
 use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
 use crate::console::{Console, Failure, client};
@@ -23,13 +23,13 @@ struct AllocLogs {
     /// Display full identifiers
     #[arg(long)]
     verbose: bool,
-    /// The task, in place of the second argument
+    /// The task name, as an alternative to the second argument
     #[arg(long, value_name = "task")]
     task: Option<String>,
     #[command(flatten)]
-    of: OfJob,
+    of: JobSelector,
     #[command(flatten)]
-    part: PartInBytes,
+    part: ByteTailFlags,
     /// Allocation (or with -job the job), then the task where there are several.
     #[arg(hide = true)]
     targets: Vec<String>,
@@ -82,7 +82,7 @@ impl Stream {
     }
 }
 
-/// Whose output is read, and where it goes.
+/// The task whose logs are read, and the console to print them to.
 struct Reading<'a> {
     client: &'a ApiClient,
     console: Console,
@@ -93,10 +93,10 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
-    /// Read together, each stream goes to the output of its name; read alone, it goes to standard output.
+    /// Prints to standard output. The task's stderr goes to standard error only when both streams are read.
     fn print(&self, stream: Stream, bytes: &[u8]) {
         if self.both && stream == Stream::Stderr {
-            // Without standard error there is nobody to tell.
+            // A failed write to standard error cannot be reported.
             let _unread = std::io::stderr().lock().write_all(bytes);
         } else {
             self.console.write(bytes);
@@ -126,7 +126,7 @@ async fn follow(reading: &Reading<'_>, stream: Stream, args: &AllocLogs) -> Resu
     let path = format!("/v1/client/fs/logs/{}", path_segment(reading.id));
     let chunks = reading.client.stream(&path, &query).await.map_err(|e| failed(&e))?;
     let mut chunks = std::pin::pin!(chunks);
-    // While following, what is already there arrives at once: it is cut to the last lines, the rest is passed on.
+    // When following, existing content arrives as the first chunk. Only that chunk is cut to the last lines.
     let mut tail = lines.map(|lines| Tail::new(usize::try_from(lines).unwrap_or(usize::MAX)));
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|e| failed(&e))?;

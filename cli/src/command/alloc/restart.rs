@@ -1,7 +1,7 @@
 //! `alloc restart`: restart a running allocation.
 
-use super::of;
-use crate::args::{General, TaskOf};
+use super::find_with_task;
+use crate::args::{General, TaskSelector};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use clap::Args;
@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 struct AllocRestart {
     #[command(flatten)]
     general: General,
-    /// Restart all tasks, those that ended too
+    /// Restart all tasks, including finished ones
     #[arg(long)]
     all_tasks: bool,
     #[command(flatten)]
-    of: TaskOf,
+    of: TaskSelector,
 }
 
 pub(super) fn command() -> Command {
@@ -30,7 +30,7 @@ async fn run(args: &AllocRestart, _console: Console) -> Result<u8, Failure> {
     if args.all_tasks && !task.is_empty() {
         return Err(Failure::new("The -all-tasks option is not allowed when restarting a specific task."));
     }
-    let (client, stub) = of(&client, &args.of, task).await?;
+    let (client, stub) = find_with_task(&client, &args.of, task).await?;
     let mut body = json!({ "AllTasks": args.all_tasks });
     if !task.is_empty() {
         body["TaskName"] = json!(task);

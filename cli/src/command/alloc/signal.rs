@@ -1,7 +1,7 @@
 //! `alloc signal`: signal a running allocation.
 
-use super::of;
-use crate::args::{General, TaskOf};
+use super::find_with_task;
+use crate::args::{General, TaskSelector};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use clap::Args;
@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 struct AllocSignal {
     #[command(flatten)]
     general: General,
-    /// The signal. Default SIGKILL
+    /// The signal to send. Default SIGKILL
     #[arg(long, value_name = "signal")]
     s: Option<String>,
     #[command(flatten)]
-    of: TaskOf,
+    of: TaskSelector,
 }
 
 pub(super) fn command() -> Command {
@@ -27,7 +27,7 @@ pub(super) fn command() -> Command {
 async fn run(args: &AllocSignal, _console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let task = args.of.name();
-    let (client, stub) = of(&client, &args.of, task).await?;
+    let (client, stub) = find_with_task(&client, &args.of, task).await?;
     let body = json!({ "Signal": args.s.as_deref().unwrap_or("SIGKILL"), "Task": task });
     let path = format!("/v1/client/allocation/{}/signal", stub.id);
     client

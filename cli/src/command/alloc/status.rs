@@ -18,7 +18,7 @@ struct AllocStatus {
     /// Display short output: the newest event of each task only
     #[arg(long)]
     short: bool,
-    /// Display the use of resources
+    /// Display resource usage
     #[arg(long)]
     stats: bool,
     /// Display full information
@@ -26,7 +26,7 @@ struct AllocStatus {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix; may be missing with -json or -t, which then list all.
+    /// ID or prefix; may be missing with -json or -t, which then list all.
     #[arg(hide = true)]
     allocation: Option<String>,
 }
@@ -57,11 +57,11 @@ async fn run(args: &AllocStatus, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::alloc(&client, prefix, args.verbose, now_ns()).await?;
     let client = client.in_namespace(&stub.namespace);
-    one(&client, console, &stub.id, args.short, args.verbose, raw.as_ref()).await
+    print_one(&client, console, &stub.id, args.short, args.verbose, raw.as_ref()).await
 }
 
-/// One allocation by its whole id.
-pub(crate) async fn one(
+/// Prints the allocation with this full ID.
+pub(crate) async fn print_one(
     client: &ApiClient,
     console: Console,
     id: &str,
@@ -106,7 +106,7 @@ pub(crate) async fn one(
     Ok(0)
 }
 
-/// What the node says of the use of resources. A node that does not answer only costs these two figures.
+/// Fetches resource usage from the node. If that fails, the output only lacks CPU and memory usage.
 async fn stats(client: &ApiClient, id: &str) -> Option<Value> {
     let path = format!("/v1/client/allocation/{}/stats", path_segment(id));
     client.get::<Value>(&path, &[]).await.ok().map(|(stats, _)| stats)

@@ -1,7 +1,7 @@
 //! `alloc stop`: stop and reschedule a running allocation.
 
 use crate::args::{General, Watch};
-use crate::command::shared::{now_ns, watched};
+use crate::command::shared::{monitor_or_detach, now_ns};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -17,7 +17,7 @@ struct AllocStop {
     /// Ignore the shutdown_delay of the tasks
     #[arg(long)]
     no_shutdown_delay: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     allocation: String,
 }
@@ -42,5 +42,5 @@ async fn run(args: &AllocStop, console: Console) -> Result<u8, Failure> {
         console.line(answer["EvalID"].as_str().unwrap_or_default());
         return Ok(0);
     }
-    watched(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
 }

@@ -19,7 +19,7 @@ struct AllocWhy {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     allocation: String,
 }
@@ -38,7 +38,7 @@ async fn run(args: &AllocWhy, console: Console) -> Result<u8, Failure> {
     let failed = |e: &_| Failure::because("Error querying allocation", e);
     let path = format!("/v1/allocation/{}", stub.id);
     let (answer, _) = client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
-    // The evaluation may have been collected since; then the allocation's own word has to do.
+    // The evaluation may have been garbage collected. The allocation's own metrics are then the only source.
     let path = format!("/v1/evaluation/{}/explain", stub.eval_id);
     let evaluation = match client.get::<Value>(&path, &[]).await {
         Ok((evaluation, _)) => Some(evaluation),

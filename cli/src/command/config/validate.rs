@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
 struct ConfigValidate {
-    /// Files and directories.
     #[arg(hide = true)]
     paths: Vec<String>,
 }
@@ -26,7 +25,7 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     }
     let mut faults = Vec::new();
     for path in &args.paths {
-        // Each by itself, because an error names the argument that led to it.
+        // Load each path separately, because an error names the argument that caused it.
         let (_, errors) = config::load_all(&[PathBuf::from(path)], false);
         faults.extend(errors.iter().map(|error| fault(path, error)));
     }
@@ -37,16 +36,16 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     }
     let mut invalid = loaded.config.faults();
     if !faults.is_empty() {
-        // What seems to be missing may stand in the part that could not be read.
+        // Settings that appear to be missing may be in a file that failed to load.
         invalid.retain(|fault| !matches!(fault, NoRole | NoDataDir | ExpectWithoutServer));
     }
     faults.extend(invalid.iter().map(ToString::to_string));
     faults.extend(loaded.tolerated);
-    faults.extend(crate::agent::client_faults(&loaded.config));
+    faults.extend(crate::agent::client_errors(&loaded.config));
     if let ([only], 1) = (invalid.as_slice(), faults.len()) {
         return Err(Failure::new(only.to_string()));
     }
-    none(&faults)?;
+    fail_if_any(&faults)?;
     console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
     let warnings = loaded.warnings.iter().cloned().chain(loaded.config.warnings());
     warnings.for_each(|warning| console.error(format!("WARNING: {warning}")));
@@ -54,8 +53,8 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// Fails with a list of faults, if there are any.
-fn none(faults: &[String]) -> Result<(), Failure> {
+/// Fails with the list of errors unless it is empty.
+fn fail_if_any(faults: &[String]) -> Result<(), Failure> {
     if faults.is_empty() {
         return Ok(());
     }
@@ -64,7 +63,7 @@ fn none(faults: &[String]) -> Result<(), Failure> {
     Err(Failure::new(format!("{} {noun} occurred:\n{list}\n", faults.len())))
 }
 
-/// What is wrong with a file or directory, in Nomad's words where it has some.
+/// Formats a load error, in Nomad's wording if Nomad has the same error.
 fn fault(path: &str, error: &ConfigError) -> String {
     let loading = |file: &Path, why: String| {
         format!("Error loading configuration from {path}: Error loading {}: {why}", file.display())
@@ -87,7 +86,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn faults_are_said_of_every_file() {
+    async fn errors_are_reported_for_every_file() {
         let dir = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             let path = dir.path().join(name);

@@ -31,13 +31,15 @@ async fn run(args: &DeploymentList, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let page = args.page.query();
     let query: Vec<_> = page.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let doing = "Error retrieving deployments";
-    let (answer, _) =
-        client.get::<Value>("/v1/deployments", &query).await.map_err(|e| Failure::because(doing, &e))?;
+    let error_prefix = "Error retrieving deployments";
+    let (answer, _) = client
+        .get::<Value>("/v1/deployments", &query)
+        .await
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let all: Vec<Deployment> = decode(doing, &answer)?;
+    let all: Vec<Deployment> = decode(error_prefix, &answer)?;
     console.line(view::deployment::list(&all, args.verbose));
     Ok(0)
 }

@@ -1,8 +1,8 @@
 //! `deployment promote`: promote the canaries of a deployment.
 
-use super::{FINDING, find};
+use super::{FIND_ERROR, find};
 use crate::args::{General, Watch};
-use crate::command::shared::{decode, watched};
+use crate::command::shared::{decode, monitor_or_detach};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use api::deployments::Deployment;
@@ -15,10 +15,10 @@ struct DeploymentPromote {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Group to promote. May be repeated; all of them unless given
+    /// Group to promote. May be repeated. Default: all groups
     #[arg(long, value_name = "group")]
     group: Vec<String>,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     deployment: String,
 }
@@ -32,7 +32,7 @@ pub(super) fn command() -> Command {
 async fn run(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let answer = find(&client, &args.deployment, args.watch.verbose).await?;
-    let deployment: Deployment = decode(FINDING, &answer)?;
+    let deployment: Deployment = decode(FIND_ERROR, &answer)?;
     let client = client.in_namespace(&deployment.namespace);
     let groups = (!args.group.is_empty()).then_some(&args.group);
     let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
@@ -41,5 +41,5 @@ async fn run(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> 
         .put::<_, Value>(&path, &[], &body)
         .await
         .map_err(|e| Failure::because("Error promoting deployment", &e))?;
-    watched(&client, console, &answer["EvalID"], args.watch, "").await
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
 }

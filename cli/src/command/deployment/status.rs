@@ -1,6 +1,6 @@
 //! `deployment status`: display the status of a deployment.
 
-use super::{FINDING, find};
+use super::{FIND_ERROR, find};
 use crate::args::{Format, General};
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
@@ -20,12 +20,12 @@ pub(crate) struct DeploymentStatus {
     /// Watch the deployment until it ends
     #[arg(long)]
     pub(crate) monitor: bool,
-    /// Pause between two looks of -monitor
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "duration")]
     pub(crate) wait: Option<String>,
     #[command(flatten)]
     pub(crate) format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     pub(crate) deployment: Option<String>,
 }
@@ -55,12 +55,12 @@ pub(crate) async fn run(args: &DeploymentStatus, console: Console) -> Result<u8,
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let deployment: Deployment = decode(FINDING, &answer)?;
+    let deployment: Deployment = decode(FIND_ERROR, &answer)?;
     if args.monitor {
         let client = client.in_namespace(&deployment.namespace);
         let well = crate::monitor::deployment(&client, console, &deployment.id, args.verbose).await?;
         return Ok(u8::from(!well));
     }
-    console.line(view::deployment::whole(console, &deployment, args.verbose));
+    console.line(view::deployment::details(console, &deployment, args.verbose));
     Ok(0)
 }

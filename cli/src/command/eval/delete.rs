@@ -12,13 +12,12 @@ use serde_json::{Value, json};
 struct EvalDelete {
     #[command(flatten)]
     general: General,
-    /// Expression that the listed must match
+    /// Filter the results with this expression
     #[arg(long, value_name = "expression")]
     filter: Option<String>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-    /// Id.
     #[arg(hide = true)]
     evaluation: Option<String>,
 }
@@ -38,7 +37,7 @@ async fn run(args: &EvalDelete, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("Only one of an evaluation ID and -filter can be given"));
     }
     let client = client(&args.general)?;
-    paused(&client, console).await?;
+    require_paused_broker(&client, console).await?;
     match (&args.evaluation, filter) {
         (Some(id), _) => {
             let failed = |e: &_| Failure::because("Error deleting evaluation", e);
@@ -53,8 +52,8 @@ async fn run(args: &EvalDelete, console: Console) -> Result<u8, Failure> {
     }
 }
 
-/// Evaluations can be deleted only while nobody works on them.
-async fn paused(client: &ApiClient, console: Console) -> Result<(), Failure> {
+/// Fails unless the eval broker is paused, which deletion requires.
+async fn require_paused_broker(client: &ApiClient, console: Console) -> Result<(), Failure> {
     let path = "/v1/operator/scheduler/configuration";
     let (config, _) = client
         .get::<Value>(path, &[])

@@ -16,10 +16,10 @@ struct EvalList {
     general: General,
     #[command(flatten)]
     page: Page,
-    /// Of that job only
+    /// List only evaluations of this job
     #[arg(long, value_name = "job")]
     job: Option<String>,
-    /// With that status only
+    /// List only evaluations with this status
     #[arg(long, value_name = "status")]
     status: Option<String>,
     /// Display full information
@@ -44,13 +44,15 @@ async fn run(args: &EvalList, console: Console) -> Result<u8, Failure> {
     for (name, value) in [("job", args.job.as_deref()), ("status", args.status.as_deref())] {
         query.extend(value.map(|value| (name, value)));
     }
-    let doing = "Error querying evaluations";
-    let (answer, meta) =
-        client.get::<Value>("/v1/evaluations", &query).await.map_err(|e| Failure::because(doing, &e))?;
+    let error_prefix = "Error querying evaluations";
+    let (answer, meta) = client
+        .get::<Value>("/v1/evaluations", &query)
+        .await
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let mut evals: Vec<Evaluation> = decode(doing, &answer)?;
+    let mut evals: Vec<Evaluation> = decode(error_prefix, &answer)?;
     evals.sort_by_key(|eval| std::cmp::Reverse(eval.create_index));
     if evals.is_empty() {
         console.line("No evals found");

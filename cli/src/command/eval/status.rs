@@ -11,7 +11,7 @@ use api::evaluations::Evaluation;
 use clap::Args;
 use serde_json::Value;
 
-const FINDING: &str = "Error querying evaluation";
+const FIND_ERROR: &str = "Error querying evaluation";
 
 #[derive(Debug, Args)]
 pub(crate) struct EvalStatus {
@@ -25,7 +25,7 @@ pub(crate) struct EvalStatus {
     pub(crate) verbose: bool,
     #[command(flatten)]
     pub(crate) format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     pub(crate) evaluation: String,
 }
@@ -46,15 +46,15 @@ pub(crate) async fn run(args: &EvalStatus, console: Console) -> Result<u8, Failu
     if args.monitor {
         return monitor::evaluation(&client, console, &id, args.verbose).await;
     }
-    let failed = |e: &_| Failure::because(FINDING, e);
+    let failed = |e: &_| Failure::because(FIND_ERROR, e);
     let path = format!("/v1/evaluation/{id}");
     let (answer, _) = client.get::<Value>(&path, &[("related", "true")]).await.map_err(|e| failed(&e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let eval: Evaluation = decode(FINDING, &answer)?;
+    let eval: Evaluation = decode(FIND_ERROR, &answer)?;
     let path = format!("{path}/allocations");
-    let (allocs, _) = client.shape::<Vec<AllocStub>>(&path, &[]).await.map_err(|e| failed(&e))?;
+    let (allocs, _) = client.get_typed::<Vec<AllocStub>>(&path, &[]).await.map_err(|e| failed(&e))?;
     console.line(view::eval::block(&eval, args.verbose, now_ns()));
     if let Some(table) = view::eval::related(&eval, args.verbose) {
         console.line(format!("\n{}\n{table}", console.heading("Related Evaluations")));
@@ -71,12 +71,12 @@ pub(crate) async fn run(args: &EvalStatus, console: Console) -> Result<u8, Failu
     Ok(0)
 }
 
-/// Id and namespace of the one evaluation that a prefix means.
+/// Returns the ID and namespace of the evaluation with this prefix.
 async fn find(client: &ApiClient, prefix: &str) -> Result<(String, String), Failure> {
     let (mut evals, _) = client
-        .shape::<Vec<Evaluation>>("/v1/evaluations", &[("prefix", prefix)])
+        .get_typed::<Vec<Evaluation>>("/v1/evaluations", &[("prefix", prefix)])
         .await
-        .map_err(|e| Failure::because(FINDING, &e))?;
+        .map_err(|e| Failure::because(FIND_ERROR, &e))?;
     match evals.len() {
         0 => Err(Failure::new(format!("No evaluation(s) with prefix or id {prefix:?} found"))),
         1 => {

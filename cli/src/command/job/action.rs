@@ -1,14 +1,14 @@
 //! `job action`: run an action defined in the job file.
 
-use crate::args::{General, Talk};
+use crate::args::{ExecFlags, General};
 use crate::command::shared::alloc_target::{Target, check_task, only_task};
-use crate::command::shared::exec::converse;
-use crate::command::shared::misused;
+use crate::command::shared::exec::open_session;
+use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Completion};
 use crate::find;
 use crate::http::path_segment;
-use crate::session::{Manner, terminal};
+use crate::session::{SessionOptions, terminal};
 use clap::Args;
 
 /// The command's name, for its help.
@@ -18,7 +18,7 @@ const NAME: &str = "job action";
 struct JobAction {
     #[command(flatten)]
     general: General,
-    /// The job whose action it is
+    /// The job that defines the action
     #[arg(long, value_name = "job")]
     job: Option<String>,
     /// The group of the task; needed without -alloc
@@ -27,12 +27,11 @@ struct JobAction {
     /// The task; needed without -alloc
     #[arg(long, value_name = "task")]
     task: Option<String>,
-    /// The allocation; without it, one of the group is taken
+    /// The allocation to use. Default: any allocation of the group
     #[arg(long, value_name = "allocation")]
     alloc: Option<String>,
     #[command(flatten)]
-    talk: Talk,
-    /// Name of the action.
+    talk: ExecFlags,
     #[arg(hide = true)]
     action: String,
 }
@@ -48,13 +47,16 @@ pub(super) fn command() -> Command {
 async fn run(args: &JobAction, console: Console) -> Result<u8, Failure> {
     let given = |flag: &Option<String>| flag.clone().filter(|text| !text.is_empty());
     let Some(job) = given(&args.job) else {
-        return Err(misused(NAME, "A job ID is required"));
+        return Err(usage_error(NAME, "A job ID is required"));
     };
     let (group, task, alloc) = (given(&args.group), given(&args.task), given(&args.alloc));
     if alloc.is_none() && (group.is_none() || task.is_none()) {
-        return Err(misused(NAME, "A group name and a task name are required if no allocation is specified"));
+        return Err(usage_error(
+            NAME,
+            "A group name and a task name are required if no allocation is specified",
+        ));
     }
-    let manner = Manner::of(&args.talk, terminal::both_ways()).map_err(Failure::new)?;
+    let options = SessionOptions::of(&args.talk, terminal::is_interactive()).map_err(Failure::new)?;
     let client = client(&args.general)?;
     let stub = find::job(&client, &job).await?;
     let client = client.in_namespace(&stub.namespace);
@@ -77,5 +79,5 @@ async fn run(args: &JobAction, console: Console) -> Result<u8, Failure> {
         ("group", &alloc.task_group),
         ("task", &task),
     ];
-    converse(&client, console, &path, &query, manner).await
+    open_session(&client, console, &path, &query, options).await
 }

@@ -13,7 +13,7 @@ use serde_json::Value;
 struct JobAllocs {
     #[command(flatten)]
     general: General,
-    /// Display allocations of earlier jobs of that name too
+    /// Include allocations of earlier jobs with the same ID
     #[arg(long)]
     all: bool,
     /// Display full information
@@ -21,7 +21,7 @@ struct JobAllocs {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -37,15 +37,15 @@ async fn run(args: &JobAllocs, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
-    let doing = "Error retrieving allocations";
+    let error_prefix = "Error retrieving allocations";
     let path = format!("/v1/job/{}/allocations", path_segment(&stub.id));
     let all = if args.all { "true" } else { "false" };
     let (answer, _) =
-        client.get::<Value>(&path, &[("all", all)]).await.map_err(|e| Failure::because(doing, &e))?;
+        client.get::<Value>(&path, &[("all", all)]).await.map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let allocs: Vec<api::allocations::AllocStub> = decode(doing, &answer)?;
+    let allocs: Vec<api::allocations::AllocStub> = decode(error_prefix, &answer)?;
     console.line(view::alloc::list(&allocs, args.verbose, now_ns()));
     Ok(0)
 }

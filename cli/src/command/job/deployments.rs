@@ -14,10 +14,10 @@ use serde_json::Value;
 struct JobDeployments {
     #[command(flatten)]
     general: General,
-    /// Display the newest one only
+    /// Display only the latest deployment
     #[arg(long)]
     latest: bool,
-    /// Display deployments of earlier jobs of that name too
+    /// Include deployments of earlier jobs with the same ID
     #[arg(long)]
     all: bool,
     /// Display full information
@@ -25,7 +25,7 @@ struct JobDeployments {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -41,21 +41,21 @@ async fn run(args: &JobDeployments, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
-    let doing = "Error retrieving deployments";
+    let error_prefix = "Error retrieving deployments";
     let what = if args.latest { "deployment" } else { "deployments" };
     let path = format!("/v1/job/{}/{what}", path_segment(&stub.id));
     let all = if args.all { "true" } else { "false" };
     let (answer, _) =
-        client.get::<Value>(&path, &[("all", all)]).await.map_err(|e| Failure::because(doing, &e))?;
+        client.get::<Value>(&path, &[("all", all)]).await.map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
     if args.latest {
-        let deployment: Option<Deployment> = decode(doing, &answer)?;
-        let text = deployment.map(|deployment| view::deployment::whole(console, &deployment, args.verbose));
+        let deployment: Option<Deployment> = decode(error_prefix, &answer)?;
+        let text = deployment.map(|deployment| view::deployment::details(console, &deployment, args.verbose));
         console.line(text.unwrap_or_else(|| "No deployment found".to_owned()));
     } else {
-        let all: Vec<Deployment> = decode(doing, &answer)?;
+        let all: Vec<Deployment> = decode(error_prefix, &answer)?;
         console.line(view::deployment::list(&all, args.verbose));
     }
     Ok(0)

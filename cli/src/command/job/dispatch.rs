@@ -11,7 +11,7 @@ use clap::Args;
 use serde_json::{Map, Value, json};
 use std::io::Read;
 
-/// More than this is not read; the servers refuse far less, and say how much.
+/// Maximum payload bytes to read. The servers enforce and report a much lower limit.
 const READ_LIMIT: u64 = 1024 * 1024;
 
 #[derive(Debug, Args)]
@@ -20,13 +20,13 @@ struct JobDispatch {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Meta of the new job, key=value. May be repeated
+    /// Metadata for the dispatched job. May be repeated
     #[arg(long, value_name = "key=value")]
     meta: Vec<String>,
-    /// Template of the beginning of the new id
+    /// Prefix template for the ID of the dispatched job
     #[arg(long, value_name = "template")]
     id_prefix_template: Option<String>,
-    /// With the same token only one job is launched
+    /// Dispatch at most one job with this token
     #[arg(long, value_name = "token")]
     idempotency_token: Option<String>,
     /// Priority of the new job
@@ -96,9 +96,9 @@ fn payload(source: &str) -> Result<Vec<u8>, Failure> {
     let read = if source == "-" {
         std::io::stdin().lock().take(READ_LIMIT).read_to_end(&mut bytes).map_err(|e| e.to_string())
     } else {
-        let told = |e: std::io::Error| format!("open {source}: {}", job_file::reason(&e));
+        let open_error = |e: std::io::Error| format!("open {source}: {}", job_file::reason(&e));
         std::fs::File::open(source)
-            .map_err(told)
+            .map_err(open_error)
             .and_then(|file| file.take(READ_LIMIT).read_to_end(&mut bytes).map_err(|e| e.to_string()))
     };
     read.map_err(|why| Failure::new(format!("Error reading input data: {why}")))?;

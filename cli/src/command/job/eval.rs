@@ -14,10 +14,10 @@ struct JobEval {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Reschedule failed allocations even if it is not their time
+    /// Reschedule failed allocations even if they are not yet eligible
     #[arg(long)]
     force_reschedule: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }

@@ -19,7 +19,7 @@ struct JobExplain {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -35,13 +35,14 @@ async fn run(args: &JobExplain, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
-    let doing = "Error explaining job";
+    let error_prefix = "Error explaining job";
     let path = format!("/v1/job/{}/explain", path_segment(&stub.id));
-    let (answer, _) = client.get::<Value>(&path, &[]).await.map_err(|e| Failure::because(doing, &e))?;
+    let (answer, _) =
+        client.get::<Value>(&path, &[]).await.map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let explanation: JobExplanation = decode(doing, &answer)?;
+    let explanation: JobExplanation = decode(error_prefix, &answer)?;
     console.line(view::explain::job(&explanation, args.verbose));
     Ok(0)
 }

@@ -11,19 +11,19 @@ use api::diff::JobDiff;
 use clap::Args;
 use serde_json::Value;
 
-const DOING: &str = "Error retrieving job versions";
+const ERROR_PREFIX: &str = "Error retrieving job versions";
 
 #[derive(Debug, Args)]
 struct JobHistory {
     #[command(flatten)]
     general: General,
-    /// Display the difference of each version to the one before
+    /// Display the diff between each version and its predecessor
     #[arg(long)]
     p: bool,
     /// Display each version in full
     #[arg(long)]
     full: bool,
-    /// Display that version only
+    /// Display only this version
     #[arg(long, value_name = "version")]
     version: Option<String>,
     /// With -p: the tag to compare with
@@ -34,7 +34,7 @@ struct JobHistory {
     diff_version: Option<String>,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -59,10 +59,11 @@ async fn run(args: &JobHistory, console: Console) -> Result<u8, Failure> {
     query.extend(args.diff_tag.as_deref().map(|tag| ("diff_tag", tag)));
     query.extend(args.diff_version.as_deref().map(|version| ("diff_version", version)));
     let path = format!("/v1/job/{}/versions", path_segment(&stub.id));
-    let (answer, _) = client.get::<Value>(&path, &query).await.map_err(|e| Failure::because(DOING, &e))?;
+    let (answer, _) =
+        client.get::<Value>(&path, &query).await.map_err(|e| Failure::because(ERROR_PREFIX, &e))?;
     let versions = answer["Versions"].as_array().cloned().unwrap_or_default();
     let diffs = answer["Diffs"].as_array().cloned().unwrap_or_default();
-    // Without something to compare with, a difference is that to the version before, and the oldest has none.
+    // By default each version is compared with its predecessor, so the oldest has no diff.
     let mut all: Vec<(&Value, Option<&Value>)> =
         versions.iter().enumerate().map(|(at, job)| (job, diffs.get(at))).collect();
     if let Some(wanted) = wanted {
@@ -100,8 +101,8 @@ fn block(job: &Value, diff: Option<&Value>, full: bool, paint: Paint) -> Result<
     }
     let mut text = match diff.filter(|diff| diff.is_object()) {
         Some(diff) => {
-            let diff: JobDiff = decode(DOING, diff)?;
-            // The key stands like the others, and the difference below it.
+            let diff: JobDiff = decode(ERROR_PREFIX, diff)?;
+            // Align the key with the others and print the diff below it.
             let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
             let diff = view::diff::job(&diff, false, paint);
             format!("{}\n{:width$} = \n{diff}", output::key_values(&pairs), "Diff")
@@ -109,7 +110,7 @@ fn block(job: &Value, diff: Option<&Value>, full: bool, paint: Paint) -> Result<
         None => output::key_values(&pairs),
     };
     if full {
-        let job = output::pretty(job).map_err(|e| Failure::new(format!("{DOING}: {e}")))?;
+        let job = output::pretty(job).map_err(|e| Failure::new(format!("{ERROR_PREFIX}: {e}")))?;
         text.push_str(&format!("\nFull        = {job}"));
     }
     Ok(text)

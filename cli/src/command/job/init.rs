@@ -14,10 +14,10 @@ job "example" {
   type = "service"
 
   group "greeter" {
-    # How many of this group run.
+    # The number of instances of this group.
     count = 1
 
-    # How a change is rolled out: one after the other, each of them healthy for so long before the next.
+    # Update one instance at a time. Each must be healthy for min_healthy_time before the next.
     update {
       max_parallel     = 1
       min_healthy_time = "2s"
@@ -30,7 +30,7 @@ job "example" {
       config {
         image   = "busybox:1"
         command = "/bin/sh"
-        # The first process of a container ends only at signals that it waits for.
+        # The first process of a container ignores signals that it does not handle.
         args = ["-c", "trap exit INT TERM; while true; do echo \"$GREETING from $NOMAD_ALLOC_NAME\"; sleep 5 & wait; done"]
       }
 
@@ -38,7 +38,7 @@ job "example" {
         GREETING = "Hello"
       }
 
-      # What the task is given: MHz and MiB.
+      # CPU in MHz and memory in MiB.
       resources {
         cpu    = 50
         memory = 32
@@ -55,7 +55,7 @@ struct JobInit {
     /// Write a file without comments
     #[arg(long)]
     short: bool,
-    /// Write a file with a service mesh
+    /// Write a service mesh example (not supported)
     #[arg(long)]
     connect: bool,
     /// Name of a template stored in a variable

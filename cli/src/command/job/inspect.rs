@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 struct JobInspect {
     #[command(flatten)]
     general: General,
-    /// Display the job at that version
+    /// Display this version of the job
     #[arg(long, value_name = "version")]
     version: Option<String>,
     /// Display the job as it was submitted
@@ -24,7 +24,7 @@ struct JobInspect {
     with_vars: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -59,7 +59,7 @@ async fn run(args: &JobInspect, console: Console) -> Result<u8, Failure> {
     if args.hcl {
         let version = job["Version"].as_u64().unwrap_or(0);
         let source = submission(&client, &stub.id, version).await?;
-        console.write(told(&source, args.with_vars).as_bytes());
+        console.write(format_source(&source, args.with_vars).as_bytes());
         return Ok(0);
     }
     print_raw(console, &Raw::Json, &json!({ "Job": job }))
@@ -82,7 +82,7 @@ async fn at(client: &ApiClient, id: &str, version: u64) -> Result<Value, Failure
     })
 }
 
-/// What a version of the job was made of.
+/// Fetches the submitted source of a job version.
 async fn submission(client: &ApiClient, id: &str, version: u64) -> Result<Value, Failure> {
     let path = format!("/v1/job/{}/submission", path_segment(id));
     let answer = client.get::<Value>(&path, &[("version", &version.to_string())]).await;
@@ -95,8 +95,8 @@ async fn submission(client: &ApiClient, id: &str, version: u64) -> Result<Value,
     Ok(submission)
 }
 
-/// The source, and the values of its variables behind it.
-fn told(submission: &Value, variables: bool) -> String {
+/// Formats the source, optionally followed by its variable values.
+fn format_source(submission: &Value, variables: bool) -> String {
     let text = |name: &str| submission[name].as_str().unwrap_or_default().trim_end().to_owned();
     let mut out = format!("{}\n", submission["Source"].as_str().unwrap_or_default());
     if !variables {
@@ -118,12 +118,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_source_is_told_with_its_values() {
+    fn the_source_is_printed_with_its_variables() {
         let submission = json!({
             "Source": "job \"a\" {}", "VariableFlags": {"n": "3"}, "Variables": "m = 4\n",
         });
-        assert_eq!(told(&submission, false), "job \"a\" {}\n");
-        assert_eq!(told(&submission, true), "job \"a\" {}\n\nVariables:\nm = 4\nn = \"3\"\n");
-        assert_eq!(told(&json!({"Source": "x"}), true), "x\n\nVariables:\n<none>\n");
+        assert_eq!(format_source(&submission, false), "job \"a\" {}\n");
+        assert_eq!(format_source(&submission, true), "job \"a\" {}\n\nVariables:\nm = 4\nn = \"3\"\n");
+        assert_eq!(format_source(&json!({"Source": "x"}), true), "x\n\nVariables:\n<none>\n");
     }
 }

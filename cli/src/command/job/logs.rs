@@ -1,7 +1,7 @@
 //! `job logs`: display the logs of all tasks of a job.
 
-use crate::args::{General, Part};
-use crate::command::shared::alloc_target::{tasks, whole};
+use crate::args::{General, TailFlags};
+use crate::command::shared::alloc_target::{fetch_alloc, tasks};
 use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -11,31 +11,31 @@ use api::allocations::AllocStub;
 use clap::Args;
 use futures::StreamExt;
 
-/// Tasks that are read at once.
+/// Maximum number of tasks to read.
 const TASKS_MAX: usize = 256;
 
-/// Bytes after which a line is broken off and displayed.
+/// Lines longer than this many bytes are split.
 const LINE_MAX: usize = 64 << 10;
 
 #[derive(Debug, Args)]
 struct JobLogs {
     #[command(flatten)]
     general: General,
-    /// Display standard error in place of standard output
+    /// Display standard error instead of standard output
     #[arg(long)]
     stderr: bool,
-    /// Only the allocations of that group
+    /// Display only the logs of this group
     #[arg(long, value_name = "group")]
     group: Option<String>,
-    /// Only that task
+    /// Display only the logs of this task
     #[arg(long, value_name = "task")]
     task: Option<String>,
     #[command(flatten)]
-    part: Part,
+    part: TailFlags,
     /// Display full identifiers
     #[arg(long)]
     verbose: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -61,13 +61,13 @@ async fn run(args: &JobLogs, console: Console) -> Result<u8, Failure> {
             sources.len()
         )));
     }
-    // Followed, they mix as they come; otherwise one stands behind the other.
+    // With `-f` the tasks' lines interleave. Otherwise the tasks are printed in sequence.
     let reading = sources.iter().map(|source| source.read(&client, console, args));
     let done: Vec<Result<(), Failure>> = match args.part.f {
         true => futures::future::join_all(reading).await,
         false => futures::stream::iter(reading).then(|one| one).collect().await,
     };
-    // One node that does not answer leaves the others readable.
+    // An unreachable node does not prevent reading the others.
     let mut exit = 0;
     for failure in done.into_iter().filter_map(Result::err) {
         console.error(&failure.message);
@@ -80,26 +80,26 @@ async fn run(args: &JobLogs, console: Console) -> Result<u8, Failure> {
 struct Source {
     alloc: String,
     task: String,
-    /// In front of each of its lines.
+    /// Printed before each line.
     prefix: String,
 }
 
 async fn sources(client: &ApiClient, job: &str, args: &JobLogs) -> Result<Vec<Source>, Failure> {
     let path = format!("/v1/job/{}/allocations", path_segment(job));
     let (mut allocs, _) = client
-        .shape::<Vec<AllocStub>>(&path, &[])
+        .get_typed::<Vec<AllocStub>>(&path, &[])
         .await
         .map_err(|e| Failure::because("Error fetching allocations", &e))?;
     let group = args.group.as_deref().unwrap_or_default();
     allocs.retain(|alloc| group.is_empty() || alloc.task_group == group);
-    // What has not begun has no logs; what follows them waits for what is there now.
+    // Pending allocations have no logs, and only running ones can be followed.
     allocs.retain(|alloc| {
         alloc.client_status != "pending" && (!args.part.f || alloc.client_status == "running")
     });
     allocs.sort_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
     let mut sources = Vec::new();
     for stub in &allocs {
-        let alloc = whole(client, &stub.id).await?;
+        let alloc = fetch_alloc(client, &stub.id).await?;
         let wanted = |task: &&str| args.task.as_deref().is_none_or(|wanted| wanted == *task);
         for task in tasks(&alloc).into_iter().filter(wanted) {
             let prefix = format!("[{} {task}] ", output::id(&alloc.id, args.verbose));
@@ -136,7 +136,7 @@ impl Source {
                 Some(held) => held.push(&chunk),
                 None => console.write(&text.push(&chunk)),
             }
-            // What is there already arrives at once.
+            // Existing content arrives as the first chunk.
             if args.part.f
                 && let Some(held) = tail.take()
             {
@@ -151,14 +151,14 @@ impl Source {
     }
 }
 
-/// Whole lines, each with what stands in front of it.
+/// Buffers output into complete lines and prefixes each.
 struct Prefixed<'a> {
     prefix: &'a str,
     open: Vec<u8>,
 }
 
 impl Prefixed<'_> {
-    /// The lines that are whole now.
+    /// Appends bytes and returns the completed lines.
     fn push(&mut self, bytes: &[u8]) -> Vec<u8> {
         let mut out = Vec::new();
         for byte in bytes {
@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_line_says_where_it_is_from() {
+    fn every_line_gets_the_prefix() {
         let mut text = Prefixed { prefix: "[5760a811 t] ", open: Vec::new() };
         assert_eq!(text.push(b"one\ntw"), b"[5760a811 t] one\n");
         assert_eq!(text.push(b"o\nthree"), b"[5760a811 t] two\n");
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_without_an_end_is_broken_off() {
+    fn an_overlong_line_is_split() {
         let mut text = Prefixed { prefix: "", open: Vec::new() };
         let out = text.push(&vec![b'x'; LINE_MAX + 1]);
         assert_eq!((out.len(), out.last()), (LINE_MAX + 1, Some(&b'\n')));

@@ -21,13 +21,13 @@ const ERROR: u8 = 255;
 struct JobPlan {
     #[command(flatten)]
     general: General,
-    /// Whether to show the difference to the running job. Default true
+    /// Display the diff against the registered job. Default true
     #[arg(long)]
     diff: Option<bool>,
     /// Override soft mandatory policies
     #[arg(long)]
     policy_override: bool,
-    /// Display the difference in full
+    /// Display the full diff
     #[arg(long)]
     verbose: bool,
     #[command(flatten)]
@@ -68,7 +68,7 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
         console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
     }
     let index = answer.job_modify_index;
-    let flags = repeated(args);
+    let flags = source_flags(args);
     let bold = paint.part(Color::Bold, &format!("Job Modify Index: {index}"));
     console.line(format!("{}{bold}", paint.begin(Color::Reset)));
     console.line(format!(
@@ -80,16 +80,16 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     Ok(u8::from(changes(&answer)))
 }
 
-/// The flags with which the same file means the same job.
-fn repeated(args: &JobPlan) -> String {
+/// The flags that `job run` needs to parse the file the same way.
+fn source_flags(args: &JobPlan) -> String {
     let mut flags = String::new();
     if args.source.json {
         flags.push_str("-json ");
     }
-    // In the order in which they were given, because the last value of a variable wins.
+    // Keep the given order, because the last value of a variable wins.
     let source = &args.source;
     for files in 0..=source.var_file.len() {
-        flags.extend(source.vars_behind(files).map(|value| format!("-var={value} ")));
+        flags.extend(source.vars_after(files).map(|value| format!("-var={value} ")));
         flags.extend(source.var_file.get(files).map(|path| format!("-var-file={path} ")));
     }
     flags

@@ -1,7 +1,7 @@
 //! `job promote`: promote a job's canaries.
 
 use crate::args::{General, Watch};
-use crate::command::shared::watched;
+use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -16,10 +16,10 @@ struct JobPromote {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Group to promote. May be repeated; all of them unless given
+    /// Group to promote. May be repeated. Default: all groups
     #[arg(long, value_name = "group")]
     group: Vec<String>,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -35,17 +35,19 @@ async fn run(args: &JobPromote, console: Console) -> Result<u8, Failure> {
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}/deployment", path_segment(&stub.id));
-    let doing = format!("Error retrieving deployments for job {:?}", stub.id);
-    let (deployment, _) =
-        client.shape::<Option<Deployment>>(&path, &[]).await.map_err(|e| Failure::because(&doing, &e))?;
+    let error_prefix = format!("Error retrieving deployments for job {:?}", stub.id);
+    let (deployment, _) = client
+        .get_typed::<Option<Deployment>>(&path, &[])
+        .await
+        .map_err(|e| Failure::because(&error_prefix, &e))?;
     let Some(deployment) = deployment else {
         return Err(Failure::new(format!("Job {:?} has no deployment to promote", stub.id)));
     };
     let groups = (!args.group.is_empty()).then_some(&args.group);
     let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
-    let doing = format!("Error promoting deployment {:?} for job {:?}", deployment.id, stub.id);
+    let error_prefix = format!("Error promoting deployment {:?} for job {:?}", deployment.id, stub.id);
     let path = format!("/v1/deployment/promote/{}", deployment.id);
     let (answer, _) =
-        client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(&doing, &e))?;
-    watched(&client, console, &answer["EvalID"], args.watch, "").await
+        client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(&error_prefix, &e))?;
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
 }

@@ -4,7 +4,7 @@ mod batching;
 mod replace;
 
 use crate::args::General;
-use crate::command::shared::alloc_target::{tasks, whole};
+use crate::command::shared::alloc_target::{fetch_alloc, tasks};
 use crate::command::shared::now_ns;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -12,50 +12,50 @@ use crate::find;
 use crate::http::{ApiClient, path_segment};
 use crate::output::{self, monitor_line};
 use api::allocations::{AllocStub, Allocation};
-use batching::{Order, Pause};
+use batching::{Batching, Pause};
 use clap::Args;
 use serde_json::{Value, json};
 use std::io::BufRead;
 use std::time::Duration;
 
-/// Pause between two looks at an allocation.
+/// Polling interval for an allocation's status.
 const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 struct JobRestart {
     #[command(flatten)]
     general: General,
-    /// Restart all tasks, those that ended too
+    /// Restart all tasks, including finished ones
     #[arg(long)]
     all_tasks: bool,
-    /// Allocations at once, as a number or as a percentage of those that run. Default 1
+    /// Allocations per batch, as a number or a percentage of the running allocations. Default 1
     #[arg(long, value_name = "n|n%")]
     batch_size: Option<String>,
-    /// Time between batches, or 'ask' to be asked. Default 0
+    /// Time between batches, or 'ask' to prompt. Default 0
     #[arg(long, value_name = "duration|ask")]
     batch_wait: Option<String>,
-    /// Only the allocations of that group. May be repeated
+    /// Restart only allocations of this group. May be repeated
     #[arg(long, value_name = "group")]
     group: Vec<String>,
     /// Ignore the shutdown_delay of the tasks
     #[arg(long)]
     no_shutdown_delay: bool,
-    /// What follows an error: 'ask' or 'fail'. Default ask
+    /// Action after an error: 'ask' or 'fail'. Default ask
     #[arg(long, value_name = "ask|fail")]
     on_error: Option<String>,
-    /// Stop the allocations and have them placed anew
+    /// Stop and reschedule the allocations instead of restarting them in place
     #[arg(long)]
     reschedule: bool,
-    /// Only that task. May be repeated
+    /// Restart only this task. May be repeated
     #[arg(long, value_name = "task")]
     task: Vec<String>,
-    /// Do not ask: go on with the next batch, whatever became of the last one
+    /// Continue with the next batch without prompting, even after errors
     #[arg(long)]
     yes: bool,
     /// Display full identifiers
     #[arg(long)]
     verbose: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -67,21 +67,21 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
-    let order = Order::of(args)?;
+    let batching = Batching::of(args)?;
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     if args.reschedule && stub.kind == "sysbatch" {
         return Err(Failure::new("Jobs of type \"sysbatch\" are not allowed to be rescheduled."));
     }
     let client = client.in_namespace(&stub.namespace);
-    let allocs = wanted(&client, &stub.id, args).await?;
+    let allocs = select_allocs(&client, &stub.id, args).await?;
     if allocs.is_empty() {
         console.line("No allocations to restart");
         return Ok(0);
     }
-    let mut restart = Restart { client: &client, console, args, pause: order.pause, failed: 0 };
-    restart.say(true, &format!("Restarting {}", counted(allocs.len())));
-    let size = order.size.of(allocs.len());
+    let mut restart = Restart { client: &client, console, args, pause: batching.pause, failed: 0 };
+    restart.say(true, &format!("Restarting {}", allocation_count(allocs.len())));
+    let size = batching.size.of(allocs.len());
     if !restart.batches(&allocs, size).await? {
         console.line("\nJob restart canceled.");
         return Ok(1);
@@ -91,7 +91,7 @@ async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(format!(
             "\n{} of {} could not be restarted",
             restart.failed,
-            counted(allocs.len())
+            allocation_count(allocs.len())
         )));
     }
     restart.say(true, "Job restart finished");
@@ -99,11 +99,11 @@ async fn run(args: &JobRestart, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// The running allocations that the flags choose, as a whole, in the order of their names.
-async fn wanted(client: &ApiClient, job: &str, args: &JobRestart) -> Result<Vec<Allocation>, Failure> {
+/// Fetches the running allocations that the flags select, sorted by name.
+async fn select_allocs(client: &ApiClient, job: &str, args: &JobRestart) -> Result<Vec<Allocation>, Failure> {
     let path = format!("/v1/job/{}/allocations", path_segment(job));
     let (mut stubs, _) = client
-        .shape::<Vec<AllocStub>>(&path, &[])
+        .get_typed::<Vec<AllocStub>>(&path, &[])
         .await
         .map_err(|e| Failure::because(&format!("Error retrieving allocations for job {job:?}"), &e))?;
     stubs.retain(|stub| stub.client_status == "running" && stub.desired_status == "run");
@@ -111,7 +111,7 @@ async fn wanted(client: &ApiClient, job: &str, args: &JobRestart) -> Result<Vec<
     stubs.sort_by(|a, b| (&a.task_group, &a.name, &a.id).cmp(&(&b.task_group, &b.name, &b.id)));
     let mut allocs = Vec::new();
     for stub in stubs {
-        let alloc = whole(client, &stub.id).await?;
+        let alloc = fetch_alloc(client, &stub.id).await?;
         let has = |task: &String| tasks(&alloc).contains(&task.as_str());
         if args.task.is_empty() || args.task.iter().any(has) {
             allocs.push(alloc);
@@ -120,7 +120,7 @@ async fn wanted(client: &ApiClient, job: &str, args: &JobRestart) -> Result<Vec<
     Ok(allocs)
 }
 
-fn counted(count: usize) -> String {
+fn allocation_count(count: usize) -> String {
     format!("{count} {}", if count == 1 { "allocation" } else { "allocations" })
 }
 
@@ -147,12 +147,12 @@ impl Restart<'_> {
         self.console.line(monitor_line(now_ns(), heading, text));
     }
 
-    /// Batch after batch. `false` when somebody wanted no more of it.
+    /// Restarts all batches. Returns `false` if the restart was cancelled.
     async fn batches(&mut self, allocs: &[Allocation], size: usize) -> Result<bool, Failure> {
         let count = allocs.len().div_ceil(size);
         for (index, batch) in allocs.chunks(size).enumerate() {
             if size > 1 && count > 1 {
-                let what = counted(batch.len());
+                let what = allocation_count(batch.len());
                 self.say(true, &format!("Restarting {} batch of {what}", ordinal(index + 1)));
             }
             let done = futures::future::join_all(batch.iter().map(|alloc| self.one(alloc))).await;
@@ -162,10 +162,10 @@ impl Restart<'_> {
                 self.console.error(&error.message);
             }
             let last = index + 1 == count;
-            if !errors.is_empty() && !self.goes_on(last)? {
+            if !errors.is_empty() && !self.continues_after_error(last)? {
                 return Ok(false);
             }
-            if !last && !self.between().await? {
+            if !last && !self.wait_between_batches().await? {
                 return Ok(false);
             }
         }
@@ -205,9 +205,9 @@ impl Restart<'_> {
 
     async fn until_running(&self, alloc: &Allocation) -> Result<(), Failure> {
         loop {
-            let now = whole(self.client, &alloc.id).await?;
+            let now = fetch_alloc(self.client, &alloc.id).await?;
             match now.client_status.as_str() {
-                "running" if begun_anew(alloc, &now, &self.args.task) => return Ok(()),
+                "running" if tasks_restarted(alloc, &now, &self.args.task) => return Ok(()),
                 "running" | "pending" => tokio::time::sleep(PAUSE).await,
                 status => {
                     let id = output::id(&alloc.id, self.args.verbose);
@@ -217,8 +217,8 @@ impl Restart<'_> {
         }
     }
 
-    /// Whether the next batch follows one with errors.
-    fn goes_on(&self, last: bool) -> Result<bool, Failure> {
+    /// Whether to continue after a batch with errors.
+    fn continues_after_error(&self, last: bool) -> Result<bool, Failure> {
         if self.args.yes {
             return Ok(true);
         }
@@ -231,8 +231,8 @@ impl Restart<'_> {
         Ok(matches!(self.ask("Proceed with the next batch? [Y/n] ")?.as_str(), "" | "y" | "Y"))
     }
 
-    /// What lies between two batches. `false` when somebody wanted no more.
-    async fn between(&mut self) -> Result<bool, Failure> {
+    /// Waits or prompts between two batches. Returns `false` if the user cancels.
+    async fn wait_between_batches(&mut self) -> Result<bool, Failure> {
         if self.pause == Pause::Ask && !self.args.yes {
             let answer = self.ask("Proceed with next batch? [Y/n/<duration>] ")?;
             match answer.as_str() {
@@ -255,7 +255,7 @@ impl Restart<'_> {
         Ok(true)
     }
 
-    /// A line of standard input; its end is no answer, and nothing is done without one.
+    /// Prompts for a line of standard input. End of input is an error.
     fn ask(&self, question: &str) -> Result<String, Failure> {
         self.console.write(monitor_line(now_ns(), true, question).as_bytes());
         let mut answer = String::new();
@@ -269,9 +269,9 @@ impl Restart<'_> {
     }
 }
 
-/// Whether every task that ran and was to be restarted, all or those in `chosen`, has been started since or has ended:
-/// right after a restart, servers still know the allocation as it was before.
-fn begun_anew(before: &Allocation, now: &Allocation, chosen: &[String]) -> bool {
+/// Whether every previously running task (or each one in `chosen`) has restarted or exited. Right after a restart, the
+/// servers still report the old state.
+fn tasks_restarted(before: &Allocation, now: &Allocation, chosen: &[String]) -> bool {
     let chosen = |task: &String| chosen.is_empty() || chosen.contains(task);
     let states = before.task_states.iter().flatten();
     let mut restarted = states.filter(|(task, state)| state.state == "running" && chosen(task));
@@ -299,11 +299,11 @@ mod tests {
     }
 
     #[test]
-    fn a_restart_is_over_when_its_tasks_run_anew() {
+    fn a_restart_completes_when_its_tasks_have_started_again() {
         let before = alloc(&["web running 10:00", "log running 10:00", "init dead 09:59"]);
         let over = |tasks: &[&str], chosen: &[&str]| {
             let chosen: Vec<String> = chosen.iter().map(|&task| task.to_owned()).collect();
-            super::begun_anew(&before, &alloc(tasks), &chosen)
+            super::tasks_restarted(&before, &alloc(tasks), &chosen)
         };
         assert!(!over(&["web running 10:00", "log running 10:00", "init dead 09:59"], &[]));
         assert!(!over(&["web pending 10:00", "log running 10:05", "init dead 09:59"], &[]));
@@ -314,12 +314,12 @@ mod tests {
     }
 
     #[test]
-    fn numbers_as_people_count() {
+    fn ordinals_and_plurals_are_formatted() {
         for (number, text) in
             [(1, "1st"), (2, "2nd"), (3, "3rd"), (4, "4th"), (11, "11th"), (21, "21st"), (112, "112th")]
         {
             assert_eq!(super::ordinal(number), text);
         }
-        assert_eq!(super::counted(1), "1 allocation");
+        assert_eq!(super::allocation_count(1), "1 allocation");
     }
 }

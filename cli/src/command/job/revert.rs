@@ -1,7 +1,7 @@
 //! `job revert`: revert to a prior version of the job.
 
 use crate::args::{General, Watch};
-use crate::command::shared::watched;
+use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -34,7 +34,7 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     let stub = find::job(&client, prefix).await?;
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
-    let doing = "Error retrieving job versions";
+    let error_prefix = "Error retrieving job versions";
     let number = match version.parse::<u64>() {
         Ok(number) => number,
         Err(_) => tagged(&client, &path, version, &stub.id).await?,
@@ -43,19 +43,19 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     let (answer, _) = client
         .put::<_, Value>(&format!("{path}/revert"), &[], &body)
         .await
-        .map_err(|e| Failure::because(doing, &e))?;
-    watched(&client, console, &answer["EvalID"], args.watch, "").await
+        .map_err(|e| Failure::because(error_prefix, &e))?;
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
 }
 
 async fn tagged(client: &ApiClient, path: &str, tag: &str, id: &str) -> Result<u64, Failure> {
-    let doing = "Error retrieving job versions";
+    let error_prefix = "Error retrieving job versions";
     let (answer, _) = client
         .get::<Value>(&format!("{path}/versions"), &[])
         .await
-        .map_err(|e| Failure::because(doing, &e))?;
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     let mut versions = answer["Versions"].as_array().into_iter().flatten();
     let found = versions.find(|job| job["VersionTag"]["Name"].as_str() == Some(tag));
     found
         .and_then(|job| job["Version"].as_u64())
-        .ok_or_else(|| Failure::new(format!("{doing}: version tag {tag} not found for job {id}")))
+        .ok_or_else(|| Failure::new(format!("{error_prefix}: version tag {tag} not found for job {id}")))
 }

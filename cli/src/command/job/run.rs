@@ -11,25 +11,25 @@ use api::jobs::RegisterResponse;
 use clap::Args;
 use serde_json::{Value, json};
 
-/// Where a refusal because of `-check-index` begins in the server's sentence.
+/// Start of the server's error for a `-check-index` mismatch.
 const ENFORCING: &str = "Enforcing job modify index";
 
 #[derive(Debug, Args)]
 struct JobRun {
     #[command(flatten)]
     general: General,
-    /// Register the job only if its JobModifyIndex is this one; 0 means that it must not exist yet
+    /// Register the job only if its JobModifyIndex matches. With 0, the job must not exist yet
     #[arg(long, value_name = "index")]
     check_index: Option<String>,
-    /// Return at once in place of monitoring the evaluation and the deployment
+    /// Return immediately instead of monitoring the evaluation and the deployment
     #[arg(long)]
     detach: bool,
-    /// Priority of the evaluation, 1 to 100, in place of the job's
+    /// Priority of the evaluation, 1 to 100. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<i32>,
     #[command(flatten)]
     source: Source,
-    /// Print the job as JSON in place of submitting it
+    /// Print the job as JSON instead of submitting it
     #[arg(long)]
     output: bool,
     /// Keep the counts of an existing job
@@ -41,10 +41,10 @@ struct JobRun {
     /// Override soft mandatory policies
     #[arg(long)]
     policy_override: bool,
-    /// Accepted and passed on
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "token")]
     consul_token: Option<String>,
-    /// Accepted and passed on
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "namespace")]
     consul_namespace: Option<String>,
     /// Display full identifiers
@@ -73,23 +73,23 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         if submission["Format"] == "hcl2" {
             return print_raw(console, &Raw::Json, &json!({ "Job": job }));
         }
-        // People may leave out keys, which readers of the output expect.
+        // A JSON job file may omit keys that consumers of the output expect.
         let job: Job = api::json::from_value(&job)
             .map_err(|e| Failure::new(format!("Error getting job struct: {e}")))?;
         return print_raw(console, &Raw::Json, &json!({ "Job": job }));
     }
     let client = job_client(&args.general, &job)?;
     let unmonitored = job_file::has(&job, "Periodic") || job_file::has(&job, "ParameterizedJob");
-    // What the servers find wrong with the job they say themselves.
+    // Ignore decoding errors here; the servers report them.
     let next = api::json::from_value::<Job>(&job)
         .ok()
         .filter(|job| job.parameterized_job.is_none())
         .and_then(|job| view::job::next_launch(&job, now_ns()));
     let body = request(args, job, submission)?;
     let (answer, _) =
-        client.put::<_, Value>("/v1/jobs", &[], &body).await.map_err(|error| refused(&error))?;
+        client.put::<_, Value>("/v1/jobs", &[], &body).await.map_err(|error| submit_error(&error))?;
     let answer: RegisterResponse = api::json::from_value(&answer)
-        .map_err(|e| Failure::new(format!("Error submitting job: decoding the answer: {e}")))?;
+        .map_err(|e| Failure::new(format!("Error submitting job: decoding the response: {e}")))?;
     if !answer.warnings.is_empty() {
         console.line(format!("Job Warnings:\n{}\n", answer.warnings));
     }
@@ -119,7 +119,7 @@ fn request(args: &JobRun, job: Value, submission: Value) -> Result<Value, Failur
     Ok(body)
 }
 
-fn refused(error: &HttpError) -> Failure {
+fn submit_error(error: &HttpError) -> Failure {
     let text = error.to_string();
     match text.find(ENFORCING) {
         Some(start) => {
@@ -146,20 +146,20 @@ mod tests {
     use crate::args::tests::parsed;
 
     #[test]
-    fn an_index_that_does_not_match_is_told_in_two_lines() {
+    fn a_check_index_mismatch_is_reported_in_two_lines() {
         let status = |body: &str| HttpError::Status { code: 500, body: body.to_owned() };
         assert_eq!(
-            refused(&status("Enforcing job modify index 0: job already exists")).message,
+            submit_error(&status("Enforcing job modify index 0: job already exists")).message,
             "Enforcing job modify index 0: job already exists\nJob not updated"
         );
         assert_eq!(
-            refused(&status("No cluster leader")).message,
+            submit_error(&status("No cluster leader")).message,
             "Error submitting job: Unexpected response code: 500 (No cluster leader)"
         );
     }
 
     #[test]
-    fn flags_are_written_in_every_way_of_go() {
+    fn all_go_flag_syntaxes_are_accepted() {
         for words in [
             "job run -address=http://x:1 -detach -eval-priority 7 -var a=b -var=c=d x.hcl",
             "job run --address http://x:1 --detach=true --eval-priority=7 -var a=b --var c=d -- x.hcl",

@@ -1,7 +1,7 @@
 //! `job scale`: change the count of a group.
 
 use crate::args::{General, Watch};
-use crate::command::shared::{parse_index, watched};
+use crate::command::shared::{monitor_or_detach, parse_index};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -73,5 +73,5 @@ async fn run(args: &JobScale, console: Console) -> Result<u8, Failure> {
     if let Some(warnings) = answer["Warnings"].as_str().filter(|text| !text.is_empty()) {
         console.line(format!("Job Warnings:\n{warnings}\n"));
     }
-    watched(&client, console, &answer["EvalID"], args.watch, "Job scale successful\n").await
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Job scale successful\n").await
 }

@@ -15,7 +15,7 @@ struct JobScalingEvents {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }

@@ -1,7 +1,7 @@
 //! `job start`: start a stopped job.
 
 use crate::args::{General, Watch};
-use crate::command::shared::watched;
+use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
@@ -15,7 +15,7 @@ struct JobStart {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -43,5 +43,5 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
     console.error(
         "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
     );
-    watched(&client, console, &answer["EvalID"], args.watch, "Job start successful\n").await
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Job start successful\n").await
 }

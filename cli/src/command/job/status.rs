@@ -22,7 +22,7 @@ struct JobStatus {
     /// Display the evaluations of the job
     #[arg(long)]
     evals: bool,
-    /// Display allocations of earlier incarnations of the job too
+    /// Include allocations of earlier jobs with the same ID
     #[arg(long)]
     all_allocs: bool,
     /// Display full information
@@ -30,7 +30,7 @@ struct JobStatus {
     verbose: bool,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix; without one, jobs are listed.
+    /// ID or prefix; without one, jobs are listed.
     #[arg(hide = true)]
     job: Option<String>,
 }
@@ -53,15 +53,15 @@ async fn run(args: &JobStatus, console: Console) -> Result<u8, Failure> {
         return print_typed(
             console,
             raw,
-            &[whole(&client, &stub, args.all_allocs).await?],
+            &[details_json(&client, &stub, args.all_allocs).await?],
             "[]command.JobJson",
         );
     }
-    one(&client, console, &stub, args).await
+    print_one(&client, console, &stub, args).await
 }
 
-/// The same for `status`, which found the job itself.
-pub(crate) async fn of(
+/// Prints a job that the `status` command has already found.
+pub(crate) async fn print_found(
     client: &ApiClient,
     console: Console,
     stub: &JobStub,
@@ -70,7 +70,7 @@ pub(crate) async fn of(
     raw: Option<&Raw>,
 ) -> Result<u8, Failure> {
     if let Some(raw) = raw {
-        return print_typed(console, raw, &[whole(client, stub, false).await?], "[]command.JobJson");
+        return print_typed(console, raw, &[details_json(client, stub, false).await?], "[]command.JobJson");
     }
     let args = JobStatus {
         general: general.clone(),
@@ -81,18 +81,18 @@ pub(crate) async fn of(
         format: Format::default(),
         job: Some(stub.id.clone()),
     };
-    one(client, console, stub, &args).await
+    print_one(client, console, stub, &args).await
 }
 
 pub(crate) async fn list(client: &ApiClient, console: Console, raw: Option<&Raw>) -> Result<u8, Failure> {
     let (jobs, _) = client
-        .shape::<Vec<JobStub>>("/v1/jobs", &[])
+        .get_typed::<Vec<JobStub>>("/v1/jobs", &[])
         .await
         .map_err(|e| Failure::because("Error querying jobs", &e))?;
     if let Some(raw) = raw {
         let mut all = Vec::with_capacity(jobs.len());
         for job in &jobs {
-            all.push(whole(client, job, false).await?);
+            all.push(details_json(client, job, false).await?);
         }
         return print_typed(console, raw, &all, "[]command.JobJson");
     }
@@ -104,13 +104,18 @@ pub(crate) async fn list(client: &ApiClient, console: Console, raw: Option<&Raw>
     Ok(0)
 }
 
-async fn one(client: &ApiClient, console: Console, stub: &JobStub, args: &JobStatus) -> Result<u8, Failure> {
+async fn print_one(
+    client: &ApiClient,
+    console: Console,
+    stub: &JobStub,
+    args: &JobStatus,
+) -> Result<u8, Failure> {
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let (mut job, _) =
-        client.shape::<Job>(&path, &[]).await.map_err(|e| Failure::because("Error querying job", &e))?;
+        client.get_typed::<Job>(&path, &[]).await.map_err(|e| Failure::because("Error querying job", &e))?;
     if job.dispatched {
-        // It still says what it was dispatched with, but runs by itself and cannot be dispatched again.
+        // A dispatched job keeps its `parameterized` block but cannot be dispatched again.
         job.parameterized_job = None;
     }
     console.line(view::job::block(&job, now_ns()));
@@ -120,22 +125,23 @@ async fn one(client: &ApiClient, console: Console, stub: &JobStub, args: &JobSta
     if job.periodic.is_some() || job.parameterized_job.is_some() {
         let word = if job.parameterized_job.is_some() { "dispatch" } else { "periodic" };
         let prefix = format!("{}/{word}-", stub.id);
-        let children: Vec<JobStub> = shape(&client, "/v1/jobs", &[("prefix", &prefix)], "child jobs").await?;
-        let summary = maybe::<JobSummary>(&client, &format!("{path}/summary"), "job summary").await?;
+        let children: Vec<JobStub> =
+            get_typed(&client, "/v1/jobs", &[("prefix", &prefix)], "child jobs").await?;
+        let summary = get_optional::<JobSummary>(&client, &format!("{path}/summary"), "job summary").await?;
         console.line(format!("\n{}", view::job::sections(console, &job, summary.as_ref(), &children)));
         return Ok(0);
     }
     let details = view::job::Details {
-        summary: maybe::<JobSummary>(&client, &format!("{path}/summary"), "job summary").await?,
-        allocs: shape(
+        summary: get_optional::<JobSummary>(&client, &format!("{path}/summary"), "job summary").await?,
+        allocs: get_typed(
             &client,
             &format!("{path}/allocations"),
             &[("all", flag(args.all_allocs))],
             "job allocations",
         )
         .await?,
-        evals: shape(&client, &format!("{path}/evaluations"), &[], "job evaluations").await?,
-        deployment: shape::<Option<Deployment>>(
+        evals: get_typed(&client, &format!("{path}/evaluations"), &[], "job evaluations").await?,
+        deployment: get_typed::<Option<Deployment>>(
             &client,
             &format!("{path}/deployment"),
             &[],
@@ -148,13 +154,13 @@ async fn one(client: &ApiClient, console: Console, stub: &JobStub, args: &JobSta
     Ok(0)
 }
 
-/// Everything about a job as the API gives it, in the shape of the original's `-json`.
-async fn whole(client: &ApiClient, stub: &JobStub, all_allocs: bool) -> Result<Value, Failure> {
+/// Fetches a job's details in the shape of Nomad's `-json` output.
+async fn details_json(client: &ApiClient, stub: &JobStub, all_allocs: bool) -> Result<Value, Failure> {
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let all: Query<'_> = &[("all", flag(all_allocs))];
     let mut evaluations = value(&client, &format!("{path}/evaluations"), &[], "job evaluations").await?;
-    // The newest first, as in the table: the API has them by their ids, which mean nothing.
+    // Sort newest first, as in the table. The API sorts by ID.
     if let Some(evaluations) = evaluations.as_array_mut() {
         evaluations.sort_by_key(|eval| std::cmp::Reverse(eval["CreateIndex"].as_u64()));
     }
@@ -175,22 +181,22 @@ async fn value(client: &ApiClient, path: &str, query: Query<'_>, what: &str) -> 
     answer.map(|(value, _)| value).map_err(|e| Failure::because(&format!("Error querying {what}"), &e))
 }
 
-async fn shape<T: serde::de::DeserializeOwned>(
+async fn get_typed<T: serde::de::DeserializeOwned>(
     client: &ApiClient,
     path: &str,
     query: Query<'_>,
     what: &str,
 ) -> Result<T, Failure> {
-    let answer = client.shape::<T>(path, query).await;
+    let answer = client.get_typed::<T>(path, query).await;
     answer.map(|(shape, _)| shape).map_err(|e| Failure::because(&format!("Error querying {what}"), &e))
 }
 
-async fn maybe<T: serde::de::DeserializeOwned>(
+async fn get_optional<T: serde::de::DeserializeOwned>(
     client: &ApiClient,
     path: &str,
     what: &str,
 ) -> Result<Option<T>, Failure> {
-    match client.shape::<T>(path, &[]).await {
+    match client.get_typed::<T>(path, &[]).await {
         Ok((shape, _)) => Ok(Some(shape)),
         Err(error) if error.is_not_found() => Ok(None),
         Err(error) => Err(Failure::because(&format!("Error querying {what}"), &error)),

@@ -13,10 +13,10 @@ use serde_json::Value;
 struct JobStop {
     #[command(flatten)]
     general: General,
-    /// Return at once in place of monitoring the evaluation
+    /// Return immediately instead of monitoring the evaluation
     #[arg(long)]
     detach: bool,
-    /// Priority of the evaluation, 1 to 100, in place of the job's
+    /// Priority of the evaluation, 1 to 100. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<i32>,
     /// Stop the job in all its regions
@@ -25,7 +25,7 @@ struct JobStop {
     /// Ignore the shutdown_delay of the tasks
     #[arg(long)]
     no_shutdown_delay: bool,
-    /// Remove the job at once in place of leaving it to garbage collection
+    /// Remove the job immediately instead of leaving it to garbage collection
     #[arg(long)]
     purge: bool,
     /// Do not ask for confirmation
@@ -34,7 +34,7 @@ struct JobStop {
     /// Display full identifiers
     #[arg(long)]
     verbose: bool,
-    /// Ids or prefixes.
+    /// IDs or prefixes.
     #[arg(hide = true)]
     jobs: Vec<String>,
 }
@@ -50,7 +50,7 @@ async fn run(args: &JobStop, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let mut worst = 0;
     for prefix in &args.jobs {
-        // One job that cannot be stopped does not keep the others running.
+        // A failure for one job does not prevent stopping the others.
         let status = match one(&client, console, args, prefix).await {
             Ok(status) => status,
             Err(failure) => {
@@ -65,7 +65,7 @@ async fn run(args: &JobStop, console: Console) -> Result<u8, Failure> {
 
 async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str) -> Result<u8, Failure> {
     let stub = find::job(client, prefix).await?;
-    // An id that was not typed in full is confirmed, lest a prefix stops another job than the one meant.
+    // Confirm a prefix match, so that the wrong job is not stopped by accident.
     let question = format!("Are you sure you want to stop job {:?}?", stub.id);
     if stub.id != prefix && !args.yes && !console.confirm(&question, "Cancelling job stop")? {
         return Ok(0);
@@ -80,11 +80,11 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
         query.push(("no_shutdown_delay", "true"));
     }
     let path = format!("/v1/job/{}", path_segment(&stub.id));
-    let doing = format!("Error deregistering job with id {} err", stub.id);
+    let error_prefix = format!("Error deregistering job with id {} err", stub.id);
     let (answer, _) =
-        client.delete::<Value>(&path, &query).await.map_err(|e| Failure::because(&doing, &e))?;
+        client.delete::<Value>(&path, &query).await.map_err(|e| Failure::because(&error_prefix, &e))?;
     let answer: DeregisterResponse =
-        api::json::from_value(&answer).map_err(|e| Failure::new(format!("{doing}: {e}")))?;
+        api::json::from_value(&answer).map_err(|e| Failure::new(format!("{error_prefix}: {e}")))?;
     if answer.eval_id.is_empty() {
         return Ok(0);
     }

@@ -6,7 +6,7 @@ mod unset;
 use crate::console::Failure;
 use crate::definition::Command;
 
-const DOING: &str = "Error tagging job version";
+const ERROR_PREFIX: &str = "Error tagging job version";
 
 pub(super) fn command() -> Command {
     let subcommands = vec![apply::command(), unset::command()];

@@ -13,7 +13,7 @@ use clap::Args;
 use model::job::admission::warnings_text;
 use serde_json::{Value, json};
 
-const DOING: &str = "Error validating job";
+const ERROR_PREFIX: &str = "Error validating job";
 
 #[derive(Debug, Args)]
 struct JobValidate {
@@ -39,9 +39,9 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
     let client = job_client(&args.general, &job)?;
     let asked = client.put::<_, Value>("/v1/validate/job", &[], &json!({ "Job": job })).await;
     let answer: JobValidateResponse = match asked {
-        Ok((answer, _)) => decode(DOING, &answer)?,
-        Err(HttpError::Request { .. }) => alone(&job, &client.connection().namespace)?,
-        Err(error) => return Err(Failure::because(DOING, &error)),
+        Ok((answer, _)) => decode(ERROR_PREFIX, &answer)?,
+        Err(HttpError::Request { .. }) => validate_locally(&job, &client.connection().namespace)?,
+        Err(error) => return Err(Failure::because(ERROR_PREFIX, &error)),
     };
     let paint = console.paint();
     if !answer.driver_config_validated {
@@ -60,9 +60,9 @@ async fn run(args: &JobValidate, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// What can be said without a cluster: whether its namespace and its node pool are there cannot.
-fn alone(job: &Value, namespace: &str) -> Result<JobValidateResponse, Failure> {
-    let job: api::job::Job = decode(DOING, job)?;
+/// Validates without a cluster. Cannot check that the namespace and node pool exist.
+fn validate_locally(job: &Value, namespace: &str) -> Result<JobValidateResponse, Failure> {
+    let job: api::job::Job = decode(ERROR_PREFIX, job)?;
     let named = job.namespace.is_some();
     let (faults, warnings) = match job.into_model() {
         Ok(mut job) => {
@@ -70,7 +70,7 @@ fn alone(job: &Value, namespace: &str) -> Result<JobValidateResponse, Failure> {
                 namespace.clone_into(&mut job.namespace);
             }
             if let Some(text) = job.incomplete() {
-                return Err(Failure::new(format!("{DOING}: {text}")));
+                return Err(Failure::new(format!("{ERROR_PREFIX}: {text}")));
             }
             (job.validate().err(), job.warnings(false))
         }
@@ -88,14 +88,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_job_is_looked_at_without_a_cluster() {
+    fn a_job_is_validated_without_a_cluster() {
         let group = json!([{ "Name": "g", "Tasks": [{ "Name": "t", "Driver": "raw_exec" }] }]);
         let mut job = json!({ "ID": "a", "Name": "a", "TaskGroups": group });
-        let answer = alone(&job, "").unwrap();
+        let answer = validate_locally(&job, "").unwrap();
         assert_eq!((answer.error.as_str(), answer.driver_config_validated), ("", false));
         job["TaskGroups"][0]["Tasks"][0]["Driver"] = json!("");
-        assert!(alone(&job, "apps").unwrap().error.contains("Missing task driver"));
+        assert!(validate_locally(&job, "apps").unwrap().error.contains("Missing task driver"));
         job["Priority"] = json!("high");
-        assert!(alone(&job, "").unwrap_err().message.starts_with(DOING));
+        assert!(validate_locally(&job, "").unwrap_err().message.starts_with(ERROR_PREFIX));
     }
 }

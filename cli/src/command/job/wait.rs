@@ -10,7 +10,7 @@ use api::jobs::JobSummary;
 use clap::Args;
 use std::time::Duration;
 
-/// Pause between two looks.
+/// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
@@ -20,10 +20,10 @@ struct JobWait {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Give up after that many seconds; never unless given
+    /// Fail after this many seconds. Default: no timeout
     #[arg(long, value_name = "seconds")]
     timeout: Option<u64>,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -43,11 +43,13 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
         loop {
             let failed = |e: &_| Failure::because("Error querying job", e);
             let (job, _) = client
-                .shape::<JobExplanation>(&format!("{path}/explain"), &[])
+                .get_typed::<JobExplanation>(&format!("{path}/explain"), &[])
                 .await
                 .map_err(|e| failed(&e))?;
-            let (summary, _) =
-                client.shape::<JobSummary>(&format!("{path}/summary"), &[]).await.map_err(|e| failed(&e))?;
+            let (summary, _) = client
+                .get_typed::<JobSummary>(&format!("{path}/summary"), &[])
+                .await
+                .map_err(|e| failed(&e))?;
             let has =
                 |name: &str| summary.summary.get(name).map_or(0, |group| group.running + group.complete);
             if job.groups.iter().all(|group| has(&group.name) >= group.wanted) {
@@ -65,11 +67,11 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
         None => work.await?,
         Some(seconds) => tokio::time::timeout(Duration::from_secs(seconds), work).await.map_err(|_| {
             Failure::new(format!(
-                "Job {:?} did not get what it wants within {seconds} s; try: drover job explain {0}",
+                "Job {:?} did not reach its desired allocations within {seconds} s; try: drover job explain {0}",
                 stub.id
             ))
         })??,
     }
-    console.line(format!("Job {:?} has what it wants", stub.id));
+    console.line(format!("Job {:?} has reached its desired allocations", stub.id));
     Ok(0)
 }

@@ -1,6 +1,6 @@
 //! `license get`: display the license of the servers.
 
-use crate::args::Plain;
+use crate::args::GeneralArgs;
 use crate::command::shared::{Raw, print_raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -10,13 +10,13 @@ pub(super) fn command() -> Command {
     Command::new("get", "Display the license of the servers", run).arity(Arity::none())
 }
 
-async fn run(args: &Plain, console: Console) -> Result<u8, Failure> {
-    let doing = "Error getting license";
+async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
+    let error_prefix = "Error getting license";
     let asked = client(&args.general)?.get::<Value>("/v1/operator/license", &[]).await;
     match asked {
-        // An edition without a license answers with nothing.
-        Ok((Value::Null, _)) => Err(Failure::new(format!("{doing}: Nomad Enterprise only endpoint"))),
+        // A server without a license returns an empty body.
+        Ok((Value::Null, _)) => Err(Failure::new(format!("{error_prefix}: Nomad Enterprise only endpoint"))),
         Ok((license, _)) => print_raw(console, &Raw::Json, &license),
-        Err(error) => Err(Failure::because(doing, &error)),
+        Err(error) => Err(Failure::because(error_prefix, &error)),
     }
 }

@@ -10,13 +10,13 @@ use clap::Args;
 struct MonitorExport {
     #[command(flatten)]
     general: General,
-    /// Print the file that log_file names
+    /// Print the file configured as log_file
     #[arg(long)]
     on_disk: bool,
-    /// Refused: use journalctl to read the journal
+    /// Not supported: use journalctl to read the journal
     #[arg(long, value_name = "name")]
     service_name: Option<String>,
-    /// Id or prefix of a node that runs in the process of the server that is asked
+    /// ID or prefix of a node that runs in the same process as the queried server
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     /// Name or id of the server, or leader

@@ -8,7 +8,7 @@ use crate::http::path_segment;
 use clap::Args;
 use serde_json::{Value, json};
 
-/// The keys of a namespace's file, and what the API calls them. Others are passed over, as the original does.
+/// Keys of a namespace file and their API names. Other keys are ignored, as in Nomad.
 const KEYS: [(&str, &str); 8] = [
     ("name", "Name"),
     ("description", "Description"),
@@ -20,7 +20,7 @@ const KEYS: [(&str, &str); 8] = [
     ("consul", "ConsulConfiguration"),
 ];
 
-/// The keys of the blocks in it.
+/// Keys of the nested blocks.
 const INNER: [(&str, &str); 7] = [
     ("enabled_task_drivers", "EnabledTaskDrivers"),
     ("disabled_task_drivers", "DisabledTaskDrivers"),
@@ -35,13 +35,13 @@ const INNER: [(&str, &str); 7] = [
 struct NamespaceApply {
     #[command(flatten)]
     general: General,
-    /// What it is for
+    /// Description of the namespace
     #[arg(long, value_name = "text")]
     description: Option<String>,
-    /// The quota that limits it
+    /// Quota to attach to the namespace
     #[arg(long, value_name = "name")]
     quota: Option<String>,
-    /// The file is JSON
+    /// Parse the input as JSON
     #[arg(long)]
     json: bool,
     /// Name, or path of a file; `-` is standard input.
@@ -69,7 +69,7 @@ async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
             spec::text(&args.input).map_err(|why| Failure::new(format!("Failed to read {from}: {why}")))?;
         parse(&text, args.json, name)?
     } else {
-        // What is not said stays as it is.
+        // Fields without a flag keep their value.
         let path = format!("/v1/namespace/{}", path_segment(&args.input));
         let mut known = match client.get::<Value>(&path, &[]).await {
             Ok((known, _)) => known,
@@ -95,7 +95,7 @@ fn renamed(written: &Value, keys: &[(&str, &str)]) -> Value {
     Value::Object(pairs.collect())
 }
 
-/// A namespace as a file describes it.
+/// Parses a namespace file.
 fn parse(text: &str, json: bool, name: &str) -> Result<Value, Failure> {
     let failed = |why: String| Failure::new(format!("Failed to parse input content: {why}"));
     if json {
@@ -117,7 +117,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn files_are_read() {
+    fn namespace_files_are_parsed() {
         let text = "name = \"dev-b\"\nnosuch = 1\nmeta {\n  owner = \"me\"\n}\ncapabilities {\n  enabled_task_drivers = \
                     [\"raw_exec\"]\n}\n";
         let expected = json!({

@@ -1,6 +1,6 @@
 //! `namespace delete`: delete a namespace.
 
-use crate::args::One;
+use crate::args::NameArgs;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::path_segment;
@@ -12,7 +12,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<namespace>"))
 }
 
-async fn run(args: &One, console: Console) -> Result<u8, Failure> {
+async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let path = format!("/v1/namespace/{}", path_segment(&args.name));
     client.delete::<Value>(&path, &[]).await.map_err(|e| Failure::because("Error deleting namespace", &e))?;

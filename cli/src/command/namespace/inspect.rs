@@ -11,7 +11,7 @@ use clap::Args;
 struct NamespaceInspect {
     #[command(flatten)]
     general: General,
-    /// Format the answer with a Go template
+    /// Format the result with a Go template
     #[arg(long, value_name = "template")]
     t: Option<String>,
     /// Name or prefix.

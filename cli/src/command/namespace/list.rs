@@ -1,7 +1,7 @@
 //! `namespace list`: list namespaces.
 
-use super::{FINDING, table};
-use crate::args::Shown;
+use super::{FIND_ERROR, table};
+use crate::args::FormatArgs;
 use crate::command::shared::{print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -11,11 +11,13 @@ pub(super) fn command() -> Command {
     Command::new("list", "List namespaces", run).arity(Arity::none())
 }
 
-async fn run(args: &Shown, console: Console) -> Result<u8, Failure> {
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
-    let (answer, _) =
-        client.get::<Vec<Value>>("/v1/namespaces", &[]).await.map_err(|e| Failure::because(FINDING, &e))?;
+    let (answer, _) = client
+        .get::<Vec<Value>>("/v1/namespaces", &[])
+        .await
+        .map_err(|e| Failure::because(FIND_ERROR, &e))?;
     match &raw {
         Some(raw) => print_typed(console, raw, &answer, "[]*api.Namespace"),
         None => {

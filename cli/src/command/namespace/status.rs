@@ -1,7 +1,7 @@
 //! `namespace status`: display the status of a namespace.
 
 use super::find;
-use crate::args::ShownOne;
+use crate::args::NameFormatArgs;
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -14,7 +14,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<namespace>"))
 }
 
-pub(crate) async fn run(args: &ShownOne, console: Console) -> Result<u8, Failure> {
+pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let namespace = find(&client(&args.general)?, &args.name).await?;
     if let Some(raw) = &raw {

@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 struct NodeConfig {
     #[command(flatten)]
     general: General,
-    /// Display the servers that the client knows
+    /// List the client's servers
     #[arg(long)]
     servers: bool,
-    /// Replace the servers that the client knows by the arguments
+    /// Replace the client's servers with the arguments
     #[arg(long)]
     update_servers: bool,
     /// Addresses of servers, `host:port`.

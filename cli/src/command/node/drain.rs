@@ -10,10 +10,10 @@ use clap::Args;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
-/// Pause between two looks at a drain.
+/// Polling interval for a drain's status.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Nanoseconds until what is left is stopped, unless the user says otherwise: an hour.
+/// Default drain deadline: one hour.
 const DEADLINE_NS: i64 = 3_600_000_000_000;
 
 #[derive(Debug, Args)]
@@ -23,19 +23,19 @@ struct NodeDrain {
     /// Drain the node
     #[arg(long)]
     enable: bool,
-    /// End the drain
+    /// Cancel the drain
     #[arg(long)]
     disable: bool,
-    /// When what is left is stopped. Default 1h
+    /// Time after which remaining allocations are stopped. Default 1h
     #[arg(long, value_name = "duration")]
     deadline: Option<String>,
-    /// Stop everything at once
+    /// Stop all allocations immediately
     #[arg(long)]
     force: bool,
-    /// Wait as long as it takes
+    /// Drain without a deadline
     #[arg(long)]
     no_deadline: bool,
-    /// Leave system jobs alone
+    /// Keep system jobs running
     #[arg(long)]
     ignore_system: bool,
     /// With -disable: the node stays ineligible
@@ -44,22 +44,22 @@ struct NodeDrain {
     /// Message stored with the drain
     #[arg(long, value_name = "text")]
     m: Option<String>,
-    /// Meta stored with the drain, key=value
+    /// Metadata stored with the drain. May be repeated
     #[arg(long, value_name = "key=value")]
     meta: Vec<String>,
-    /// The node of the agent that answers
+    /// Use the node of the queried agent
     #[arg(long = "self")]
     own: bool,
-    /// Watch a drain that is under way
+    /// Monitor a drain in progress
     #[arg(long)]
     monitor: bool,
-    /// Return at once in place of monitoring the evaluation
+    /// Return immediately instead of monitoring the drain
     #[arg(long)]
     detach: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     node: Option<String>,
 }
@@ -81,7 +81,7 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
     if !args.enable && !args.disable {
         return watch(&client, console, &id).await;
     }
-    // An id that was not typed in full is confirmed, lest a prefix drains another node than the one meant.
+    // Confirm a prefix match, so that the wrong node is not drained by accident.
     if args.node.as_deref().is_some_and(|prefix| prefix != id) && !args.own && !args.yes {
         let verb = if args.enable { "enable" } else { "disable" };
         let question = format!("Are you sure you want to {verb} drain mode for node {id:?}?");
@@ -116,10 +116,10 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
     }
     say(console, "Ctrl-C to stop monitoring: will not cancel the node drain");
     say(console, &format!("Node {id:?} drain strategy set"));
-    followed(&client, console, &id).await
+    monitor_drain(&client, console, &id).await
 }
 
-/// Nanoseconds: 0 for never, -1 for at once.
+/// The deadline in nanoseconds: 0 for none, -1 for immediately.
 fn deadline(args: &NodeDrain) -> Result<i64, Failure> {
     if args.force && args.no_deadline {
         return Err(usage("-force and -no-deadline are mutually exclusive", "drain"));
@@ -150,10 +150,10 @@ async fn watch(client: &ApiClient, console: Console, id: &str) -> Result<u8, Fai
         return Ok(0);
     }
     say(console, &format!("Monitoring node {id:?}: Ctrl-C to detach monitoring"));
-    followed(client, console, id).await
+    monitor_drain(client, console, id).await
 }
 
-async fn followed(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
+async fn monitor_drain(client: &ApiClient, console: Console, id: &str) -> Result<u8, Failure> {
     while draining(client, id).await? {
         tokio::time::sleep(PAUSE).await;
     }

@@ -11,16 +11,16 @@ use serde_json::{Value, json};
 struct NodeEligibility {
     #[command(flatten)]
     general: General,
-    /// The node may be given work
+    /// Mark the node as eligible for new allocations
     #[arg(long)]
     enable: bool,
-    /// The node is given no more work
+    /// Mark the node as ineligible for new allocations
     #[arg(long)]
     disable: bool,
-    /// The node of the agent that answers
+    /// Use the node of the queried agent
     #[arg(long = "self")]
     own: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     node: Option<String>,
 }

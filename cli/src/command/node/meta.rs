@@ -15,7 +15,7 @@ pub(super) fn command() -> Command {
     Command::group("meta", "Interact with the metadata of nodes", subcommands).usage("[subcommand]")
 }
 
-/// The id of the node that is meant; empty for that of the agent which answers.
+/// Resolves a prefix to a node ID. An empty ID means the queried agent's node.
 async fn target(client: &ApiClient, prefix: Option<&str>) -> Result<String, Failure> {
     match prefix.filter(|prefix| !prefix.is_empty()) {
         None => Ok(String::new()),

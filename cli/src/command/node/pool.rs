@@ -26,7 +26,7 @@ struct NodePoolMembers {
     format: Format,
     #[command(flatten)]
     page: Page,
-    /// Display ids only
+    /// Display IDs only
     #[arg(long)]
     quiet: bool,
     /// Display full information
@@ -51,16 +51,16 @@ pub(super) fn command() -> Command {
         .completes(Completion::Ids(&["node_pools"]))
 }
 
-/// The one pool that a prefix means. `doing` begins the sentence of its errors.
-async fn find(client: &ApiClient, prefix: &str, doing: &str) -> Result<NodePool, Failure> {
+/// Finds the node pool with this prefix. `error_prefix` is the error prefix.
+async fn find(client: &ApiClient, prefix: &str, error_prefix: &str) -> Result<NodePool, Failure> {
     let (mut pools, _) = client
-        .shape::<Vec<NodePool>>("/v1/node/pools", &[("prefix", prefix)])
+        .get_typed::<Vec<NodePool>>("/v1/node/pools", &[("prefix", prefix)])
         .await
-        .map_err(|e| Failure::because(doing, &e))?;
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     match find::exact_or_only(&pools, |pool| pool.name == prefix) {
         Some(at) => Ok(pools.swap_remove(at)),
         None if pools.is_empty() => {
-            Err(Failure::new(format!("{doing}: No node pool with prefix {prefix:?} found")))
+            Err(Failure::new(format!("{error_prefix}: No node pool with prefix {prefix:?} found")))
         }
         None => {
             let table = view::node_pool::list(&pools);
@@ -69,7 +69,7 @@ async fn find(client: &ApiClient, prefix: &str, doing: &str) -> Result<NodePool,
     }
 }
 
-/// What is in a pool, as JSON, and what the headers say. `None` when it was printed already.
+/// Fetches a pool's nodes or jobs. With `-json` or `-t`, prints them and returns `None`.
 async fn members(
     args: &NodePoolMembers,
     console: Console,

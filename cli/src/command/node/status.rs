@@ -16,10 +16,10 @@ use std::collections::BTreeMap;
 struct NodeStatus {
     #[command(flatten)]
     general: General,
-    /// Query the node of the agent that answers
+    /// Display the node of the queried agent
     #[arg(long = "self")]
     own: bool,
-    /// Display the use of resources
+    /// Display resource usage
     #[arg(long)]
     stats: bool,
     /// Display the number of running allocations of each node
@@ -31,7 +31,7 @@ struct NodeStatus {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Display ids only
+    /// Display IDs only
     #[arg(long)]
     quiet: bool,
     /// Display the operating system
@@ -41,7 +41,7 @@ struct NodeStatus {
     page: Page,
     #[command(flatten)]
     format: Format,
-    /// Id or prefix; without one, nodes are listed.
+    /// ID or prefix; without one, nodes are listed.
     #[arg(hide = true)]
     node: Option<String>,
 }
@@ -59,19 +59,19 @@ async fn run(args: &NodeStatus, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     if args.own {
         let id = own(&client).await?;
-        return one(&client, console, args, &id, raw.as_ref()).await;
+        return print_one(&client, console, args, &id, raw.as_ref()).await;
     }
     match &args.node {
         None => list(&client, console, args, raw.as_ref()).await,
         Some(prefix) => {
             let id = find::node(&client, prefix).await?.id;
-            one(&client, console, args, &id, raw.as_ref()).await
+            print_one(&client, console, args, &id, raw.as_ref()).await
         }
     }
 }
 
-/// The same for `status`, which found the node itself.
-pub(crate) async fn of(
+/// Prints a node that the `status` command has already found.
+pub(crate) async fn print_found(
     client: &ApiClient,
     console: Console,
     id: &str,
@@ -91,7 +91,7 @@ pub(crate) async fn of(
         format: Format::default(),
         node: Some(id.to_owned()),
     };
-    one(client, console, &args, id, raw).await
+    print_one(client, console, &args, id, raw).await
 }
 
 async fn list(
@@ -149,7 +149,7 @@ async fn running(client: &ApiClient, nodes: &[NodeStub]) -> Result<BTreeMap<Stri
     Ok(counts)
 }
 
-async fn one(
+async fn print_one(
     client: &ApiClient,
     console: Console,
     args: &NodeStatus,
@@ -194,13 +194,13 @@ async fn one(
 async fn allocations(client: &ApiClient, id: &str) -> Result<Vec<Allocation>, Failure> {
     let path = format!("/v1/node/{}/allocations", path_segment(id));
     let (allocs, _) = client
-        .shape::<Vec<Allocation>>(&path, &[])
+        .get_typed::<Vec<Allocation>>(&path, &[])
         .await
         .map_err(|e| Failure::because("Error querying node allocations", &e))?;
     Ok(allocs)
 }
 
-/// The node's list has whole allocations; the table wants stubs.
+/// The node endpoint returns full allocations, but the table takes stubs.
 fn stub(alloc: &Allocation) -> AllocStub {
     AllocStub {
         id: alloc.id.clone(),
@@ -218,7 +218,7 @@ fn stub(alloc: &Allocation) -> AllocStub {
     }
 }
 
-/// The node of the agent that answers.
+/// The node ID of the queried agent.
 async fn own(client: &ApiClient) -> Result<String, Failure> {
     let (answer, _) = client
         .get::<Value>("/v1/agent/self", &[])

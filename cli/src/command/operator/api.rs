@@ -7,29 +7,29 @@ use crate::http::{ApiClient, Request};
 use clap::Args;
 use std::io::Read;
 
-/// A body larger than this is refused, in bytes.
+/// Maximum request body size in bytes.
 const BODY_LIMIT: u64 = 64 * 1024 * 1024;
 
 #[derive(Debug, Default, Args)]
 struct OperatorApi {
     #[command(flatten)]
     general: General,
-    /// The method. Default GET; POST when standard input is a pipe or a file
+    /// The HTTP method. Default GET, or POST if standard input is a pipe or a file
     #[arg(long = "X", value_name = "method")]
     method: Option<String>,
     /// A header of the request, name: value. May be repeated
     #[arg(long = "H", value_name = "header")]
     header: Vec<String>,
-    /// Expression that the listed must match
+    /// Filter the results with this expression
     #[arg(long, value_name = "expression")]
     filter: Option<String>,
-    /// Say on standard error what is sent and answered
+    /// Print request and response headers to standard error
     #[arg(long)]
     verbose: bool,
-    /// Print the request as a command of curl in place of sending it
+    /// Print an equivalent curl command instead of sending the request
     #[arg(long)]
     dryrun: bool,
-    /// Path below the agent's address, or a whole URL.
+    /// An API path or a full URL.
     #[arg(hide = true)]
     path: String,
 }
@@ -76,7 +76,7 @@ async fn run(args: &OperatorApi, console: Console) -> Result<u8, Failure> {
 /// Whether standard input is a pipe or a file. A terminal and the null device are neither.
 fn piped() -> bool {
     use std::os::unix::fs::FileTypeExt;
-    // Standard input that is closed, or hidden by the system, has nothing to say.
+    // Closed or inaccessible standard input counts as no body.
     std::fs::metadata("/dev/stdin").is_ok_and(|data| !data.file_type().is_char_device())
 }
 
@@ -105,14 +105,14 @@ fn is_url(path: &str) -> bool {
     path.starts_with("http://") || path.starts_with("https://")
 }
 
-/// The whole URL: the address of the agent before a path; region, namespace and filter among the parameters.
+/// Builds the URL, with region, namespace and filter as query parameters.
 fn url(args: &OperatorApi, client: &ApiClient) -> String {
     let filter = args.filter.as_deref().filter(|filter| !filter.is_empty());
     let query: Vec<(&str, &str)> = filter.iter().map(|filter| ("filter", *filter)).collect();
     let (path, own) = args.path.split_once('?').unwrap_or((&args.path, ""));
     let slash = if path.starts_with('/') || is_url(path) { "" } else { "/" };
     let extended = client.url(&format!("{slash}{path}"), &query);
-    // A whole URL has an address of its own.
+    // A full URL keeps its own address.
     let extended =
         if is_url(path) { extended[extended.find(path).unwrap_or(0)..].to_owned() } else { extended };
     match (own, extended.split_once('?')) {
@@ -122,7 +122,7 @@ fn url(args: &OperatorApi, client: &ApiClient) -> String {
     }
 }
 
-/// A client of the agent that a whole URL names, or the same one.
+/// Returns a client for the URL's host if the user gave a full URL, otherwise `client`.
 fn agent_of(args: &OperatorApi, client: ApiClient, url: &str) -> Result<ApiClient, Failure> {
     if !is_url(&args.path) {
         return Ok(client);
@@ -131,7 +131,7 @@ fn agent_of(args: &OperatorApi, client: ApiClient, url: &str) -> Result<ApiClien
     ApiClient::new(connection).map_err(|error| Failure::because("Error initializing client", &error))
 }
 
-/// The request as a command of curl. Secrets stay in the environment.
+/// Formats the request as a curl command that refers to secrets by their environment variables.
 fn curl(
     method: Option<&str>,
     piped: bool,
@@ -158,7 +158,7 @@ fn curl(
     lines.join(" \\\n  ")
 }
 
-/// A word for a shell.
+/// Quotes a word for a shell.
 fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', "'\\''"))
 }

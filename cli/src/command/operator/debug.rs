@@ -1,7 +1,7 @@
 //! `operator debug`: collect cluster state and logs into a debug archive.
 //!
-//! Everything comes over the API, again and again for a while. What an agent refuses is written down with its error in
-//! place of the answer, so that a cluster in trouble still gives what it can.
+//! The command polls the API for the given duration. It stores the error of a failed request instead of the response,
+//! so an unhealthy cluster still yields an archive.
 
 use crate::args::General;
 use crate::command::shared::now_ns;
@@ -24,13 +24,13 @@ const DURATION: &str = "2m";
 
 const INTERVAL: &str = "30s";
 
-/// Nodes that are asked unless flags say otherwise.
+/// Default of `-max-nodes`.
 const NODES: usize = 10;
 
-/// Bytes of one log; what comes behind is left out.
+/// Each log is truncated at this many bytes.
 const LOG_LIMIT: usize = 16 * 1024 * 1024;
 
-/// Asked once.
+/// Endpoints fetched once.
 const CLUSTER: &[(&str, &str)] = &[
     ("agent-self", "/v1/agent/self"),
     ("members", "/v1/agent/members"),
@@ -43,7 +43,7 @@ const CLUSTER: &[(&str, &str)] = &[
     ("autopilot-configuration", "/v1/operator/autopilot/configuration"),
 ];
 
-/// Asked at every interval.
+/// Endpoints fetched at every interval.
 const STATE: &[(&str, &str)] = &[
     ("allocations", "/v1/allocations?namespace=*"),
     ("autopilot-health", "/v1/operator/autopilot/health"),
@@ -57,38 +57,38 @@ const STATE: &[(&str, &str)] = &[
     ("services", "/v1/services?namespace=*"),
 ];
 
-/// What was gathered: the bytes of every file, by path.
+/// File contents by path.
 type Files = BTreeMap<String, Vec<u8>>;
 
 #[derive(Debug, Args)]
 struct OperatorDebug {
     #[command(flatten)]
     general: General,
-    /// How long logs are followed and states are looked at. Default 2m
+    /// Duration of the capture. Default 2m
     #[arg(long, value_name = "duration")]
     duration: Option<String>,
-    /// Pause between two looks. Default 30s
+    /// Interval between captures of the cluster state. Default 30s
     #[arg(long, value_name = "duration")]
     interval: Option<String>,
-    /// Level of the logs that are followed. Default TRACE
+    /// Log level to capture. Default TRACE
     #[arg(long, value_name = "level")]
     log_level: Option<String>,
-    /// How many nodes are asked. Default 10; 0: all
+    /// Maximum number of nodes to capture; 0 for all. Default 10
     #[arg(long, value_name = "n")]
     max_nodes: Option<usize>,
-    /// Ids or prefixes of nodes, separated by commas. Default all
+    /// IDs or prefixes of nodes, separated by commas. Default all
     #[arg(long, value_name = "id,...")]
     node_id: Option<String>,
     /// Names of servers, separated by commas, or leader or all. Default all
     #[arg(long, value_name = "name,...")]
     server_id: Option<String>,
-    /// Directory in which a folder is written in place of an archive
+    /// Write the files under this directory instead of creating an archive
     #[arg(long, value_name = "path")]
     output: Option<String>,
-    /// Let servers that are not the leader answer
+    /// Allow any server to respond, not only the leader
     #[arg(long)]
     stale: bool,
-    /// Say more
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     verbose: bool,
 }
@@ -126,7 +126,7 @@ async fn run(args: &OperatorDebug, console: Console) -> Result<u8, Failure> {
     ));
     let mut files = Files::new();
     for (name, path) in CLUSTER {
-        files.insert(format!("cluster/{name}.json"), asked(&client, path, args.stale).await);
+        files.insert(format!("cluster/{name}.json"), fetch(&client, path, args.stale).await);
     }
     let level = args.log_level.as_deref().filter(|level| !level.is_empty()).unwrap_or("TRACE");
     let logs = servers.iter().map(|server| log(&client, server, level, duration));
@@ -159,40 +159,40 @@ fn duration(flag: &Option<String>, default: &str, name: &str) -> Result<Duration
         .map_err(|_| Failure::new(format!("Error parsing {name}: {text}: negative")))
 }
 
-/// `2026-11-21-012051Z`, for names of files.
+/// A timestamp for file names, such as `2026-11-21-012051Z`.
 fn stamp(now_ns: i64) -> String {
     let time = jiff::Timestamp::from_nanosecond(i128::from(now_ns)).unwrap_or_default();
     time.strftime("%Y-%m-%d-%H%M%SZ").to_string()
 }
 
-fn listed(flag: &Option<String>) -> Vec<String> {
+fn split_list(flag: &Option<String>) -> Vec<String> {
     let names = flag.iter().flat_map(|list| list.split(',')).map(str::trim);
     names.filter(|name| !name.is_empty() && *name != "all").map(str::to_owned).collect()
 }
 
-/// Names of the servers that are asked: those that are named, or all.
+/// The servers to capture: those in `-server-id`, or all.
 async fn servers(args: &OperatorDebug, client: &ApiClient) -> Result<Vec<String>, Failure> {
-    let named = listed(&args.server_id);
+    let named = split_list(&args.server_id);
     if !named.is_empty() {
         return Ok(named);
     }
     let (members, _) = client
-        .shape::<api::agent::Members>("/v1/agent/members", &[])
+        .get_typed::<api::agent::Members>("/v1/agent/members", &[])
         .await
         .map_err(|e| Failure::because("Failed to retrieve server list", &e))?;
     Ok(members.members.into_iter().map(|member| member.name).collect())
 }
 
-/// Ids of the nodes that are asked: those that are named, or as many as allowed.
+/// The nodes to capture: those in `-node-id`, or all, up to `-max-nodes`.
 async fn nodes(args: &OperatorDebug, client: &ApiClient) -> Result<Vec<String>, Failure> {
-    let named = listed(&args.node_id);
+    let named = split_list(&args.node_id);
     let mut ids = Vec::with_capacity(named.len());
     for prefix in &named {
         ids.push(find::node(client, prefix).await?.id);
     }
     if named.is_empty() {
         let (all, _) = client
-            .shape::<Vec<api::nodes::NodeStub>>("/v1/nodes", &[])
+            .get_typed::<Vec<api::nodes::NodeStub>>("/v1/nodes", &[])
             .await
             .map_err(|e| Failure::because("Error querying node info", &e))?;
         ids = all.into_iter().map(|node| node.id).collect();
@@ -204,8 +204,8 @@ async fn nodes(args: &OperatorDebug, client: &ApiClient) -> Result<Vec<String>, 
     Ok(ids)
 }
 
-/// An answer, or the error as JSON.
-async fn asked(client: &ApiClient, path: &str, stale: bool) -> Vec<u8> {
+/// Returns the response body, or the error as JSON.
+async fn fetch(client: &ApiClient, path: &str, stale: bool) -> Vec<u8> {
     let (path, own) = path.split_once('?').unwrap_or((path, ""));
     let mut query: Vec<(&str, &str)> = own.split_once('=').into_iter().collect();
     if stale {
@@ -218,7 +218,7 @@ fn fault(error: &HttpError) -> Vec<u8> {
     json!({ "error": error.to_string() }).to_string().into_bytes()
 }
 
-/// Looks at the cluster and its nodes again and again.
+/// Captures cluster state and node statistics at every interval.
 async fn states(
     client: &ApiClient,
     args: &OperatorDebug,
@@ -231,11 +231,11 @@ async fn states(
     for round in 0.. {
         console.line(format!("    Capture interval {round:04}"));
         for (name, path) in STATE {
-            let answer = asked(client, path, args.stale).await;
+            let answer = fetch(client, path, args.stale).await;
             files.insert(format!("nomad/{round:04}/{name}.json"), answer);
         }
         for node in nodes {
-            let answer = asked(client, &format!("/v1/client/stats?node_id={node}"), false).await;
+            let answer = fetch(client, &format!("/v1/client/stats?node_id={node}"), false).await;
             files.insert(format!("client/{node}/{round:04}-stats.json"), answer);
         }
         let next = Instant::now() + interval;
@@ -247,7 +247,7 @@ async fn states(
     files
 }
 
-/// The log of a server for a while.
+/// Captures a server's log for `duration`.
 async fn log(client: &ApiClient, server: &str, level: &str, duration: Duration) -> Vec<u8> {
     let mut log = Vec::new();
     let query = [("log_level", level), ("plain", "true"), ("server_id", server)];
@@ -263,7 +263,7 @@ async fn log(client: &ApiClient, server: &str, level: &str, duration: Duration) 
             log.extend(piece);
         }
     };
-    // The log has no end of its own.
+    // The stream is endless, so the timeout is expected.
     let _cut = tokio::time::timeout(duration, following).await;
     log
 }
@@ -307,16 +307,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_and_names() {
-        assert_eq!(listed(&Some("a, b,,all".to_owned())), ["a", "b"]);
-        assert!(listed(&None).is_empty());
+    fn flags_are_parsed_and_timestamps_formatted() {
+        assert_eq!(split_list(&Some("a, b,,all".to_owned())), ["a", "b"]);
+        assert!(split_list(&None).is_empty());
         assert_eq!(stamp(1_795_224_071_043_053_736), "2026-11-21-012111Z");
         let refused = duration(&Some("x".to_owned()), DURATION, "interval").unwrap_err().message;
         assert_eq!(refused, "Error parsing interval: x: time: invalid duration \"x\"");
     }
 
     #[test]
-    fn a_folder_holds_what_was_gathered() {
+    fn captured_files_are_written_to_the_directory() {
         let dir = tempfile::tempdir().unwrap();
         let files = Files::from([("nomad/0000/jobs.json".to_owned(), b"[]".to_vec())]);
         let folder = write_folder(&dir.path().join("bundle"), &files).unwrap();

@@ -20,7 +20,7 @@ struct OperatorMetrics {
     /// The same as -pretty
     #[arg(long)]
     json: bool,
-    /// Format the answer with a Go template
+    /// Format the result with a Go template
     #[arg(long, value_name = "template")]
     t: Option<String>,
 }
@@ -30,20 +30,20 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &OperatorMetrics, console: Console) -> Result<u8, Failure> {
-    let doing = "Error getting metrics";
+    let error_prefix = "Error getting metrics";
     let raw = raw(&Format { json: args.json, t: args.t.clone() })?;
     let client = client(&args.general)?;
     let mut query = Vec::new();
     if let Some(raw) = &raw {
         let (answer, _) =
-            client.get::<Value>("/v1/metrics", &[]).await.map_err(|e| Failure::because(doing, &e))?;
+            client.get::<Value>("/v1/metrics", &[]).await.map_err(|e| Failure::because(error_prefix, &e))?;
         return print_raw(console, raw, &answer);
     }
     query.extend(args.format.as_deref().filter(|format| !format.is_empty()).map(|format| ("format", format)));
     if args.pretty {
         query.push(("pretty", "true"));
     }
-    let text = client.bytes("/v1/metrics", &query).await.map_err(|e| Failure::because(doing, &e))?;
+    let text = client.bytes("/v1/metrics", &query).await.map_err(|e| Failure::because(error_prefix, &e))?;
     console.line(String::from_utf8_lossy(&text).trim_end_matches('\n'));
     Ok(0)
 }

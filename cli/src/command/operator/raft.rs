@@ -15,7 +15,7 @@ struct RaftPeer {
     /// Address of the server, host:port
     #[arg(long, value_name = "host:port")]
     peer_address: Option<String>,
-    /// Id of the server
+    /// ID of the server
     #[arg(long, value_name = "id")]
     peer_id: Option<String>,
 }
@@ -32,7 +32,7 @@ pub(super) fn command() -> Command {
     Command::group("raft", "Manage the Raft peers", subcommands).usage("<subcommand> [options]")
 }
 
-/// How the user names a server: the parameter, and its value.
+/// The query parameter and value that identify the peer.
 fn named(args: &RaftPeer) -> Option<(&'static str, &str)> {
     let both = [("id", &args.peer_id), ("address", &args.peer_address)];
     both.into_iter().find_map(|(how, text)| {

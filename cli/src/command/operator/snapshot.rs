@@ -40,7 +40,7 @@ fn open(file: &str) -> Result<SnapshotArchive, Failure> {
         .map_err(|e| Failure::new(format!("Error opening snapshot file: open {file}: {}", reason(&e))))
 }
 
-/// Reads every byte of a file.
+/// Verifies the entire file and returns its metadata.
 fn describe(file: &str) -> Result<SnapshotInfo, Failure> {
     open(file)?.inspect().map_err(|e| Failure::new(format!("Error inspecting snapshot: {file}: {e}")))
 }

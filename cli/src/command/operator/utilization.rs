@@ -1,6 +1,6 @@
 //! `operator utilization`: generate a utilization report.
 
-use crate::args::Plain;
+use crate::args::GeneralArgs;
 use crate::command::shared::{Raw, print_raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -10,7 +10,7 @@ pub(super) fn command() -> Command {
     Command::new("utilization", "Generate a utilization report", run).arity(Arity::none())
 }
 
-async fn run(args: &Plain, console: Console) -> Result<u8, Failure> {
+async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
     let (answer, _) = client(&args.general)?
         .put::<_, Value>("/v1/operator/utilization", &[], &json!({}))
         .await

@@ -13,19 +13,19 @@ use serde_json::{Value, json};
 struct OperatorWhatIf {
     #[command(flatten)]
     general: General,
-    /// Imagine that this node is drained
+    /// Simulate draining this node
     #[arg(long, value_name = "node")]
     drain: Option<String>,
-    /// Imagine that this node is lost
+    /// Simulate losing this node
     #[arg(long, value_name = "node")]
     lost_node: Option<String>,
-    /// Imagine further nodes like this one
+    /// Simulate adding copies of this node
     #[arg(long, value_name = "node")]
     like: Option<String>,
-    /// With -like: how many. Default 1
+    /// With -like: the number of copies. Default 1
     #[arg(long, value_name = "n")]
     count: Option<u32>,
-    /// Imagine that this job file is run
+    /// Simulate running this job file
     #[arg(long, value_name = "path")]
     job: Option<String>,
     /// Display full information
@@ -52,24 +52,24 @@ async fn run(args: &OperatorWhatIf, console: Console) -> Result<u8, Failure> {
     if let Some(node) = &args.like {
         body["NewNode"] = json!({ "Like": node, "Count": args.count });
     } else if args.count.is_some() {
-        return Err(Failure::new("-count needs -like: the node that the new ones are like"));
+        return Err(Failure::new("-count needs -like: the node to copy"));
     }
     if let Some(path) = &args.job {
         body["Job"] = job_file::read(path, &Source::default())?;
     }
     if body.as_object().is_some_and(serde_json::Map::is_empty) {
-        return Err(Failure::new("Nothing to imagine: give -drain, -lost-node, -like or -job"));
+        return Err(Failure::new("Nothing to simulate: give -drain, -lost-node, -like or -job"));
     }
     let client = client(&args.general)?;
-    let doing = "Error imagining";
+    let error_prefix = "Error running the simulation";
     let (answer, _) = client
         .put::<_, Value>("/v1/operator/whatif", &[], &body)
         .await
-        .map_err(|e| Failure::because(doing, &e))?;
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let answer: WhatIf = decode(doing, &answer)?;
+    let answer: WhatIf = decode(error_prefix, &answer)?;
     console.line(view::explain::whatif(&answer, args.verbose));
     Ok(0)
 }

@@ -1,6 +1,6 @@
 //! `plugin status`: display the status of plugins.
 
-use crate::args::Listed;
+use crate::args::ListArgs;
 use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -10,8 +10,8 @@ use serde_json::Value;
 #[derive(Debug, Args)]
 struct PluginStatus {
     #[command(flatten)]
-    list: Listed,
-    /// The kind of plugins; csi is the only one
+    list: ListArgs,
+    /// The plugin type; only csi is valid
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
     /// Display short output
@@ -20,7 +20,7 @@ struct PluginStatus {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Id or prefix; without one, plugins are listed.
+    /// ID or prefix; without one, plugins are listed.
     #[arg(hide = true)]
     id: Option<String>,
 }
@@ -34,7 +34,7 @@ pub(super) fn command() -> Command {
 async fn run(args: &PluginStatus, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.list.format)?;
     if !matches!(args.kind.as_deref().unwrap_or_default(), "" | "csi") {
-        return Err(Failure::new("Error: -type is csi, or left out"));
+        return Err(Failure::new("Error: -type must be csi or omitted"));
     }
     let client = client(&args.list.general)?;
     let (found, _) = client

@@ -1,7 +1,7 @@
 //! `quota apply`: create or update a quota.
 
 use crate::args::General;
-use crate::command::shared::passthrough::{Ask, plainly};
+use crate::command::shared::passthrough::{Method, send_plain};
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
@@ -11,7 +11,7 @@ use clap::Args;
 struct QuotaApply {
     #[command(flatten)]
     general: General,
-    /// The file is JSON
+    /// Parse the input as JSON
     #[arg(long)]
     json: bool,
     /// Path of the file; `-` is standard input.
@@ -35,5 +35,5 @@ async fn run(args: &QuotaApply, _console: Console) -> Result<u8, Failure> {
     } else {
         runtime::config::values(&text, std::path::Path::new(input)).map_err(|e| failed(e.to_string()))?
     };
-    plainly(&args.general, Ask::Put(body), "/v1/quota", "Error applying quota specification").await
+    send_plain(&args.general, Method::Put(body), "/v1/quota", "Error applying quota specification").await
 }

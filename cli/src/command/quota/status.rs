@@ -1,7 +1,7 @@
 //! `quota status`: display the usage of a quota.
 
-use crate::args::ShownOne;
-use crate::command::shared::passthrough::{Ask, ask, at};
+use crate::args::NameFormatArgs;
+use crate::command::shared::passthrough::{Method, path_to, send};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,6 +11,13 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<quota>"))
 }
 
-async fn run(args: &ShownOne, _console: Console) -> Result<u8, Failure> {
-    ask(&args.general, &args.format, Ask::Get, &at("/v1/quota", &args.name), "Error retrieving quota").await
+async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
+    send(
+        &args.general,
+        &args.format,
+        Method::Get,
+        &path_to("/v1/quota", &args.name),
+        "Error retrieving quota",
+    )
+    .await
 }

@@ -1,7 +1,7 @@
 //! `sentinel apply`: create or update a policy.
 
 use crate::args::General;
-use crate::command::shared::passthrough::{Ask, at, plainly};
+use crate::command::shared::passthrough::{Method, path_to, send_plain};
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
@@ -12,16 +12,15 @@ use serde_json::json;
 struct SentinelApply {
     #[command(flatten)]
     general: General,
-    /// What it is for
+    /// Description of the policy
     #[arg(long, value_name = "text")]
     description: Option<String>,
-    /// What it is asked about
+    /// Scope in which the policy is enforced
     #[arg(long, value_name = "scope")]
     scope: Option<String>,
     /// advisory, soft-mandatory or hard-mandatory. Default advisory
     #[arg(long, value_name = "level")]
     level: Option<String>,
-    /// Its name.
     #[arg(hide = true)]
     name: String,
     /// Path of the file; `-` is standard input.
@@ -45,6 +44,6 @@ async fn run(args: &SentinelApply, _console: Console) -> Result<u8, Failure> {
         "Name": args.name, "Description": args.description.as_deref().unwrap_or_default(), "Scope": scope,
         "EnforcementLevel": level, "Policy": policy,
     });
-    let path = at("/v1/sentinel/policy", &args.name);
-    plainly(&args.general, Ask::Put(body), &path, "Error writing Sentinel policy").await
+    let path = path_to("/v1/sentinel/policy", &args.name);
+    send_plain(&args.general, Method::Put(body), &path, "Error writing Sentinel policy").await
 }

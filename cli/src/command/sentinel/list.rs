@@ -1,7 +1,7 @@
 //! `sentinel list`: list policies.
 
-use crate::args::Plain;
-use crate::command::shared::passthrough::{Ask, plainly};
+use crate::args::GeneralArgs;
+use crate::command::shared::passthrough::{Method, send_plain};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -9,6 +9,6 @@ pub(super) fn command() -> Command {
     Command::new("list", "List policies", run).arity(Arity::none())
 }
 
-async fn run(args: &Plain, _console: Console) -> Result<u8, Failure> {
-    plainly(&args.general, Ask::Get, "/v1/sentinel/policies", "Error listing Sentinel policies").await
+async fn run(args: &GeneralArgs, _console: Console) -> Result<u8, Failure> {
+    send_plain(&args.general, Method::Get, "/v1/sentinel/policies", "Error listing Sentinel policies").await
 }

@@ -1,7 +1,7 @@
 //! `sentinel read`: display a policy.
 
 use crate::args::General;
-use crate::command::shared::passthrough::{Ask, at, plainly};
+use crate::command::shared::passthrough::{Method, path_to, send_plain};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use clap::Args;
@@ -13,7 +13,6 @@ struct SentinelRead {
     /// Display the text of the policy only
     #[arg(long)]
     raw: bool,
-    /// Its name.
     #[arg(hide = true)]
     name: String,
 }
@@ -25,6 +24,11 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &SentinelRead, _console: Console) -> Result<u8, Failure> {
-    plainly(&args.general, Ask::Get, &at("/v1/sentinel/policy", &args.name), "Error querying Sentinel policy")
-        .await
+    send_plain(
+        &args.general,
+        Method::Get,
+        &path_to("/v1/sentinel/policy", &args.name),
+        "Error querying Sentinel policy",
+    )
+    .await
 }

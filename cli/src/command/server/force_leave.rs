@@ -10,10 +10,10 @@ use serde_json::{Value, json};
 struct ServerForceLeave {
     #[command(flatten)]
     general: General,
-    /// Forget the server altogether
+    /// Also remove the server from the member list
     #[arg(long)]
     prune: bool,
-    /// Its name.
+    /// The server's name.
     #[arg(hide = true)]
     node: String,
 }

@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 struct ServerJoin {
     #[command(flatten)]
     general: General,
-    /// Addresses of servers.
     #[arg(hide = true)]
     addresses: Vec<String>,
 }

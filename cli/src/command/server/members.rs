@@ -42,7 +42,7 @@ async fn run(args: &ServerMembers, console: Console) -> Result<u8, Failure> {
     let mut answer: Members =
         api::json::from_value(&answer).map_err(|e| Failure::new(format!("Error querying servers: {e}")))?;
     answer.members.sort_by(|a, b| (&a.name, &a.addr).cmp(&(&b.name, &b.addr)));
-    // Without a leader the members are shown all the same; that is when they are looked for.
+    // Print the members even without a leader, since operators need them most then.
     let leader = client.get::<Option<String>>("/v1/status/leader", &[]).await;
     let leader_error = leader.as_ref().err().map(ToString::to_string);
     let leader = leader.ok().and_then(|(address, _)| address).unwrap_or_default();

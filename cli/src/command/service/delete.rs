@@ -11,10 +11,9 @@ use serde_json::Value;
 struct ServiceDelete {
     #[command(flatten)]
     general: General,
-    /// Name of the service.
     #[arg(hide = true)]
     name: String,
-    /// Id of the registration.
+    /// ID of the registration.
     #[arg(hide = true)]
     id: String,
 }

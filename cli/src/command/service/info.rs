@@ -1,6 +1,6 @@
 //! `service info`: display a registered service.
 
-use super::{LISTING, NONE};
+use super::{LIST_ERROR, NONE};
 use crate::args::{Format, General, Page};
 use crate::command::shared::{decode, print_page, print_raw, raw};
 use crate::console::{Console, Failure, client};
@@ -45,8 +45,8 @@ async fn run(args: &ServiceInfo, console: Console) -> Result<u8, Failure> {
     let query: Vec<_> = page.iter().map(|(name, value)| (*name, value.as_str())).collect();
     let path = format!("/v1/service/{}", path_segment(&name));
     let (answer, meta) =
-        client.get::<Value>(&path, &query).await.map_err(|e| Failure::because(LISTING, &e))?;
-    let found: Vec<ServiceRegistration> = decode(LISTING, &answer)?;
+        client.get::<Value>(&path, &query).await.map_err(|e| Failure::because(LIST_ERROR, &e))?;
+    let found: Vec<ServiceRegistration> = decode(LIST_ERROR, &answer)?;
     if found.is_empty() {
         console.line(NONE);
         return Ok(0);
@@ -64,12 +64,12 @@ async fn run(args: &ServiceInfo, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// Name and namespace of the service that is meant. As in the original, the only service there is is meant by any name.
+/// Finds a service's name and namespace. As in Nomad, any name matches if only one service exists.
 async fn find(client: &ApiClient, name: &str) -> Result<Option<(String, String)>, Failure> {
     let (all, _) = client
-        .shape::<Vec<NamespaceServices>>("/v1/services", &[])
+        .get_typed::<Vec<NamespaceServices>>("/v1/services", &[])
         .await
-        .map_err(|e| Failure::because(LISTING, &e))?;
+        .map_err(|e| Failure::because(LIST_ERROR, &e))?;
     let mut names: Vec<(String, String)> = Vec::new();
     for one in &all {
         names.extend(one.services.iter().map(|own| (own.service_name.clone(), one.namespace.clone())));

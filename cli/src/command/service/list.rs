@@ -1,7 +1,7 @@
 //! `service list`: display all registered services.
 
-use super::{LISTING, NONE};
-use crate::args::Shown;
+use super::{LIST_ERROR, NONE};
+use crate::args::FormatArgs;
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -13,12 +13,12 @@ pub(super) fn command() -> Command {
     Command::new("list", "Display all registered services", run).arity(Arity::none())
 }
 
-async fn run(args: &Shown, console: Console) -> Result<u8, Failure> {
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
     let (answer, _) =
-        client.get::<Value>("/v1/services", &[]).await.map_err(|e| Failure::because(LISTING, &e))?;
-    let all: Vec<NamespaceServices> = decode(LISTING, &answer)?;
+        client.get::<Value>("/v1/services", &[]).await.map_err(|e| Failure::because(LIST_ERROR, &e))?;
+    let all: Vec<NamespaceServices> = decode(LIST_ERROR, &answer)?;
     if all.is_empty() {
         console.line(NONE);
         return Ok(0);

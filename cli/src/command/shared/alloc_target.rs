@@ -1,4 +1,4 @@
-//! The allocation and the task that a command's arguments mean.
+//! Resolves a command's arguments to an allocation and a task.
 
 use super::now_ns;
 use crate::console::Failure;
@@ -6,18 +6,18 @@ use crate::find;
 use crate::http::{ApiClient, path_segment};
 use api::allocations::{AllocStub, Allocation};
 
-/// What a user typed for an allocation.
+/// The user's selection of an allocation.
 pub(crate) struct Target<'a> {
-    /// Id or prefix of an allocation, or of a job.
+    /// ID or prefix of an allocation, or of a job.
     pub(crate) named: &'a str,
-    /// It names a job.
+    /// Whether the prefix refers to a job.
     pub(crate) of_job: bool,
     /// With a job: the group of the allocation.
     pub(crate) group: Option<&'a str>,
 }
 
 impl Target<'_> {
-    /// The allocation as a whole, and a client for its namespace.
+    /// Returns a client for the allocation's namespace, and the allocation.
     pub(crate) async fn find(
         &self,
         client: &ApiClient,
@@ -29,25 +29,25 @@ impl Target<'_> {
             find::alloc(client, self.named, verbose, now_ns()).await?
         };
         let client = client.in_namespace(&stub.namespace);
-        let alloc = whole(&client, &stub.id).await?;
+        let alloc = fetch_alloc(&client, &stub.id).await?;
         Ok((client, alloc))
     }
 }
 
-/// An allocation by its whole id.
-pub(crate) async fn whole(client: &ApiClient, id: &str) -> Result<Allocation, Failure> {
+/// Fetches an allocation by its full ID.
+pub(crate) async fn fetch_alloc(client: &ApiClient, id: &str) -> Result<Allocation, Failure> {
     let path = format!("/v1/allocation/{}", path_segment(id));
-    let answer = client.shape::<Allocation>(&path, &[]).await;
+    let answer = client.get_typed::<Allocation>(&path, &[]).await;
     answer.map(|(alloc, _)| alloc).map_err(|e| Failure::because("Error querying allocation", &e))
 }
 
-/// An allocation of a job, a running one if there is any; an empty group stands for all.
+/// The job's newest allocation, preferably a running one. An empty group matches all groups.
 async fn of_job(client: &ApiClient, prefix: &str, group: &str) -> Result<AllocStub, Failure> {
     let job = find::job(client, prefix).await?;
     let client = client.in_namespace(&job.namespace);
     let path = format!("/v1/job/{}/allocations", path_segment(&job.id));
     let (allocs, _) = client
-        .shape::<Vec<AllocStub>>(&path, &[])
+        .get_typed::<Vec<AllocStub>>(&path, &[])
         .await
         .map_err(|e| Failure::because("Error fetching allocations", &e))?;
     let newest = |running: bool| {
@@ -72,7 +72,7 @@ pub(crate) fn tasks(alloc: &Allocation) -> Vec<&str> {
     tasks.into_iter().flatten().filter_map(|task| task.name.as_deref()).collect()
 }
 
-/// The task that is meant when none is named.
+/// The allocation's only task. Fails if it has several.
 pub(crate) fn only_task(alloc: &Allocation) -> Result<String, Failure> {
     match tasks(alloc).as_slice() {
         [] => Err(Failure::new(format!(
@@ -88,7 +88,7 @@ pub(crate) fn only_task(alloc: &Allocation) -> Result<String, Failure> {
     }
 }
 
-/// A task that was named has to be there.
+/// Fails unless the allocation has this task.
 pub(crate) fn check_task(alloc: &Allocation, task: &str) -> Result<(), Failure> {
     let names = tasks(alloc);
     if names.contains(&task) {
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_task_is_the_only_one_or_is_named() {
+    fn a_task_name_is_required_unless_there_is_only_one() {
         let alloc = |tasks: &[&str]| {
             Allocation {
             id: "5760a811-0000-0000-0000-000000000000".to_owned(),

@@ -2,24 +2,24 @@
 
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
-use crate::session::{self, Manner};
+use crate::session::{self, SessionOptions};
 
-/// Open the session at that path and hold it to its end.
-pub(crate) async fn converse(
+/// Opens an exec session at `path` and runs it until it ends.
+pub(crate) async fn open_session(
     client: &ApiClient,
     console: Console,
     path: &str,
     query: &[(&str, &str)],
-    manner: Manner,
+    options: SessionOptions,
 ) -> Result<u8, Failure> {
-    let tty = if manner.tty { "true" } else { "false" };
+    let tty = if options.tty { "true" } else { "false" };
     let query: Vec<(&str, &str)> = query.iter().chain(&[("tty", tty)]).copied().collect();
-    let socket = client.converse(path, &query).await.map_err(|error| failed(&error.to_string()))?;
-    session::talk(socket, console, manner).await.map_err(|why| failed(&why))
+    let socket = client.open_session(path, &query).await.map_err(|error| failed(&error.to_string()))?;
+    session::run_session(socket, console, options).await.map_err(|why| failed(&why))
 }
 
 pub(crate) fn failed(why: &str) -> Failure {
-    // An ended session has nothing to do with the task.
+    // The message of a session that the user closed gets no error prefix.
     match why.strip_prefix('\n') {
         Some(_) => Failure::new(why),
         None => Failure::new(format!("failed to exec into task: {why}")),

@@ -17,7 +17,7 @@ pub(crate) async fn print(invocation: &Invocation<'_>) {
     let (Some(look_up), Some(general)) = (&invocation.command.hint, invocation.general()) else { return };
     let Ok(client) = client(&general) else { return };
     if let Some(hint) = look_up(&invocation.matches, &client).await
-        && shown(&client).await
+        && hints_enabled(&client).await
     {
         let base = client.url("/ui", &[("region", ""), ("namespace", "")]);
         let base = base.split('?').next().unwrap_or_default();
@@ -29,16 +29,16 @@ pub(crate) fn link(sentence: &'static str, path: impl Into<String>) -> Option<Hi
     Some(Hint { sentence, path: path.into() })
 }
 
-pub(crate) fn named(id: &str, namespace: &str) -> String {
+pub(crate) fn with_namespace(id: &str, namespace: &str) -> String {
     format!("{id}@{}", if namespace.is_empty() { "default" } else { namespace })
 }
 
 pub(crate) fn job_path(id: &str, namespace: &str) -> String {
-    format!("/jobs/{}", named(&path_segment(id), namespace))
+    format!("/jobs/{}", with_namespace(&path_segment(id), namespace))
 }
 
-/// Whether the agent has an interface and says so.
-async fn shown(client: &ApiClient) -> bool {
+/// Whether the agent has the UI and CLI hints enabled.
+async fn hints_enabled(client: &ApiClient) -> bool {
     let agent = client.get::<Value>("/v1/agent/self", &[]).await;
     agent.is_ok_and(|(agent, _)| {
         let ui = &agent["config"]["UI"];
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn lists_have_a_place_and_programs_get_no_hint() {
+    async fn only_text_output_gets_a_hint() {
         assert_eq!(of_line("job status").await, Some(("View and manage Nomad jobs", "/jobs".to_owned())));
         assert_eq!(
             of_line("node status").await,

@@ -1,7 +1,7 @@
-//! A job file: from a path or standard input to the JSON object of a job.
+//! Reads a job from a file or standard input into the API's JSON.
 //!
-//! What begins with a brace, or is said to be JSON, is the API's JSON; everything else is HCL, which has a form of JSON of
-//! its own. Defaults and faults are the server's business, so the object is passed on as the user wrote it.
+//! Input is API JSON if `-json` is given or it starts with a brace, unless it has the shape of HCL's JSON syntax.
+//! Everything else is HCL. The server applies defaults and validates, so the job is passed on as written.
 
 mod hcl;
 
@@ -11,15 +11,14 @@ use serde_json::{Value, json};
 use std::io::Read;
 use std::path::Path;
 
-/// A job file larger than this is refused, in bytes.
+/// Maximum file size in bytes.
 const SIZE_LIMIT: u64 = 16 * 1024 * 1024;
 
-/// Read the job.
 pub(crate) fn read(path: &str, source: &Source) -> Result<Value, Failure> {
     parse(&load(path)?, path, source)
 }
 
-/// Read the job, and what it was made of, which the servers keep for whoever asks for it later.
+/// Reads the job and its submission: the source and variables that the servers keep for `job inspect -hcl`.
 pub(crate) fn read_with_source(path: &str, source: &Source) -> Result<(Value, Value), Failure> {
     let text = load(path)?;
     let job = parse(&text, path, source)?;
@@ -53,8 +52,7 @@ fn is_hcl(text: &str, source: &Source) -> bool {
     !source.json && (!text.trim_start().starts_with('{') || has_blocks(text))
 }
 
-/// True for HCL as JSON: below `job` stand names of jobs, and below each of them its blocks. In the API's JSON stand the
-/// job's own fields there.
+/// Detects HCL's JSON syntax, where `job` maps job names to blocks. In API JSON it holds the job's fields.
 fn has_blocks(text: &str) -> bool {
     let Ok(Value::Object(map)) = serde_json::from_str(text) else { return false };
     let named = |jobs: &Value| {
@@ -97,7 +95,7 @@ fn parse(text: &str, path: &str, source: &Source) -> Result<Value, Failure> {
     }
 }
 
-/// A value read with the error texts of the API, and otherwise left as it is.
+/// Arbitrary JSON, parsed with the API's error texts.
 struct Raw(Value);
 
 impl<'de> serde::Deserialize<'de> for Raw {
@@ -106,14 +104,14 @@ impl<'de> serde::Deserialize<'de> for Raw {
     }
 }
 
-/// A field of a job as text, whatever the case of its name.
+/// A non-empty string field of a job. The name is case-insensitive.
 pub(crate) fn field<'a>(job: &'a Value, name: &str) -> Option<&'a str> {
     let map = job.as_object()?;
     let found = map.iter().find(|(key, _)| key.eq_ignore_ascii_case(name));
     found.and_then(|(_, value)| value.as_str()).filter(|text| !text.is_empty())
 }
 
-/// Whether a job has a block, whatever the case of its name.
+/// Whether a job has a block. The name is case-insensitive.
 pub(crate) fn has(job: &Value, name: &str) -> bool {
     let map = job.as_object().into_iter().flatten();
     map.into_iter().any(|(key, value)| key.eq_ignore_ascii_case(name) && !value.is_null())
@@ -134,7 +132,7 @@ fn failed(why: String) -> Failure {
     Failure::new(format!("Error getting job struct: {why}"))
 }
 
-/// The reason in the words of the original's file errors.
+/// Formats an I/O error as Nomad does.
 pub(crate) fn reason(error: &std::io::Error) -> String {
     match error.kind() {
         std::io::ErrorKind::NotFound => "no such file or directory".to_owned(),
@@ -177,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_file_is_told_as_the_original_does() {
+    fn a_missing_file_is_reported_as_in_nomad() {
         let message = read("missing.nomad.hcl", &Source::default()).unwrap_err().message;
         assert!(
             message.starts_with(

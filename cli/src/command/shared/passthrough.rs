@@ -1,5 +1,5 @@
-//! Commands about what this edition does not have: quotas, Sentinel, recommendations, licences. They ask like every
-//! other command, so that what is said is what the servers said.
+//! Requests for features that Drover lacks: ACLs, quotas, Sentinel, recommendations. Their commands still send the
+//! request, so the user sees the server's response.
 
 use super::{Raw, print_raw, raw};
 use crate::args::{Format, General};
@@ -7,38 +7,42 @@ use crate::console::{Console, Failure, client};
 use crate::http::path_segment;
 use serde_json::Value;
 
-/// What is asked.
-pub(crate) enum Ask {
+pub(crate) enum Method {
     Get,
     Put(Value),
     Delete,
 }
 
-/// Ask, and show what comes back as JSON or through a template. `doing` begins the sentence of an error.
-pub(crate) async fn ask(
+/// Sends a request and prints the response as JSON or through a template. `error_prefix` is the error prefix.
+pub(crate) async fn send(
     general: &General,
     format: &Format,
-    ask: Ask,
+    method: Method,
     path: &str,
-    doing: &str,
+    error_prefix: &str,
 ) -> Result<u8, Failure> {
     let raw = raw(format)?;
     let client = client(general)?;
-    let answer = match ask {
-        Ask::Get => client.get::<Value>(path, &[]).await,
-        Ask::Put(body) => client.put::<_, Value>(path, &[], &body).await,
-        Ask::Delete => client.delete::<Value>(path, &[]).await,
+    let answer = match method {
+        Method::Get => client.get::<Value>(path, &[]).await,
+        Method::Put(body) => client.put::<_, Value>(path, &[], &body).await,
+        Method::Delete => client.delete::<Value>(path, &[]).await,
     };
-    let (answer, _) = answer.map_err(|e| Failure::because(doing, &e))?;
+    let (answer, _) = answer.map_err(|e| Failure::because(error_prefix, &e))?;
     print_raw(Console::of(general), &raw.unwrap_or(Raw::Json), &answer)
 }
 
-/// The same for commands without a format of their own.
-pub(crate) async fn plainly(general: &General, how: Ask, path: &str, doing: &str) -> Result<u8, Failure> {
-    ask(general, &Format::default(), how, path, doing).await
+/// Like `send`, for commands without format flags.
+pub(crate) async fn send_plain(
+    general: &General,
+    how: Method,
+    path: &str,
+    error_prefix: &str,
+) -> Result<u8, Failure> {
+    send(general, &Format::default(), how, path, error_prefix).await
 }
 
-/// The path of one thing.
-pub(crate) fn at(base: &str, name: &str) -> String {
+/// Appends an escaped name to a path.
+pub(crate) fn path_to(base: &str, name: &str) -> String {
     format!("{base}/{}", path_segment(name))
 }

@@ -1,11 +1,11 @@
-//! Files that describe something other than a job: read, and written as examples.
+//! Reads specification files other than jobs, and writes examples of them.
 
 use super::job_file::reason;
 use crate::args::Example;
 use crate::console::{Console, Failure};
 use std::io::{Read, Write};
 
-/// A file larger than this is refused, in bytes.
+/// Maximum file size in bytes.
 const SIZE_LIMIT: u64 = 4 * 1024 * 1024;
 
 /// The text of a file, or of standard input for `-`. The error says what could not be opened and why.
@@ -29,9 +29,9 @@ fn limited(from: impl Read) -> Result<String, String> {
     Ok(text)
 }
 
-/// The two forms of an example, and the name of its file without an extension.
+/// An example in HCL and JSON, with its default file name without the extension.
 pub(crate) struct Examples {
-    /// What it is of, for the sentence at the end: `node pool`.
+    /// The kind of object for the success message, such as `node pool`.
     pub(crate) noun: &'static str,
     pub(crate) name: &'static str,
     pub(crate) hcl: &'static str,
@@ -58,7 +58,7 @@ pub(crate) fn write(args: &Example, examples: &Examples) -> Result<u8, Failure> 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn faults_of_files_are_said() {
+    fn file_errors_are_reported() {
         assert_eq!(super::text("missing.hcl"), Err("open missing.hcl: no such file or directory".to_owned()));
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().display().to_string();

@@ -1,4 +1,4 @@
-//! The last lines of what arrives in pieces, for `-tail`.
+//! Keeps the last lines of a stream, for `-tail`.
 
 use std::collections::VecDeque;
 
@@ -8,7 +8,7 @@ pub(crate) const TAIL_LINES: i64 = 10;
 /// Bytes read from the end for each line of `-tail`; a line is rarely longer.
 pub(crate) const BYTES_PER_LINE: i64 = 120;
 
-/// The last lines of a text that arrives in pieces.
+/// A buffer of the most recent lines.
 pub(crate) struct Tail {
     lines: VecDeque<Vec<u8>>,
     open: Vec<u8>,
@@ -20,7 +20,7 @@ impl Tail {
         Tail { lines: VecDeque::new(), open: Vec::new(), most }
     }
 
-    /// That many lines; a negative number stands for none.
+    /// Keeps `lines` lines. A negative number counts as zero.
     pub(crate) fn of(lines: i64) -> Tail {
         Tail::new(usize::try_from(lines).unwrap_or(0))
     }
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tail_keeps_the_last_lines_over_pieces() {
+    fn the_last_lines_are_kept_across_chunks() {
         let mut tail = Tail::new(2);
         for piece in ["one\ntw", "o\nth", "ree\nfo"] {
             tail.push(piece.as_bytes());

@@ -19,7 +19,6 @@ struct VarGet {
     /// Print the value of this item only
     #[arg(long, value_name = "key")]
     item: Option<String>,
-    /// Where the variable lies.
     #[arg(hide = true)]
     path: String,
 }
@@ -35,7 +34,7 @@ async fn run(args: &VarGet, console: Console) -> Result<u8, Failure> {
     let form = Form::of(&args.out, console, out::ONE).map_err(|why| usage(&why, "get"))?;
     let client = client(&args.general)?;
     one_namespace(&client)?;
-    let found = client.shape::<VariableDecrypted>(&path_of(trimmed(&args.path)), &[]).await;
+    let found = client.get_typed::<VariableDecrypted>(&path_of(trimmed(&args.path)), &[]).await;
     let (variable, _) = found.map_err(|error| {
         if error.is_not_found() {
             Failure::new("Variable not found")
@@ -54,6 +53,6 @@ async fn run(args: &VarGet, console: Console) -> Result<u8, Failure> {
 }
 
 async fn ui_hint(args: &VarGet, client: &ApiClient) -> Option<Hint> {
-    let at = hint::named(&args.path, &client.connection().namespace);
+    let at = hint::with_namespace(&args.path, &client.connection().namespace);
     hint::link("View variable details", format!("/variables/var/{at}"))
 }

@@ -10,11 +10,11 @@ use clap::Args;
 const EXAMPLES: spec::Examples = spec::Examples {
     noun: "variable",
     name: "spec.nsv",
-    hcl: r#"# A variable holds texts that jobs read. Namespace and path may be given on the command line in place of here.
+    hcl: r#"# A variable holds strings that jobs can read. Namespace and path may also be given on the command line.
 # namespace = "default"
 # path      = "path/to/variable"
 
-# With the index that the variable has, it is written only if nobody has changed it since.
+# The variable is written only if its current modify index matches.
 # modify_index = 0
 
 items {

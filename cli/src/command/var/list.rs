@@ -20,7 +20,7 @@ struct VarList {
     out: VarOut,
     #[command(flatten)]
     page: Page,
-    /// What paths begin with.
+    /// Path prefix.
     #[arg(hide = true)]
     prefix: Option<String>,
 }
@@ -33,7 +33,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &VarList, console: Console) -> Result<u8, Failure> {
-    let doing = "Error retrieving vars";
+    let error_prefix = "Error retrieving vars";
     let form = out::Form::of(&args.out, console, out::LISTS).map_err(|why| usage(&why, "list"))?;
     let client = client(&args.general)?;
     let page = args.page.query();
@@ -46,7 +46,7 @@ async fn run(args: &VarList, console: Console) -> Result<u8, Failure> {
     }
     let began = std::time::Instant::now();
     let (answer, meta) =
-        client.get::<Value>("/v1/vars", &query).await.map_err(|e| Failure::because(doing, &e))?;
+        client.get::<Value>("/v1/vars", &query).await.map_err(|e| Failure::because(error_prefix, &e))?;
     let paginated = args.page.per_page.is_some_and(|count| count > 0);
     let took_ns = u64::try_from(began.elapsed().as_nanos()).unwrap_or(u64::MAX);
     match &form {
@@ -60,7 +60,7 @@ async fn run(args: &VarList, console: Console) -> Result<u8, Failure> {
             paths.for_each(|path| console.line(path));
         }
         _ => {
-            let all: Vec<VariableDecrypted> = decode(doing, &answer)?;
+            let all: Vec<VariableDecrypted> = decode(error_prefix, &answer)?;
             console.line(if all.is_empty() {
                 "No variables found".to_owned()
             } else {
@@ -74,7 +74,7 @@ async fn run(args: &VarList, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// A page as JSON says where the next one begins.
+/// Wraps a page in JSON that includes the next page's token.
 fn paged(answer: &Value, meta: &Meta, took_ns: u64) -> Value {
     json!({
         "Data": answer,

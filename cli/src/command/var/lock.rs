@@ -6,11 +6,11 @@
 use super::spec::{self, is_reference};
 use super::{one_namespace, path_of, trimmed, usage};
 use crate::args::General;
-use api::time::GoDuration;
 use crate::command::shared::decode;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::{ApiClient, HttpError};
+use api::time::GoDuration;
 use api::variables::{VariableDecrypted, VariableLock};
 use clap::Args;
 use model::go_duration;
@@ -81,7 +81,8 @@ async fn run(args: &VarLock, console: Console) -> Result<u8, Failure> {
         lock_delay: GoDuration(duration(&args.delay)?),
         ..VariableLock::default()
     };
-    let (mut variable, words) = wanted(&args.arguments, args.input.as_deref()).map_err(Failure::new)?;
+    let (mut variable, words) =
+        split_arguments(&args.arguments, args.input.as_deref()).map_err(Failure::new)?;
     if words.is_empty() {
         let count = args.arguments.len();
         return Err(usage(&format!("Not enough arguments (expected >2, got {count})"), "lock"));
@@ -95,10 +96,10 @@ async fn run(args: &VarLock, console: Console) -> Result<u8, Failure> {
         }
     };
     say(&format!("Attempting to acquire lock on {:?}", variable.path));
-    let held = acquired(&client, &variable).await?;
+    let held = acquire(&client, &variable).await?;
     say("Lock acquired, starting the command");
     let mut child = child(words, args.shell.unwrap_or(true))?;
-    let ended = guarded(&client, &held, &mut child, args.max_retry.unwrap_or(RETRIES)).await;
+    let ended = renew_until_exit(&client, &held, &mut child, args.max_retry.unwrap_or(RETRIES)).await;
     if ended.is_ok() {
         say("Releasing the lock");
         // A failure is only printed: a lock that just expired needs no release.
@@ -112,7 +113,7 @@ async fn run(args: &VarLock, console: Console) -> Result<u8, Failure> {
 }
 
 /// Splits the arguments into the variable and the child command.
-fn wanted<'a>(
+fn split_arguments<'a>(
     arguments: &'a [String],
     input: Option<&str>,
 ) -> Result<(VariableDecrypted, &'a [String]), String> {
@@ -130,7 +131,7 @@ fn wanted<'a>(
 }
 
 /// Waits for the lock. Returns the request body for renewing and releasing it.
-async fn acquired(client: &ApiClient, variable: &VariableDecrypted) -> Result<VariableDecrypted, Failure> {
+async fn acquire(client: &ApiClient, variable: &VariableDecrypted) -> Result<VariableDecrypted, Failure> {
     let path = path_of(&variable.path);
     loop {
         let asked = client.put::<_, serde_json::Value>(&path, &[("lock-acquire", "")], variable);
@@ -162,7 +163,7 @@ fn child(words: &[String], shell: bool) -> Result<Child, Failure> {
 }
 
 /// Renews the lock until the child exits. Forwards SIGTERM to the child.
-async fn guarded(
+async fn renew_until_exit(
     client: &ApiClient,
     held: &VariableDecrypted,
     child: &mut Child,
@@ -194,7 +195,7 @@ async fn guarded(
                     }
                     Err(error) => {
                         end(child).await;
-                        return Err(Failure::because("The lock was lost, and the command ended", &error));
+                        return Err(Failure::because("The lock was lost, so the command was terminated", &error));
                     }
                 }
             }
@@ -241,7 +242,7 @@ mod tests {
             (vec!["a/b"], "a/b", vec![]),
         ] {
             let words: Vec<String> = words.into_iter().map(str::to_owned).collect();
-            let (variable, rest) = wanted(&words, None).unwrap();
+            let (variable, rest) = split_arguments(&words, None).unwrap();
             assert_eq!(
                 (variable.path.as_str(), rest),
                 (path, command.iter().map(|w| (*w).to_owned()).collect::<Vec<_>>().as_slice())

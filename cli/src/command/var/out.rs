@@ -1,4 +1,4 @@
-//! In which form variables are printed.
+//! Output formats of the `var` commands.
 
 use crate::console::{Console, Failure};
 use crate::{output, view};
@@ -6,7 +6,6 @@ use api::variables::VariableDecrypted;
 use clap::Args;
 use serde_json::{Value, json};
 
-/// How a variable is shown.
 #[derive(Debug, Default, Args)]
 pub(super) struct VarOut {
     /// hcl, json, none, table or go-template. Default table on a terminal, json elsewhere
@@ -17,7 +16,6 @@ pub(super) struct VarOut {
     pub(super) template: Option<String>,
 }
 
-/// A form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Form {
     Json,
@@ -29,14 +27,14 @@ pub(super) enum Form {
     Template(String),
 }
 
-/// What `-out` may be for one variable.
+/// Valid values of `-out` for one variable.
 pub(super) const ONE: &[&str] = &["go-template", "hcl", "json", "none", "table"];
 
-/// And for a list.
+/// Valid values of `-out` for a list.
 pub(super) const LISTS: &[&str] = &["go-template", "json", "table", "terse"];
 
 impl Form {
-    /// The form that the flags ask for: without any, people get a table and programs get JSON.
+    /// Parses the flags. The default is a table on a terminal and JSON otherwise.
     pub(super) fn of(flags: &VarOut, console: Console, known: &[&str]) -> Result<Form, String> {
         let default = if console.terminal() { "table" } else { "json" };
         let out = flags.out.as_deref().filter(|out| !out.is_empty()).unwrap_or(default);
@@ -64,13 +62,12 @@ impl Form {
     }
 }
 
-/// A value through a template.
+/// Renders a value with a template.
 pub(super) fn rendered(template: &str, value: &Value) -> Result<String, Failure> {
     output::render(template, value, "*api.Variable")
         .map_err(|error| Failure::new(format!("Error formatting the data: {error}")))
 }
 
-/// A variable in a form.
 pub(super) fn print(console: Console, form: &Form, variable: &VariableDecrypted) -> Result<(), Failure> {
     match form {
         Form::Json => console.line(view::var::json(variable)),
@@ -87,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_that_do_not_fit_are_refused() {
+    fn invalid_output_flags_are_rejected() {
         let form = |out: Option<&str>, template: Option<&str>, known| {
             let flags = VarOut { out: out.map(str::to_owned), template: template.map(str::to_owned) };
             Form::of(&flags, Console::plain(), known)

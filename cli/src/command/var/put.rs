@@ -1,9 +1,8 @@
 //! `var put`: create or update a variable.
 
 use super::out::{self, VarOut};
-use super::purge::conflict_or;
 use super::spec::{self, is_reference};
-use super::{one_namespace, path_of, trimmed, usage};
+use super::{conflict_or, one_namespace, path_of, trimmed, usage};
 use crate::args::General;
 use crate::command::shared::{decode, parse_index};
 use crate::console::{Console, Failure, client};
@@ -15,18 +14,18 @@ use clap::Args;
 struct VarPut {
     #[command(flatten)]
     general: General,
-    /// Write only if the variable's modify index is this one; 0: only if there is none
+    /// Write the variable only if its modify index matches. With 0, it must not exist yet
     #[arg(long, value_name = "index")]
     check_index: Option<String>,
-    /// Write whatever the index is
+    /// Write the variable regardless of its modify index
     #[arg(long)]
     force: bool,
-    /// How standard input, or a file that does not say so, is written: hcl or json. Default json
+    /// Format of input without a known file extension: hcl or json. Default json
     #[arg(long = "in", value_name = "format")]
     input: Option<String>,
     #[command(flatten)]
     out: VarOut,
-    /// Say on standard error what is done
+    /// Print progress to standard error
     #[arg(long)]
     verbose: bool,
     /// A path or a file, then items.
@@ -56,7 +55,7 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     let check = check.map(|text| parse_index("check-index", text)).transpose()?;
     let client = client(&args.general)?;
     one_namespace(&client)?;
-    let mut variable = given(&args.arguments, args.input.as_deref()).map_err(Failure::new)?;
+    let mut variable = build_variable(&args.arguments, args.input.as_deref()).map_err(Failure::new)?;
     let flagged = &client.connection().namespace;
     if !flagged.is_empty() && variable.namespace != *flagged {
         variable.namespace.clone_from(flagged);
@@ -91,9 +90,9 @@ async fn run(args: &VarPut, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// The variable that the arguments describe. A path before a file wins over the path in it, and makes it another
-/// variable, whose index says nothing.
-fn given(arguments: &[String], input: Option<&str>) -> Result<VariableDecrypted, String> {
+/// Builds the variable from the arguments. A path argument overrides a different path in the file and resets the modify
+/// index.
+fn build_variable(arguments: &[String], input: Option<&str>) -> Result<VariableDecrypted, String> {
     let (mut path, mut rest) = (None, arguments);
     if let [first, more @ ..] = rest
         && !is_reference(first)
@@ -119,7 +118,7 @@ mod tests {
     use crate::args::tests::parsed;
 
     #[test]
-    fn a_path_and_items_are_laid_over_a_file() {
+    fn path_and_item_arguments_override_the_file() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("s.json");
         std::fs::write(&file, r#"{"Path": "in/file", "ModifyIndex": 9, "Items": {"a": "1", "b": "2"}}"#)
@@ -127,12 +126,12 @@ mod tests {
         let reference = format!("@{}", file.display());
         let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
 
-        let plain = given(&words(&[&reference]), None).unwrap();
+        let plain = build_variable(&words(&[&reference]), None).unwrap();
         assert_eq!((plain.path.as_str(), plain.modify_index), ("in/file", 9));
-        let moved = given(&words(&["/else/where", &reference, "a=", "c=3"]), None).unwrap();
+        let moved = build_variable(&words(&["/else/where", &reference, "a=", "c=3"]), None).unwrap();
         assert_eq!((moved.path.as_str(), moved.modify_index), ("else/where", 0));
         assert_eq!(moved.items.unwrap().into_keys().collect::<Vec<_>>(), ["b", "c"]);
-        let bad = given(&words(&["p", "novalue"]), None).unwrap_err();
+        let bad = build_variable(&words(&["p", "novalue"]), None).unwrap_err();
         assert_eq!(
             bad,
             "Failed to parse K=V data: invalid key/value pair \"novalue\": format must be key=value"

@@ -1,11 +1,11 @@
-//! A variable as a user writes it: a file in HCL or JSON, and `key=value` behind it.
+//! Parses variable specifications: HCL or JSON files and `key=value` arguments.
 
 use crate::command::shared::spec;
 use api::variables::VariableDecrypted;
 use serde_json::{Map, Value};
 use std::path::Path;
 
-/// The keys of a file in HCL, and what the API calls them.
+/// Keys of an HCL file and their API names.
 const KEYS: [(&str, &str); 8] = [
     ("namespace", "Namespace"),
     ("path", "Path"),
@@ -17,10 +17,9 @@ const KEYS: [(&str, &str); 8] = [
     ("lock", "Lock"),
 ];
 
-/// The keys of a lock in it.
+/// Keys of the `lock` block.
 const LOCK_KEYS: [(&str, &str); 2] = [("ttl", "TTL"), ("lock_delay", "LockDelay")];
 
-/// How a text is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Syntax {
     Hcl,
@@ -28,7 +27,7 @@ pub(super) enum Syntax {
 }
 
 impl Syntax {
-    /// What `-in` says; JSON without it.
+    /// Parses `-in`. The default is JSON.
     pub(super) fn named(flag: Option<&str>) -> Result<Syntax, String> {
         match flag.unwrap_or_default() {
             "" | "json" => Ok(Syntax::Json),
@@ -38,13 +37,12 @@ impl Syntax {
     }
 }
 
-/// Whether a word means a file or standard input in place of a path or an item.
+/// Whether a word refers to a file (`@path`) or standard input (`-`).
 pub(super) fn is_reference(word: &str) -> bool {
     word == "-" || (word.starts_with('@') && word.len() > 1)
 }
 
-/// The variable of a file or of standard input. `flag` is `-in`, which counts where the name of the file does not say
-/// how it is written.
+/// Reads a variable from a file or standard input. `flag` is `-in`, used unless the file extension gives the format.
 pub(super) fn read(reference: &str, flag: Option<&str>) -> Result<VariableDecrypted, String> {
     let given = Syntax::named(flag)?;
     let Some(path) = reference.strip_prefix('@') else {
@@ -74,7 +72,7 @@ fn hcl(text: &str, name: &str) -> Result<VariableDecrypted, String> {
     let written = runtime::config::values(text, Path::new(name)).map_err(|error| error.to_string())?;
     let mut body = renamed(written, &KEYS)?;
     if let Some(items) = body.get_mut("Items").and_then(Value::as_object_mut) {
-        // Numbers and switches are texts here.
+        // Items are strings, so convert numbers and booleans.
         for value in items.values_mut().filter(|value| value.is_number() || value.is_boolean()) {
             *value = value.to_string().into();
         }
@@ -95,7 +93,7 @@ fn renamed(written: Value, keys: &[(&str, &str)]) -> Result<Map<String, Value>, 
     pairs.collect()
 }
 
-/// Sets items, or takes those away that are given without a value.
+/// Sets items. An empty value removes the item.
 pub(super) fn set_items(variable: &mut VariableDecrypted, pairs: &[String]) -> Result<(), String> {
     let items = variable.items.get_or_insert_default();
     for pair in pairs {
@@ -108,7 +106,7 @@ pub(super) fn set_items(variable: &mut VariableDecrypted, pairs: &[String]) -> R
                 let path = &value[1..];
                 spec::text(path).map_err(|why| format!("error reading file: {why}"))?
             }
-            // A backslash keeps an `@` that is meant as one.
+            // A backslash escapes a literal `@`.
             value => value.strip_prefix("\\@").map_or_else(|| value.to_owned(), |rest| format!("@{rest}")),
         };
         if value.is_empty() {
@@ -120,7 +118,7 @@ pub(super) fn set_items(variable: &mut VariableDecrypted, pairs: &[String]) -> R
     Ok(())
 }
 
-/// A sentence about keys that templates cannot name after a dot; empty when there are none.
+/// Warnings about keys that templates cannot access with dot notation; empty if there are none.
 pub(super) fn warnings(variable: &VariableDecrypted) -> String {
     let mut lines = Vec::new();
     for key in variable.items.iter().flatten().map(|(key, _)| key) {
@@ -151,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_read() {
+    fn variable_files_are_parsed() {
         let text = "path = \"app/hcl\"\nitems {\n  k = \"v\"\n  n = 5\n}\nlock {\n  ttl = \"1m\"\n}\n";
         let variable = parse(text, Syntax::Hcl, "f").unwrap();
         assert_eq!(
@@ -179,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn items_are_set_and_taken_away() {
+    fn items_are_set_and_removed() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("secret");
         std::fs::write(&file, "from a file").unwrap();

@@ -15,7 +15,7 @@ struct VolumeDelete {
     /// Must be host; the default is csi, as in Nomad
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     id: String,
 }

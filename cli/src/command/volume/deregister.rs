@@ -12,10 +12,10 @@ use serde_json::Value;
 struct VolumeDeregister {
     #[command(flatten)]
     general: General,
-    /// Forget it even if it is in use
+    /// Deregister the volume even if it is in use
     #[arg(long)]
     force: bool,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     id: String,
 }

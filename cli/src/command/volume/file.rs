@@ -1,4 +1,4 @@
-//! The file that defines a host volume, in HCL or in HCL's form of JSON.
+//! Parses host volume specifications, in HCL or HCL's JSON syntax.
 
 use crate::command::shared::spec::{self, Examples};
 use crate::console::Failure;
@@ -20,7 +20,7 @@ type      = "host"
 name      = "data"
 plugin_id = "mkdir"
 
-# Owner and rights of the directory. Tasks of the exec driver run as user 65534.
+# Owner and permissions of the directory. Tasks of the exec driver run as user 65534.
 parameters {
   mode = "0755"
   # uid = "65534"
@@ -89,7 +89,7 @@ fn text(value: &Value) -> Result<String, String> {
     match value {
         Value::String(text) => Ok(text.clone()),
         Value::Number(_) | Value::Bool(_) => Ok(value.to_string()),
-        _ => Err(format!("expected a text, found {value}")),
+        _ => Err(format!("expected a string, found {value}")),
     }
 }
 
@@ -98,7 +98,7 @@ fn size(value: &Value) -> Result<i64, String> {
     bytes.ok_or_else(|| format!("expected a whole number with a unit, such as \"10GiB\", found {value}"))
 }
 
-/// A block that stands once or several times.
+/// Reads a block that may be repeated.
 fn blocks(value: &Value) -> Result<Vec<BTreeMap<String, String>>, String> {
     let block = |value: &Value| {
         let entries = value.as_object().ok_or("expected a block")?.iter();
@@ -112,7 +112,10 @@ fn fields<const N: usize>(
     names: [&str; N],
 ) -> Result<[String; N], String> {
     let values = names.map(|name| block.remove(name).unwrap_or_default());
-    block.keys().next().map_or(Ok(values), |key| Err(format!("it has {}, not {key:?}", names.join(", "))))
+    block
+        .keys()
+        .next()
+        .map_or(Ok(values), |key| Err(format!("unknown key {key:?}; valid keys are {}", names.join(", "))))
 }
 
 #[cfg(test)]

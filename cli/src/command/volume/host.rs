@@ -1,4 +1,4 @@
-//! `volume create|register|delete`, and how host volumes are shown.
+//! Writes, finds and prints host volumes for the `volume` commands.
 
 use super::{file, volumes};
 use crate::args::General;
@@ -34,13 +34,13 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
     if let Some(prefix) = &args.id {
         volume.id = find(&client, prefix).await?;
     }
-    let (path, doing, done) = match (create, args.detach) {
+    let (path, error_prefix, done) = match (create, args.detach) {
         (true, false) => ("/v1/volume/host/create", "Error creating volume", "==> Created"),
         (true, true) => ("/v1/volume/host/create", "Error creating volume", "Created"),
         (false, _) => ("/v1/volume/host/register", "Error registering volume", "Registered"),
     };
     let written = client.put(path, &[], &HostVolumeRequest { volume: Some(volume) }).await;
-    let (HostVolumeWritten { volume, .. }, _) = written.map_err(|e| Failure::because(doing, &e))?;
+    let (HostVolumeWritten { volume, .. }, _) = written.map_err(|e| Failure::because(error_prefix, &e))?;
     console.line(format!("{done} host volume {} with ID {}", volume.name, volume.id));
     if create && !args.detach {
         console.line(format!("==> Volume {:?} {}", volume.name, volume.state));
@@ -51,7 +51,7 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
     Ok(0)
 }
 
-/// The id of the volume that is to be changed. The beginning of a name is not enough for that.
+/// Finds the volume to change by ID prefix or exact name. A name prefix is not enough.
 pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<String, Failure> {
     let mut found = volumes(client, "host", prefix, &[])
         .await
@@ -62,7 +62,7 @@ pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<String, Fai
     only(&found, prefix).map(str::to_owned)
 }
 
-/// The id of the one volume that a prefix has found.
+/// The ID of the only match.
 pub(super) fn only<'a>(found: &'a [Value], prefix: &str) -> Result<&'a str, Failure> {
     match found {
         [] => Err(Failure::new(format!("No host volumes with prefix or ID {prefix:?} found"))),

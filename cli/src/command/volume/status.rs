@@ -3,13 +3,13 @@
 //! As in Nomad, the message for an empty list goes to standard error, after the heading.
 
 use super::{host, volumes};
-use crate::args::Listed;
+use crate::args::ListArgs;
 use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use clap::Args;
 
-/// A kind of volumes: what the API calls it, its heading, and its name in sentences.
+/// A volume type: its API name, its heading and its name in messages.
 type Kind = (&'static str, &'static str, &'static str);
 
 const KINDS: [Kind; 2] =
@@ -18,7 +18,7 @@ const KINDS: [Kind; 2] =
 #[derive(Debug, Args)]
 struct VolumeStatus {
     #[command(flatten)]
-    list: Listed,
+    list: ListArgs,
     /// csi or host. Default both
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
@@ -37,7 +37,7 @@ struct VolumeStatus {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Id or prefix; without one, volumes are listed.
+    /// ID or prefix; without one, volumes are listed.
     #[arg(hide = true)]
     id: Option<String>,
 }
@@ -54,7 +54,7 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
     let wanted = args.kind.as_deref().unwrap_or_default();
     let kinds: Vec<Kind> = KINDS.into_iter().filter(|(kind, ..)| ["", *kind].contains(&wanted)).collect();
     if kinds.is_empty() {
-        return Err(Failure::new(format!("Error: unknown volume type {wanted:?}: it is csi or host")));
+        return Err(Failure::new(format!("Error: unknown volume type {wanted:?}: must be csi or host")));
     }
     let id = args.id.as_deref().unwrap_or_default();
     let mut faults = Vec::new();

@@ -1,4 +1,4 @@
-//! One task of an allocation: what it was given, what it uses, and what happened to it.
+//! One task of an allocation: its resources, usage and events.
 
 use crate::output;
 use crate::view::bytes;
@@ -6,15 +6,13 @@ use api::allocations::{Allocation, TaskState};
 use api::job::TaskGroup;
 
 /// Events shown for a task.
-const EVENTS_MOST: usize = 25;
+const EVENTS_MAX: usize = 25;
 const MIB: u64 = 1024 * 1024;
 
-/// What a task uses at the moment.
+/// A task's current resource usage.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Usage {
-    /// MHz.
     pub cpu_mhz: f64,
-    /// Bytes.
     pub memory_bytes: u64,
 }
 
@@ -35,7 +33,7 @@ pub(super) fn group(alloc: &Allocation) -> Option<&TaskGroup> {
     groups.iter().find(|group| group.name.as_deref() == Some(&alloc.task_group))
 }
 
-/// When a task runs beside the main ones: `prestart`, or `prestart sidecar`.
+/// The task's lifecycle label, such as `prestart` or `prestart sidecar`.
 pub(super) fn lifecycle(alloc: &Allocation, name: &str) -> Option<String> {
     let tasks = group(alloc)?.tasks.as_ref()?;
     let task = tasks.iter().find(|task| task.name.as_deref() == Some(name))?;
@@ -74,7 +72,7 @@ fn events(state: &TaskState) -> String {
         ("Last Restart", output::absolute_text(state.last_restart.as_deref())),
     ]);
     let mut rows = vec![["Time", "Type", "Description"].map(str::to_owned)];
-    for event in state.events.iter().rev().take(EVENTS_MOST) {
+    for event in state.events.iter().rev().take(EVENTS_MAX) {
         let text = if event.display_message.is_empty() { &event.message } else { &event.display_message };
         rows.push([output::absolute(event.time), event.kind.clone(), text.clone()]);
     }

@@ -1,4 +1,4 @@
-//! Against what the original printed for the same state.
+//! Compares the views with Nomad's output for the same state.
 
 use super::*;
 use api::allocations::{Allocated, AllocatedTask, Cpu, Memory, PortMapping, Shared, TaskEvent, TaskState};
@@ -45,7 +45,7 @@ fn alloc() -> Allocation {
 }
 
 #[test]
-fn an_allocation_is_a_block() {
+fn the_allocation_block_matches_nomad() {
     assert_eq!(
         block(&alloc(), false, NOW),
         "ID                  = 131db1cc-33cb-590e-2dd1-4a8707eb8343\n\
@@ -74,7 +74,7 @@ fn an_allocation_is_a_block() {
 }
 
 #[test]
-fn a_task_tells_its_story_backwards() {
+fn task_events_are_listed_newest_first() {
     let state = TaskState {
         state: "dead".to_owned(),
         failed: true,

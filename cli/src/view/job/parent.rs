@@ -1,18 +1,18 @@
-//! Jobs that launch others, by a clock or by a dispatch: what they ask for, and what became of their children.
+//! Periodic and parameterized jobs: their parameters and their children.
 
 use crate::console::Console;
 use crate::output;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
 
-/// The line about the next launch by the clock: absolute and relative. Nothing where there is none.
+/// The next periodic launch, if any, as absolute and relative time.
 pub fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
     let periodic =
         job.periodic.as_ref().filter(|periodic| periodic.is_enabled() && !job.stop.unwrap_or(false))?;
     periodic.schedule()?.next(now_ns).map(|next| launch_at(next, now_ns))
 }
 
-/// A launch at a time, as monitors and plans tell it.
+/// Formats a launch time for monitors and plans.
 pub fn launch_at(next_ns: i64, now_ns: i64) -> String {
     const SECOND_NS: i64 = 1_000_000_000;
     let rest = next_ns.saturating_sub(now_ns);
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn children_are_listed_below_what_is_asked_for() {
+    fn children_are_listed_after_the_parameters() {
         let summary: JobSummary =
             api::json::from_value(&json!({"Children": {"Pending": 0, "Running": 2, "Dead": 1}})).unwrap();
         let child =
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_launch_is_told_twice() {
+    fn the_next_launch_has_absolute_and_relative_time() {
         // 2026-11-21T01:20:51Z
         let now = 1_795_224_051_000_000_000;
         let periodic = |enabled: bool| {

@@ -1,4 +1,4 @@
-//! Against what the original printed for the same state.
+//! Compares the views with Nomad's output for the same state.
 
 use super::*;
 use api::evaluations::Metric;
@@ -33,7 +33,7 @@ fn lists_show_namespaces_where_there_can_be_several() {
 }
 
 #[test]
-fn a_job_is_a_block() {
+fn the_job_block_matches_nomad() {
     let text = |text: &str| Some(text.to_owned());
     let job = Job {
         id: text("bf"),
@@ -63,7 +63,7 @@ fn a_job_is_a_block() {
 }
 
 #[test]
-fn what_could_not_be_placed_is_told() {
+fn placement_failures_are_listed() {
     let metric = Metric {
         nodes_evaluated: 1,
         constraint_filtered: Some(BTreeMap::from([("${attr.kernel.name} = plan9".to_owned(), 1)])),

@@ -1,7 +1,7 @@
 //! `acl auth-method info`: display an ACL auth method.
 
-use crate::args::ShownOne;
-use crate::command::shared::passthrough::{Ask, ask, at};
+use crate::args::NameFormatArgs;
+use crate::command::shared::passthrough::{Method, path_to, send};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,7 +11,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<acl_auth_method_name>"))
 }
 
-async fn run(args: &ShownOne, _console: Console) -> Result<u8, Failure> {
-    let path = at("/v1/acl/auth-method", &args.name);
-    ask(&args.general, &args.format, Ask::Get, &path, "Error reading ACL auth method").await
+async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
+    let path = path_to("/v1/acl/auth-method", &args.name);
+    send(&args.general, &args.format, Method::Get, &path, "Error reading ACL auth method").await
 }

@@ -1,7 +1,7 @@
 //! `acl binding-rule delete`: delete an ACL binding rule.
 
-use crate::args::One;
-use crate::command::shared::passthrough::{Ask, at, plainly};
+use crate::args::NameArgs;
+use crate::command::shared::passthrough::{Method, path_to, send_plain};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,7 +11,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<acl_binding_rule_id>"))
 }
 
-async fn run(args: &One, _console: Console) -> Result<u8, Failure> {
-    let path = at("/v1/acl/binding-rule", &args.name);
-    plainly(&args.general, Ask::Delete, &path, "Error deleting ACL binding rule").await
+async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
+    let path = path_to("/v1/acl/binding-rule", &args.name);
+    send_plain(&args.general, Method::Delete, &path, "Error deleting ACL binding rule").await
 }

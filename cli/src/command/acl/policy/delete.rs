@@ -1,7 +1,7 @@
 //! `acl policy delete`: delete a policy.
 
-use crate::args::One;
-use crate::command::shared::passthrough::{Ask, at, plainly};
+use crate::args::NameArgs;
+use crate::command::shared::passthrough::{Method, path_to, send_plain};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -9,6 +9,12 @@ pub(super) fn command() -> Command {
     Command::new("delete", "Delete a policy", run).usage("[options] <name>").arity(Arity::one("<policy>"))
 }
 
-async fn run(args: &One, _console: Console) -> Result<u8, Failure> {
-    plainly(&args.general, Ask::Delete, &at("/v1/acl/policy", &args.name), "Error deleting ACL policy").await
+async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
+    send_plain(
+        &args.general,
+        Method::Delete,
+        &path_to("/v1/acl/policy", &args.name),
+        "Error deleting ACL policy",
+    )
+    .await
 }

@@ -1,7 +1,7 @@
 //! `acl policy info`: display a policy.
 
-use crate::args::ShownOne;
-use crate::command::shared::passthrough::{Ask, ask, at};
+use crate::args::NameFormatArgs;
+use crate::command::shared::passthrough::{Method, path_to, send};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -9,7 +9,7 @@ pub(super) fn command() -> Command {
     Command::new("info", "Display a policy", run).usage("[options] <name>").arity(Arity::one("<policy>"))
 }
 
-async fn run(args: &ShownOne, _console: Console) -> Result<u8, Failure> {
-    let doing = "Error fetching info on ACL policy";
-    ask(&args.general, &args.format, Ask::Get, &at("/v1/acl/policy", &args.name), doing).await
+async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
+    let error_prefix = "Error fetching info on ACL policy";
+    send(&args.general, &args.format, Method::Get, &path_to("/v1/acl/policy", &args.name), error_prefix).await
 }

@@ -1,7 +1,7 @@
 //! `acl token delete`: delete a token.
 
-use crate::args::One;
-use crate::command::shared::passthrough::{Ask, at, plainly};
+use crate::args::NameArgs;
+use crate::command::shared::passthrough::{Method, path_to, send_plain};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,6 +11,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<token_accessor_id>"))
 }
 
-async fn run(args: &One, _console: Console) -> Result<u8, Failure> {
-    plainly(&args.general, Ask::Delete, &at("/v1/acl/token", &args.name), "Error deleting token").await
+async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
+    send_plain(&args.general, Method::Delete, &path_to("/v1/acl/token", &args.name), "Error deleting token")
+        .await
 }

@@ -1,7 +1,7 @@
 //! `acl token info`: display a token.
 
-use crate::args::ShownOne;
-use crate::command::shared::passthrough::{Ask, ask, at};
+use crate::args::NameFormatArgs;
+use crate::command::shared::passthrough::{Method, path_to, send};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,7 +11,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<token_accessor_id>"))
 }
 
-async fn run(args: &ShownOne, _console: Console) -> Result<u8, Failure> {
-    let doing = "Error fetching token";
-    ask(&args.general, &args.format, Ask::Get, &at("/v1/acl/token", &args.name), doing).await
+async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
+    let error_prefix = "Error fetching token";
+    send(&args.general, &args.format, Method::Get, &path_to("/v1/acl/token", &args.name), error_prefix).await
 }

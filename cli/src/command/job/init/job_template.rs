@@ -1,17 +1,16 @@
-//! Templates of job files, which are variables below `nomad/job-templates`.
+//! Job file templates, stored as variables under `nomad/job-templates`.
 
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::http::path_segment;
 use serde_json::Value;
 
-/// Where they are.
 const DIRECTORY: &str = "nomad/job-templates";
 
 /// The item that holds the text.
 const ITEM: &str = "template";
 
-/// The names of all of them.
+/// Prints the names of all templates.
 pub(super) async fn list(general: &General, console: Console) -> Result<u8, Failure> {
     let client = client(general)?;
     let prefix = format!("{DIRECTORY}/");
@@ -31,7 +30,7 @@ pub(super) async fn list(general: &General, console: Console) -> Result<u8, Fail
     Ok(0)
 }
 
-/// The text of one.
+/// Fetches the text of a template.
 pub(super) async fn text(general: &General, name: &str) -> Result<String, Failure> {
     let client = client(general)?;
     let path = format!("/v1/var/{DIRECTORY}/{}", path_segment(name));

@@ -2,7 +2,7 @@
 
 use crate::args::{General, Watch};
 use crate::command::job::of_kind;
-use crate::command::shared::watched;
+use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::path_segment;
@@ -15,7 +15,7 @@ struct JobPeriodicForce {
     general: General,
     #[command(flatten)]
     watch: Watch,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -31,8 +31,10 @@ async fn run(args: &JobPeriodicForce, console: Console) -> Result<u8, Failure> {
     let stub = of_kind(&client, &args.job, "periodic", |job| job.periodic).await?;
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}/periodic/force", path_segment(&stub.id));
-    let doing = format!("Error forcing periodic job {:?}", stub.id);
-    let (answer, _) =
-        client.put::<_, Value>(&path, &[], &json!({})).await.map_err(|e| Failure::because(&doing, &e))?;
-    watched(&client, console, &answer["EvalID"], args.watch, "Force periodic successful\n").await
+    let error_prefix = format!("Error forcing periodic job {:?}", stub.id);
+    let (answer, _) = client
+        .put::<_, Value>(&path, &[], &json!({}))
+        .await
+        .map_err(|e| Failure::because(&error_prefix, &e))?;
+    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Force periodic successful\n").await
 }

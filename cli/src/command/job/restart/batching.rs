@@ -1,7 +1,7 @@
 //! Validates the flags of `job restart` and parses the batch size and wait.
 
 use super::JobRestart;
-use crate::command::shared::misused;
+use crate::command::shared::usage_error;
 use crate::console::Failure;
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use std::time::Duration;
 const NAME: &str = "job restart";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Order {
+pub(super) struct Batching {
     pub(super) size: Size,
     pub(super) pause: Pause,
 }
@@ -28,20 +28,20 @@ pub(super) enum Pause {
     Ask,
 }
 
-impl Order {
-    pub(super) fn of(args: &JobRestart) -> Result<Order, Failure> {
+impl Batching {
+    pub(super) fn of(args: &JobRestart) -> Result<Batching, Failure> {
         let given = |flag: &Option<String>, default: &str| match flag.as_deref() {
             Some(text) => text.to_owned(),
             None => default.to_owned(),
         };
         let invalid = |name: &str, text: &str, why: &str| {
-            Err(misused(NAME, &format!("Invalid -{name} value {text:?}: {why}")))
+            Err(usage_error(NAME, &format!("Invalid -{name} value {text:?}: {why}")))
         };
         if args.all_tasks && !args.task.is_empty() {
-            return Err(misused(NAME, "The -all-tasks option cannot be used with -task"));
+            return Err(usage_error(NAME, "The -all-tasks option cannot be used with -task"));
         }
         if args.reschedule && !args.task.is_empty() {
-            return Err(misused(NAME, "The -reschedule option cannot be used with -task"));
+            return Err(usage_error(NAME, "The -reschedule option cannot be used with -task"));
         }
         let text = given(&args.batch_size, "1");
         let size = match Size::read(&text) {
@@ -57,7 +57,7 @@ impl Order {
         if !matches!(text.as_str(), "ask" | "fail") {
             return invalid("on-error", &text, "valid options are \"ask\" and \"fail\"");
         }
-        Ok(Order { size, pause })
+        Ok(Batching { size, pause })
     }
 }
 

@@ -1,7 +1,7 @@
-//! An allocation stopped, and waited for the one in its place.
+//! `-reschedule`: stops an allocation and waits for its replacement.
 
 use super::{JobRestart, PAUSE};
-use crate::command::shared::alloc_target::whole;
+use crate::command::shared::alloc_target::fetch_alloc;
 use crate::console::Failure;
 use crate::http::{ApiClient, path_segment};
 use crate::output;
@@ -40,12 +40,12 @@ pub(super) async fn replace(
     }
 }
 
-/// The allocation in its place: the one it names, or with system jobs the newer one on its node.
+/// Finds the replacement: the linked allocation or, for a system job, a newer one on the same node.
 async fn successor(client: &ApiClient, alloc: &Allocation) -> Result<Option<AllocStub>, Failure> {
-    let named = whole(client, &alloc.id).await?.next_allocation;
+    let named = fetch_alloc(client, &alloc.id).await?.next_allocation;
     let path = format!("/v1/job/{}/allocations", path_segment(&alloc.job_id));
     let (all, _) = client
-        .shape::<Vec<AllocStub>>(&path, &[])
+        .get_typed::<Vec<AllocStub>>(&path, &[])
         .await
         .map_err(|e| Failure::because("Error querying allocations", &e))?;
     Ok(all.into_iter().find(|other| other.id == named || succeeds(other, alloc)))
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn on_every_node_the_newer_one_takes_the_place() {
+    fn a_system_allocation_is_replaced_on_the_same_node() {
         let alloc = Allocation {
             id: "a".to_owned(),
             name: "s.g[0]".to_owned(),

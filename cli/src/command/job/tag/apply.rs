@@ -1,6 +1,6 @@
 //! `job tag apply`: tag a version of a job.
 
-use super::{DOING, name};
+use super::{ERROR_PREFIX, name};
 use crate::args::General;
 use crate::command::shared::parse_index;
 use crate::console::{Console, Failure, client};
@@ -17,13 +17,13 @@ struct JobTagApply {
     /// Name of the tag
     #[arg(long, value_name = "name")]
     name: Option<String>,
-    /// What it is for
+    /// Description of the tag
     #[arg(long, value_name = "text")]
     description: Option<String>,
-    /// The version; the newest unless given
+    /// The version to tag. Default: the latest
     #[arg(long, value_name = "version")]
     version: Option<String>,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -39,7 +39,7 @@ async fn run(args: &JobTagApply, console: Console) -> Result<u8, Failure> {
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
     let job = format!("/v1/job/{}", path_segment(&stub.id));
-    let failed = |e: &_| Failure::because(DOING, e);
+    let failed = |e: &_| Failure::because(ERROR_PREFIX, e);
     let version = match version {
         Some(version) => version,
         None => {

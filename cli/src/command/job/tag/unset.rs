@@ -1,6 +1,6 @@
 //! `job tag unset`: remove a tag from a job version.
 
-use super::{DOING, name};
+use super::{ERROR_PREFIX, name};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -16,7 +16,7 @@ struct JobTagUnset {
     /// Name of the tag
     #[arg(long, value_name = "name")]
     name: Option<String>,
-    /// Id or prefix.
+    /// ID or prefix.
     #[arg(hide = true)]
     job: String,
 }
@@ -33,7 +33,7 @@ async fn run(args: &JobTagUnset, console: Console) -> Result<u8, Failure> {
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}/versions/{}/tag", path_segment(&stub.id), path_segment(name));
-    client.delete::<Value>(&path, &[]).await.map_err(|e| Failure::because(DOING, &e))?;
+    client.delete::<Value>(&path, &[]).await.map_err(|e| Failure::because(ERROR_PREFIX, &e))?;
     console.line(format!("Tag {name:?} removed from job {:?}", stub.id));
     Ok(0)
 }

@@ -11,13 +11,13 @@ use serde_json::{Map, Value, json};
 struct NodeMetaApply {
     #[command(flatten)]
     general: General,
-    /// Id or prefix of the node. Default: the node of the agent that answers
+    /// ID or prefix of the node. Default: the node of the queried agent
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     /// Keys to remove, separated by commas
     #[arg(long, value_name = "key,...")]
     unset: Option<String>,
-    /// What to set, key=value.
+    /// The `key=value` pairs to set.
     #[arg(hide = true)]
     pairs: Vec<String>,
 }
@@ -42,7 +42,7 @@ async fn run(args: &NodeMetaApply, _console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// What is set, and null for what is taken away. A key without a value is set to nothing.
+/// Builds the update: null removes a key, and a key without a value is set to the empty string.
 fn changes(unset: Option<&str>, pairs: &[String]) -> Map<String, Value> {
     let mut changes = Map::new();
     for key in unset.into_iter().flat_map(|keys| keys.split(',')) {
@@ -60,7 +60,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn keys_are_set_and_taken_away() {
+    fn keys_are_set_and_unset() {
         let pairs = ["rack=r1", "url=a=b", "empty"].map(str::to_owned);
         let changes = super::changes(Some("old,older"), &pairs);
         assert_eq!(

@@ -13,7 +13,7 @@ use serde_json::Value;
 struct NodeMetaRead {
     #[command(flatten)]
     general: General,
-    /// Id or prefix of the node. Default: the node of the agent that answers
+    /// ID or prefix of the node. Default: the node of the queried agent
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     #[command(flatten)]

@@ -11,7 +11,7 @@ use serde_json::Value;
 struct NodePoolApply {
     #[command(flatten)]
     general: General,
-    /// The file is JSON
+    /// Parse the input as JSON
     #[arg(long)]
     json: bool,
     /// Path of the file; `-` is standard input.

@@ -1,6 +1,6 @@
 //! `node pool delete`: delete a node pool.
 
-use crate::args::One;
+use crate::args::NameArgs;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::path_segment;
@@ -12,7 +12,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<node-pool>"))
 }
 
-async fn run(args: &One, console: Console) -> Result<u8, Failure> {
+async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {
     let path = format!("/v1/node/pool/{}", path_segment(&args.name));
     let client = client(&args.general)?;
     client.delete::<Value>(&path, &[]).await.map_err(|e| Failure::because("Error deleting node pool", &e))?;

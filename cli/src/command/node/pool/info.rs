@@ -1,7 +1,7 @@
 //! `node pool info`: display a node pool.
 
 use super::find;
-use crate::args::ShownOne;
+use crate::args::NameFormatArgs;
 use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -13,13 +13,13 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<node-pool>"))
 }
 
-async fn run(args: &ShownOne, console: Console) -> Result<u8, Failure> {
+async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
     let pool = find(&client(&args.general)?, &args.name, "Error retrieving node pool").await?;
     match &raw {
         Some(Raw::Json) => console.line(view::node_pool::json(&pool)),
         Some(raw) => return print_raw(console, raw, &view::node_pool::value(&pool)),
-        None => console.line(view::node_pool::whole(&pool, |title| console.heading(title))),
+        None => console.line(view::node_pool::details(&pool, |title| console.heading(title))),
     }
     Ok(0)
 }

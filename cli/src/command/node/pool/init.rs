@@ -8,11 +8,11 @@ use crate::definition::{Arity, Command};
 const EXAMPLES: Examples = Examples {
     noun: "node pool",
     name: "pool.nomad",
-    hcl: r#"# A node pool is a part of the nodes; jobs say which one they run in.
+    hcl: r#"# A node pool is a set of nodes. Each job selects the pool that it runs in.
 node_pool "example" {
   description = "What these nodes are for"
 
-  # Anything that people or programs want to know of the pool.
+  # Arbitrary metadata about the pool.
   meta {
     environment = "prod"
     owner       = "sre"

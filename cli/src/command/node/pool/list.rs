@@ -1,6 +1,6 @@
 //! `node pool list`: list node pools.
 
-use crate::args::Listed;
+use crate::args::ListArgs;
 use crate::command::shared::{Raw, print_page, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -11,16 +11,16 @@ pub(super) fn command() -> Command {
     Command::new("list", "List node pools", run).arity(Arity::none())
 }
 
-async fn run(args: &Listed, console: Console) -> Result<u8, Failure> {
-    let doing = "Error querying node pools";
+async fn run(args: &ListArgs, console: Console) -> Result<u8, Failure> {
+    let error_prefix = "Error querying node pools";
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
     let page = args.page.query();
     let query: Vec<_> = page.iter().map(|(name, value)| (*name, value.as_str())).collect();
     let (pools, meta) = client
-        .shape::<Vec<NodePool>>("/v1/node/pools", &query)
+        .get_typed::<Vec<NodePool>>("/v1/node/pools", &query)
         .await
-        .map_err(|e| Failure::because(doing, &e))?;
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     match &raw {
         Some(Raw::Json) => console.line(view::node_pool::json_list(&pools)),
         Some(raw) => return print_raw(console, raw, &view::node_pool::values(&pools)),

@@ -11,7 +11,7 @@ use clap::Args;
 struct AutopilotHealth {
     #[command(flatten)]
     general: General,
-    /// Output the answer in JSON format
+    /// Output the result in JSON format
     #[arg(long)]
     json: bool,
 }
@@ -22,7 +22,7 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &AutopilotHealth, console: Console) -> Result<u8, Failure> {
     let (health, _) = client(&args.general)?
-        .shape::<Health>("/v1/operator/autopilot/health", &[])
+        .get_typed::<Health>("/v1/operator/autopilot/health", &[])
         .await
         .map_err(|e| Failure::because("Error querying Autopilot health", &e))?;
     if args.json {

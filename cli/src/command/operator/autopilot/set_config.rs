@@ -7,33 +7,32 @@ use crate::definition::{Arity, Command};
 use api::operator::Autopilot;
 use clap::Args;
 
-/// `operator autopilot set-config`. What is not given stays as it is.
 #[derive(Debug, Default, Args)]
 struct AutopilotSetConfig {
     #[command(flatten)]
     general: General,
-    /// Whether servers that are gone are removed when one joins
+    /// Remove dead servers when a new server joins
     #[arg(long, value_name = "bool")]
     cleanup_dead_servers: Option<GoBool>,
-    /// How many log entries a healthy server may be behind
+    /// Maximum number of log entries that a healthy server may lag behind
     #[arg(long, value_name = "n")]
     max_trailing_logs: Option<GoUint>,
-    /// How many servers are never gone below
+    /// Minimum number of servers to keep when removing dead ones
     #[arg(long, value_name = "n")]
     min_quorum: Option<GoUint>,
-    /// How long a healthy server may be silent
+    /// Maximum time that a healthy server may go without contact to the leader
     #[arg(long, value_name = "duration")]
     last_contact_threshold: Option<GoDuration>,
-    /// How long a server is healthy before it may vote
+    /// Time that a server must be healthy before it becomes a voter
     #[arg(long, value_name = "duration")]
     server_stabilization_time: Option<GoDuration>,
-    /// Whether a voter of each zone is kept
+    /// Keep one voter per redundancy zone
     #[arg(long, value_name = "bool")]
     enable_redundancy_zones: Option<GoBool>,
-    /// Whether upgrades happen without moving votes
+    /// Do not migrate voters during upgrades
     #[arg(long, value_name = "bool")]
     disable_upgrade_migration: Option<GoBool>,
-    /// Whether upgrades go by the operator's own versions
+    /// Use custom version tags for upgrades
     #[arg(long, value_name = "bool")]
     enable_custom_upgrades: Option<GoBool>,
 }
@@ -45,7 +44,7 @@ pub(super) fn command() -> Command {
 async fn run(args: &AutopilotSetConfig, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let (mut config, _) = client
-        .shape::<Autopilot>(AUTOPILOT, &[])
+        .get_typed::<Autopilot>(AUTOPILOT, &[])
         .await
         .map_err(|e| Failure::because("Error querying Autopilot configuration", &e))?;
     let switches = [

@@ -11,7 +11,7 @@ use clap::Args;
 struct RaftListPeers {
     #[command(flatten)]
     general: General,
-    /// Let a server that is not the leader answer
+    /// Allow any server to respond, not only the leader
     #[arg(long)]
     stale: bool,
 }
@@ -24,7 +24,7 @@ async fn run(args: &RaftListPeers, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stale = if args.stale { "true" } else { "false" };
     let (answer, _) = client
-        .shape::<RaftConfiguration>("/v1/operator/raft/configuration", &[("stale", stale)])
+        .get_typed::<RaftConfiguration>("/v1/operator/raft/configuration", &[("stale", stale)])
         .await
         .map_err(|e| Failure::because("Error: failed to retrieve raft configuration", &e))?;
     console.line(view::server::peers(&answer.servers));

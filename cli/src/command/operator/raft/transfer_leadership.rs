@@ -10,17 +10,19 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &RaftPeer, console: Console) -> Result<u8, Failure> {
-    let doing = "Error transferring leadership to peer";
+    let error_prefix = "Error transferring leadership to peer";
     let Some((how, peer)) = named(args) else {
-        return Err(Failure::new(format!("{doing}: an address or id is required for the destination peer")));
+        return Err(Failure::new(format!(
+            "{error_prefix}: an address or id is required for the destination peer"
+        )));
     };
     if args.peer_id.is_some() && args.peer_address.is_some() {
-        return Err(Failure::new(format!("{doing}: either an address or an id is given, not both")));
+        return Err(Failure::new(format!("{error_prefix}: give either an address or an id, not both")));
     }
     client(&args.general)?
         .put::<_, Value>("/v1/operator/raft/transfer-leadership", &[(how, peer)], &json!(null))
         .await
-        .map_err(|e| Failure::because(doing, &e))?;
+        .map_err(|e| Failure::because(error_prefix, &e))?;
     console.line(format!("Transferred leadership to peer with {how} {peer:?}"));
     Ok(0)
 }

@@ -1,7 +1,7 @@
 //! `operator scheduler get-config`: display the scheduler's configuration.
 
 use super::SCHEDULER;
-use crate::args::Shown;
+use crate::args::FormatArgs;
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
@@ -13,20 +13,21 @@ pub(super) fn command() -> Command {
     Command::new("get-config", "Display the scheduler's configuration", run).arity(Arity::none())
 }
 
-async fn run(args: &Shown, console: Console) -> Result<u8, Failure> {
-    let doing = "Error querying scheduler configuration";
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
+    let error_prefix = "Error querying scheduler configuration";
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
-    let (answer, _) = client.get::<Value>(SCHEDULER, &[]).await.map_err(|e| Failure::because(doing, &e))?;
+    let (answer, _) =
+        client.get::<Value>(SCHEDULER, &[]).await.map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
-        // The original's clients add what its headers would say, and forget to fill it.
+        // Nomad's CLI includes query metadata here but leaves some of it unset.
         let shown = json!({
             "KnownLeader": answer["KnownLeader"], "LastContact": answer["LastContact"], "LastIndex": 0,
             "NextToken": "", "RequestTime": 0, "SchedulerConfig": answer["SchedulerConfig"],
         });
         return print_raw(console, raw, &shown);
     }
-    let answer: SchedulerAnswer = decode(doing, &answer)?;
+    let answer: SchedulerAnswer = decode(error_prefix, &answer)?;
     console.line(view::operator::scheduler(&answer.scheduler_config));
     Ok(0)
 }

@@ -8,39 +8,38 @@ use crate::definition::{Arity, Command};
 use api::operator::{SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
 use clap::Args;
 
-/// `operator scheduler set-config`. What is not given stays as it is.
 #[derive(Debug, Default, Args)]
 struct SchedulerSetConfig {
     #[command(flatten)]
     general: General,
-    /// Change it only if its modify index is this one
+    /// Update the configuration only if its modify index matches
     #[arg(long, value_name = "index")]
     check_index: Option<String>,
     /// binpack or spread
     #[arg(long, value_name = "algorithm")]
     scheduler_algorithm: Option<String>,
-    /// Whether memory_max counts
+    /// Allow tasks to use memory up to memory_max
     #[arg(long, value_name = "bool")]
     memory_oversubscription: Option<GoBool>,
-    /// Whether jobs are refused from all but management tokens
+    /// Reject job registrations except from management tokens
     #[arg(long, value_name = "bool")]
     reject_job_registration: Option<GoBool>,
-    /// Whether evaluations wait
+    /// Pause the processing of evaluations
     #[arg(long, value_name = "bool")]
     pause_eval_broker: Option<GoBool>,
-    /// Whether batch jobs may displace others
+    /// Allow batch jobs to preempt other allocations
     #[arg(long, value_name = "bool")]
     preempt_batch_scheduler: Option<GoBool>,
-    /// Whether service jobs may displace others
+    /// Allow service jobs to preempt other allocations
     #[arg(long, value_name = "bool")]
     preempt_service_scheduler: Option<GoBool>,
-    /// Whether sysbatch jobs may displace others
+    /// Allow sysbatch jobs to preempt other allocations
     #[arg(long, value_name = "bool")]
     preempt_sysbatch_scheduler: Option<GoBool>,
-    /// Whether system jobs may displace others
+    /// Allow system jobs to preempt other allocations
     #[arg(long, value_name = "bool")]
     preempt_system_scheduler: Option<GoBool>,
-    /// How many nodes are looked at for a placement; 0: as many as the scheduler thinks right
+    /// Number of nodes to consider per placement; 0 lets the scheduler decide
     #[arg(long, value_name = "n")]
     node_limit_for_feasibility_checks: Option<GoUint>,
 }
@@ -54,10 +53,10 @@ async fn run(args: &SchedulerSetConfig, console: Console) -> Result<u8, Failure>
     let check = check.map(|text| parse_index("check-index", text)).transpose()?;
     let client = client(&args.general)?;
     let (answer, _) = client
-        .shape::<SchedulerAnswer>(SCHEDULER, &[])
+        .get_typed::<SchedulerAnswer>(SCHEDULER, &[])
         .await
         .map_err(|e| Failure::because("Error querying for scheduler configuration", &e))?;
-    let config = changed(args, answer.scheduler_config);
+    let config = apply_flags(args, answer.scheduler_config);
     let cas = check.map(|index| index.to_string());
     let query: Vec<_> = cas.iter().map(|index| ("cas", index.as_str())).collect();
     let (done, _) = client
@@ -65,7 +64,7 @@ async fn run(args: &SchedulerSetConfig, console: Console) -> Result<u8, Failure>
         .await
         .map_err(|e| Failure::because("Error setting scheduler configuration", &e))?;
     if let (Some(index), false) = (check, done.updated) {
-        // The words are the original's, twice over.
+        // The doubled "does not match" is Nomad's wording.
         let current = config.modify_index;
         return Err(Failure::new(format!(
             "Error performing check index set: check-index {index} does not match does not match current state value {current}"
@@ -75,8 +74,8 @@ async fn run(args: &SchedulerSetConfig, console: Console) -> Result<u8, Failure>
     Ok(0)
 }
 
-/// The configuration as it is to be: what is not given stays.
-fn changed(args: &SchedulerSetConfig, mut config: SchedulerConfiguration) -> SchedulerConfiguration {
+/// Applies the flags. Settings without a flag keep their value.
+fn apply_flags(args: &SchedulerSetConfig, mut config: SchedulerConfiguration) -> SchedulerConfiguration {
     if let Some(algorithm) = args.scheduler_algorithm.as_ref().filter(|name| !name.is_empty()) {
         config.algorithm.clone_from(algorithm);
     }
@@ -105,7 +104,7 @@ mod tests {
     use crate::args::{GoBool, GoUint};
 
     #[test]
-    fn what_is_not_given_stays() {
+    fn settings_without_a_flag_are_kept() {
         let before = SchedulerConfiguration {
             algorithm: "spread".to_owned(),
             pause_eval_broker: true,
@@ -117,7 +116,7 @@ mod tests {
             node_limit_for_feasibility_checks: Some(GoUint(7)),
             ..SchedulerSetConfig::default()
         };
-        let after = changed(&args, before);
+        let after = apply_flags(&args, before);
         assert_eq!(after.algorithm, "spread");
         assert_eq!((after.memory_oversubscription, after.pause_eval_broker), (true, false));
         assert_eq!(after.node_limit_for_feasibility_checks, 7);

@@ -14,7 +14,6 @@ use server::SnapshotInfo;
 struct SnapshotInspect {
     #[command(flatten)]
     format: Format,
-    /// The file.
     #[arg(hide = true)]
     file: String,
 }
@@ -35,7 +34,7 @@ async fn run(args: &SnapshotInspect, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// What a file says of itself, for programs.
+/// The metadata as JSON.
 fn document(info: &SnapshotInfo) -> Value {
     let tables = info.tables.iter();
     let tables: Vec<Value> =
@@ -49,7 +48,7 @@ fn document(info: &SnapshotInfo) -> Value {
     })
 }
 
-/// The same for people; the largest tables first.
+/// The metadata as text, largest tables first.
 fn text(info: &SnapshotInfo) -> String {
     let head = output::key_values(&[
         ("ID", info.id.clone()),
@@ -69,7 +68,7 @@ fn text(info: &SnapshotInfo) -> String {
     format!("{head}\n\n{}\n\n{}", output::list(&rows), output::key_values(&rest))
 }
 
-/// Bytes with a unit of 1024.
+/// Formats a size in binary units.
 fn size(bytes: u64) -> String {
     let mut amount = bytes as f64;
     let mut unit = "B";
@@ -88,7 +87,7 @@ mod tests {
     use server::SnapshotTable;
 
     #[test]
-    fn faults_of_files_are_told() {
+    fn missing_and_damaged_files_are_reported() {
         let missing = describe("missing.snap").unwrap_err().message;
         assert_eq!(missing, "Error opening snapshot file: open missing.snap: no such file or directory");
         let dir = tempfile::tempdir().unwrap();
@@ -105,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_file_says_of_itself_is_laid_out() {
+    fn metadata_is_formatted_as_text_and_json() {
         let table = |name, rows, bytes| SnapshotTable { name, rows, bytes };
         let info = SnapshotInfo {
             id: "3-40-x".to_owned(),

@@ -8,25 +8,24 @@ use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
-/// Where the key of a snapshot comes from.
+/// Flags that select the snapshot key.
 #[derive(Debug, Args)]
 pub(super) struct SnapshotKey {
     /// File with the key that protects the root keys in the snapshot; save creates it. Default ~/.config/drover/snapshot.key
     #[arg(long, value_name = "path")]
     pub(super) key_file: Option<String>,
-    /// Go without the root keys: new servers then cannot read the variables
+    /// Skip the root keys. New servers then cannot read the variables
     #[arg(long)]
     pub(super) no_key: bool,
 }
 
-/// A key and where it comes from.
 pub(super) struct Key {
     pub(super) text: String,
     pub(super) path: String,
 }
 
-/// The key to save with, made if its file is not there. Where the default file cannot be made, as in a container without a
-/// home, there is none: a backup without root keys is better than no backup.
+/// The key for saving; creates its file if needed. Returns `None` if the default file cannot be created, as in a
+/// container without a home: a backup without root keys is better than no backup.
 pub(super) fn to_save(args: &SnapshotKey, console: Console) -> Result<Option<Key>, Failure> {
     let Some(path) = path(args) else { return Ok(None) };
     if !Path::new(&path).exists()
@@ -60,7 +59,7 @@ fn read(path: String) -> Result<Key, Failure> {
     Ok(Key { text, path })
 }
 
-/// Writes a whole file of mode 0600 or none, and never over one that another command has just made.
+/// Creates the file atomically with mode 0600. Never overwrites one that another command has just created.
 fn create(path: &Path) -> io::Result<()> {
     let path = std::path::absolute(path)?;
     let dir = path.parent().unwrap_or(&path);

@@ -16,7 +16,6 @@ struct SnapshotRestore {
     general: General,
     #[command(flatten)]
     key: SnapshotKey,
-    /// The file.
     #[arg(hide = true)]
     file: String,
 }

@@ -15,12 +15,12 @@ use std::io::Write;
 struct SnapshotSave {
     #[command(flatten)]
     general: General,
-    /// Let a server that is not the leader answer
+    /// Allow any server to respond, not only the leader
     #[arg(long)]
     stale: bool,
     #[command(flatten)]
     key: SnapshotKey,
-    /// The file; without one, a name with the time.
+    /// Defaults to a name with a timestamp.
     #[arg(hide = true)]
     file: Option<String>,
 }
@@ -52,13 +52,13 @@ async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
             .map_err(|e| Failure::because("Failed to get snapshot file", &e))
             .and_then(|piece| file.write_all(&piece).map_err(failed));
         if let Err(failure) = written {
-            // Half of a snapshot must not be taken for one.
+            // Remove the partial file, so that it is not mistaken for a snapshot.
             let _gone = std::fs::remove_file(&name);
             return Err(failure);
         }
     }
     file.sync_all().map_err(failed)?;
-    // A connection that broke off unnoticed would be noticed too late otherwise: when the file is needed.
+    // Verify now, or a silently truncated download would only show up during a restore.
     if let Err(failure) = describe(&name) {
         let _gone = std::fs::remove_file(&name);
         return Err(failure);

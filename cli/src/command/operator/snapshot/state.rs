@@ -16,7 +16,6 @@ use std::fmt::{self, Write};
 struct SnapshotFile {
     #[command(flatten)]
     general: General,
-    /// The file.
     #[arg(hide = true)]
     file: String,
 }
@@ -30,7 +29,7 @@ pub(super) fn command() -> Command {
 /// Prints every row: an object with a list for each table. Only one row is held at a time.
 async fn run(args: &SnapshotFile, console: Console) -> Result<u8, Failure> {
     let file = &args.file;
-    // Nothing is printed of a file that is damaged further on.
+    // Verify first, so that a damaged file prints nothing.
     describe(file)?;
     let failed = |why: String| Failure::new(format!("Error reading snapshot: {file}: {why}"));
     let mut rows = open(file)?.rows().map_err(|e| failed(e.to_string()))?;
@@ -53,7 +52,7 @@ async fn run(args: &SnapshotFile, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// Whatever a row holds. Sixteen bytes are an id; other bytes are shown in hexadecimal.
+/// A row of any table as JSON. Byte strings of length 16 print as UUIDs, others as hexadecimal.
 struct Row(Value);
 
 impl<'de> Deserialize<'de> for Row {

@@ -20,7 +20,7 @@ struct PolicyInfo {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Id or prefix; without one, all are shown in the format.
+    /// ID or prefix. Without one, `-json` and `-t` list all policies.
     #[arg(hide = true)]
     policy: Option<String>,
 }
@@ -32,10 +32,10 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &PolicyInfo, console: Console) -> Result<u8, Failure> {
-    let doing = "Error querying scaling policy";
+    let error_prefix = "Error querying scaling policy";
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
-    let failed = |e: &_| Failure::because(doing, e);
+    let failed = |e: &_| Failure::because(error_prefix, e);
     let Some(prefix) = &args.policy else {
         let Some(raw) = &raw else {
             let help = "\nFor additional help try 'drover scaling policy info -help'";
@@ -47,12 +47,14 @@ async fn run(args: &PolicyInfo, console: Console) -> Result<u8, Failure> {
         let (answer, _) = client.get::<Value>(PATH, &[]).await.map_err(|e| failed(&e))?;
         return print_raw(console, raw, &answer);
     };
-    let (all, _) =
-        client.shape::<Vec<ScalingPolicyStub>>(PATH, &[("prefix", prefix)]).await.map_err(|e| failed(&e))?;
+    let (all, _) = client
+        .get_typed::<Vec<ScalingPolicyStub>>(PATH, &[("prefix", prefix)])
+        .await
+        .map_err(|e| failed(&e))?;
     let Some(at) = find::exact_or_only(&all, |policy| policy.id == *prefix) else {
         if all.is_empty() {
             let none = format!("no scaling policies with prefix or ID {prefix:?} found");
-            return Err(Failure::new(format!("{doing}: {none}")));
+            return Err(Failure::new(format!("{error_prefix}: {none}")));
         }
         let table = view::scaling::list(&all, args.verbose);
         return Err(Failure::new(format!("Prefix matched multiple scaling policies\n\n{table}")));
@@ -62,7 +64,7 @@ async fn run(args: &PolicyInfo, console: Console) -> Result<u8, Failure> {
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let policy: ScalingPolicyAnswer = decode(doing, &answer)?;
-    console.line(view::scaling::whole(&policy, &answer["Policy"], args.verbose));
+    let policy: ScalingPolicyAnswer = decode(error_prefix, &answer)?;
+    console.line(view::scaling::details(&policy, &answer["Policy"], args.verbose));
     Ok(0)
 }

@@ -16,10 +16,10 @@ struct PolicyList {
     general: General,
     #[command(flatten)]
     format: Format,
-    /// Only policies of this job
+    /// List only policies of this job
     #[arg(long, value_name = "job")]
     job: Option<String>,
-    /// Only policies of this kind
+    /// List only policies of this type
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
     /// Display full information
@@ -32,18 +32,19 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &PolicyList, console: Console) -> Result<u8, Failure> {
-    let doing = "Error listing scaling policies";
+    let error_prefix = "Error listing scaling policies";
     let raw = raw(&args.format)?;
     let client = client(&args.general)?;
     let mut query = Vec::new();
     for (name, value) in [("job", &args.job), ("type", &args.kind)] {
         query.extend(value.as_deref().filter(|value| !value.is_empty()).map(|value| (name, value)));
     }
-    let (answer, _) = client.get::<Value>(PATH, &query).await.map_err(|e| Failure::because(doing, &e))?;
+    let (answer, _) =
+        client.get::<Value>(PATH, &query).await.map_err(|e| Failure::because(error_prefix, &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &answer);
     }
-    let all: Vec<ScalingPolicyStub> = decode(doing, &answer)?;
+    let all: Vec<ScalingPolicyStub> = decode(error_prefix, &answer)?;
     if all.is_empty() {
         console.line("No policies found");
     } else {

@@ -1,4 +1,4 @@
-//! Job files in HCL: variables from flags, files and the environment; files that the file's functions ask for.
+//! Supplies the HCL parser with variables (from flags, files and the environment) and file system access.
 
 use super::{limited, reason};
 use crate::args::Source;
@@ -7,13 +7,13 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Before the name of a variable in the environment.
+/// Prefix of environment variables that set job variables.
 const PREFIX: &str = "NOMAD_VAR_";
 
-/// Most files that a listing answers; a pattern over more than these is no pattern for a job file.
+/// Maximum number of files in a directory listing.
 const LIST_MAX: usize = 10_000;
 
-/// Reads a job file's text. `name` is what diagnostics call it.
+/// Parses a job file. `name` is the file name for diagnostics.
 pub(super) fn parse(text: &str, name: &str, source: &Source) -> Result<Value, String> {
     let given = given(source)?;
     let directory = std::env::current_dir().map(|path| path.display().to_string()).unwrap_or_default();
@@ -37,24 +37,24 @@ fn given(source: &Source) -> Result<Vec<Given>, String> {
         .collect();
     given.sort_by(|a, b| format!("{a:?}").cmp(&format!("{b:?}")));
     for (number, path) in source.var_file.iter().enumerate() {
-        given.extend(arguments_behind(source, number));
+        given.extend(arguments_after(source, number));
         let file = std::fs::File::open(path).map_err(|error| format!("{path}: {}", reason(&error)))?;
         let text = limited(file, path).map_err(|failure| failure.message)?;
         given.push(Given::File { name: path.clone(), text });
     }
-    given.extend(arguments_behind(source, source.var_file.len()));
+    given.extend(arguments_after(source, source.var_file.len()));
     Ok(given)
 }
 
-/// The values of `-var` that stand behind so many `-var-file`. Nomad ignores one without an equals sign, too.
-fn arguments_behind(source: &Source, files: usize) -> impl Iterator<Item = Given> {
-    source.vars_behind(files).filter_map(|argument| {
+/// The `-var` values that follow exactly `files` `-var-file` flags. As in Nomad, values without `=` are ignored.
+fn arguments_after(source: &Source, files: usize) -> impl Iterator<Item = Given> {
+    source.vars_after(files).filter_map(|argument| {
         let (name, value) = argument.split_once('=')?;
         Some(Given::Argument { name: name.to_owned(), value: value.to_owned() })
     })
 }
 
-/// The values that were given one by one, and the texts of the files with values, one behind the other.
+/// Returns the individually set variables and the concatenated variable files.
 pub(super) fn variables(source: &Source) -> Result<(BTreeMap<String, String>, String), String> {
     let (mut flags, mut files) = (BTreeMap::new(), String::new());
     for given in given(source)? {

@@ -6,10 +6,9 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use clap::Args;
 
-/// Bytes of a key that encrypts gossip.
+/// Key length in bytes.
 const GOSSIP_KEY: usize = 32;
 
-/// A command without any flags.
 #[derive(Debug, Default, Args)]
 struct NoFlags {}
 

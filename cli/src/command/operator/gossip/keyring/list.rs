@@ -1,7 +1,7 @@
 //! `operator gossip keyring list`: list the gossip encryption keys.
 
 use super::request;
-use crate::args::Plain;
+use crate::args::GeneralArgs;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -9,6 +9,6 @@ pub(super) fn command() -> Command {
     Command::new("list", "List the gossip encryption keys", run).arity(Arity::none())
 }
 
-async fn run(args: &Plain, _console: Console) -> Result<u8, Failure> {
+async fn run(args: &GeneralArgs, _console: Console) -> Result<u8, Failure> {
     request(&args.general, "list", None).await
 }

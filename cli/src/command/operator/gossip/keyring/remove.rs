@@ -1,7 +1,7 @@
 //! `operator gossip keyring remove`: remove a gossip encryption key.
 
 use super::request;
-use crate::args::One;
+use crate::args::NameArgs;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,6 +11,6 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<key>"))
 }
 
-async fn run(args: &One, _console: Console) -> Result<u8, Failure> {
+async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
     request(&args.general, "remove", Some(&args.name)).await
 }

@@ -11,10 +11,10 @@ use serde_json::Value;
 struct KeyringRemove {
     #[command(flatten)]
     general: General,
-    /// Remove it even if something is encrypted with it
+    /// Remove the key even if data is still encrypted with it
     #[arg(long)]
     force: bool,
-    /// Its id.
+    /// The key ID.
     #[arg(hide = true)]
     key: String,
 }

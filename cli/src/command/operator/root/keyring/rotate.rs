@@ -12,13 +12,13 @@ use serde_json::{Value, json};
 struct KeyringRotate {
     #[command(flatten)]
     general: General,
-    /// Encrypt everything anew with the new key
+    /// Re-encrypt all variables with the new key
     #[arg(long)]
     full: bool,
-    /// Make the key active at once. Default
+    /// Activate the key immediately. This is the default
     #[arg(long)]
     now: bool,
-    /// Make the key known this long before it is active
+    /// Publish the key now and activate it after this duration
     #[arg(long, value_name = "duration")]
     prepublish: Option<String>,
     /// Display full information

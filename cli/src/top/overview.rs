@@ -1,4 +1,4 @@
-//! What the cluster looks like at one moment: asked of the API, and counted.
+//! Fetches and summarizes the cluster status that `top` displays.
 
 use crate::console::Failure;
 use crate::http::{ApiClient, HttpError};
@@ -13,46 +13,47 @@ const MIB: u64 = 1024 * 1024;
 
 /// The cluster at one moment.
 #[derive(Debug, Default, Clone, PartialEq)]
-pub(super) struct Picture {
+pub(super) struct Overview {
     pub(super) leader: String,
     pub(super) nodes: Vec<NodeStub>,
     pub(super) jobs: Vec<JobStub>,
     pub(super) allocs: Vec<AllocStub>,
-    /// Why it is no newer; empty when it is new.
-    pub(super) trouble: String,
+    /// The error of the last refresh; empty if it succeeded.
+    pub(super) refresh_error: String,
     pub(super) now_ns: i64,
 }
 
-/// Ask for everything.
-pub(super) async fn look(client: &ApiClient) -> Result<Picture, Failure> {
+/// Fetches all lists.
+pub(super) async fn fetch(client: &ApiClient) -> Result<Overview, Failure> {
     let failed =
         |what: &'static str| move |e: HttpError| Failure::because(&format!("Error querying {what}"), &e);
-    let (nodes, _) = client.shape("/v1/nodes", &[("resources", "true")]).await.map_err(failed("nodes"))?;
-    let (jobs, _) = client.shape("/v1/jobs", &[]).await.map_err(failed("jobs"))?;
+    let (nodes, _) =
+        client.get_typed("/v1/nodes", &[("resources", "true")]).await.map_err(failed("nodes"))?;
+    let (jobs, _) = client.get_typed("/v1/jobs", &[]).await.map_err(failed("jobs"))?;
     let query = [("resources", "true"), ("task_states", "false")];
-    let (allocs, _) = client.shape("/v1/allocations", &query).await.map_err(failed("allocations"))?;
-    // A cluster without a leader is worth a picture too.
+    let (allocs, _) = client.get_typed("/v1/allocations", &query).await.map_err(failed("allocations"))?;
+    // A missing leader is displayed, not treated as an error.
     let leader = client.get::<String>("/v1/status/leader", &[]).await.map(|(leader, _)| leader);
-    let mut picture = Picture {
+    let mut overview = Overview {
         leader: leader.unwrap_or_default(),
         nodes,
         jobs,
         allocs,
-        trouble: String::new(),
+        refresh_error: String::new(),
         now_ns: runtime::Clock::system().now_ns(),
     };
-    picture.nodes.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
-    picture.jobs.sort_by(|a, b| (&a.namespace, &a.id).cmp(&(&b.namespace, &b.id)));
-    // What changed last is looked for first.
-    picture.allocs.sort_by(|a, b| (b.modify_index, &a.id).cmp(&(a.modify_index, &b.id)));
-    Ok(picture)
+    overview.nodes.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
+    overview.jobs.sort_by(|a, b| (&a.namespace, &a.id).cmp(&(&b.namespace, &b.id)));
+    // Sort the most recently changed first.
+    overview.allocs.sort_by(|a, b| (b.modify_index, &a.id).cmp(&(a.modify_index, &b.id)));
+    Ok(overview)
 }
 
-impl Picture {
+impl Overview {
     /// The lines above the tables.
     pub(super) fn head(&self) -> Vec<String> {
         let ready = self.nodes.iter().filter(|node| node.status == "ready").count();
-        let leader = if self.leader.is_empty() { "nobody" } else { &self.leader };
+        let leader = if self.leader.is_empty() { "none" } else { &self.leader };
         let mut lines = vec![
             format!(
                 "Leader: {leader}   Nodes: {ready} of {} ready   {}",
@@ -62,8 +63,8 @@ impl Picture {
             format!("Jobs: {}", counted(self.jobs.iter().map(|job| job.status.as_str()))),
             format!("Allocations: {}", counted(self.allocs.iter().map(|alloc| alloc.client_status.as_str()))),
         ];
-        if !self.trouble.is_empty() {
-            lines.push(format!("Not up to date: {}", self.trouble.replace('\n', " ")));
+        if !self.refresh_error.is_empty() {
+            lines.push(format!("Not up to date: {}", self.refresh_error.replace('\n', " ")));
         }
         lines
     }

@@ -1,15 +1,15 @@
-//! All fields of a thing, for `-json` and `-t`: the API leaves some out while they say nothing, and the original's
-//! client, which reads answers into structures and prints those, shows them all the same. Templates name them.
+//! Restores omitted fields for `-json` and `-t`. The API omits some empty fields, but Nomad's CLI prints its decoded
+//! structs with all fields, and templates rely on them.
 //!
-//! Things are known by fields that only they have.
+//! An object's type is recognized by fields that only it has.
 
 use serde_json::{Map, Value, json};
 
-/// A kind of thing.
+/// An API object type.
 struct Kind {
-    /// Fields that it has and that tell it from others.
+    /// The fields that identify the type.
     marks: &'static [&'static str],
-    /// Fields that may be missing, with what they are then.
+    /// The fields that may be omitted, with their defaults.
     fields: fn() -> Value,
 }
 
@@ -47,7 +47,7 @@ fn alloc() -> Value {
     })
 }
 
-/// Add what is missing, also to the things inside.
+/// Adds omitted fields, recursively.
 pub fn complete(value: &mut Value) {
     match value {
         Value::Array(items) => items.iter_mut().for_each(complete),
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_is_added_and_nothing_changed() {
+    fn omitted_fields_are_added_and_others_kept() {
         let mut value = json!([{
             "AllocModifyIndex": 1, "AllocatedResources": {}, "Name": "a.g[0]",
             "Job": {"TaskGroups": [{"Tasks": [{"LogConfig": {"MaxFiles": 2, "MaxFileSizeMB": 3}}]}], "Priority": 50,

@@ -1,7 +1,6 @@
-//! What the cluster looks like at one moment: asked of its APIs, and laid out as text.
+//! Fetches the demo cluster's status and formats it as tables.
 //!
-//! A server that does not answer is part of the picture. Lists are asked with `stale`, so that they also come while
-//! nobody leads.
+//! Unreachable servers are shown too. Lists use `stale` reads, so they also work without a leader.
 
 use super::cluster::{Cluster, SERVERS};
 use super::jobs;
@@ -15,12 +14,12 @@ use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long one question may take.
-const PATIENCE: Duration = Duration::from_millis(900);
+/// Request timeout.
+const TIMEOUT: Duration = Duration::from_millis(900);
 
 /// The cluster at one moment.
 #[derive(Debug, Default, Clone, PartialEq)]
-pub(super) struct Picture {
+pub(super) struct Overview {
     servers: Vec<ServerView>,
     /// Process ids of the client agents by node name; `None` for one that does not run.
     clients: BTreeMap<String, Option<u32>>,
@@ -35,16 +34,16 @@ struct ServerView {
     name: String,
     http: String,
     pid: Option<u32>,
-    /// Whether it answers.
+    /// Whether the server responded.
     answers: bool,
-    /// Whether it leads, as it says itself.
+    /// Whether the server reports itself as leader.
     leads: bool,
 }
 
-impl Picture {
-    /// Ask everyone.
-    pub(super) async fn look(cluster: &mut Cluster) -> Picture {
-        let mut picture = Picture::default();
+impl Overview {
+    /// Queries all servers.
+    pub(super) async fn fetch(cluster: &mut Cluster) -> Overview {
+        let mut overview = Overview::default();
         let mut clients: Vec<ApiClient> = Vec::new();
         for process in &mut cluster.servers {
             let mut view = ServerView {
@@ -59,27 +58,27 @@ impl Picture {
             {
                 view.answers = true;
                 view.leads = own["stats"]["nomad"]["leader"] == "true";
-                // Whoever leads knows best.
+                // Prefer the leader, which has the latest state.
                 clients.insert(if view.leads { 0 } else { clients.len() }, client);
             }
-            picture.servers.push(view);
+            overview.servers.push(view);
         }
         for process in &mut cluster.clients {
             let pid = process.pid();
-            picture.clients.insert(process.name.clone(), pid);
+            overview.clients.insert(process.name.clone(), pid);
         }
         if let Some(client) = clients.first() {
-            picture.nodes = ask(client, "/v1/nodes").await.unwrap_or_default();
-            picture.jobs = ask(client, "/v1/jobs").await.unwrap_or_default();
-            picture.allocs = ask(client, "/v1/allocations").await.unwrap_or_default();
+            overview.nodes = ask(client, "/v1/nodes").await.unwrap_or_default();
+            overview.jobs = ask(client, "/v1/jobs").await.unwrap_or_default();
+            overview.allocs = ask(client, "/v1/allocations").await.unwrap_or_default();
             let path = format!("/v1/job/{}/deployment", jobs::SERVICE);
-            picture.deployment = ask::<Option<Deployment>>(client, &path).await.flatten();
+            overview.deployment = ask::<Option<Deployment>>(client, &path).await.flatten();
         }
-        picture.nodes.sort_by(|a, b| a.name.cmp(&b.name));
-        picture
+        overview.nodes.sort_by(|a, b| a.name.cmp(&b.name));
+        overview
             .allocs
             .sort_by(|a, b| (&a.job_id, &a.name, a.create_index).cmp(&(&b.job_id, &b.name, b.create_index)));
-        picture
+        overview
     }
 
     /// Whether jobs can be registered: all servers answer, one leads, all nodes are ready.
@@ -93,7 +92,7 @@ impl Picture {
         self.nodes.iter().any(|node| node.name == *name && node.status == "ready")
     }
 
-    /// Whether the example jobs have come to where they should be.
+    /// Whether the service is deployed and the batch job is complete.
     pub(super) fn is_done(&self) -> bool {
         let count = |job: &str, status: &str| {
             self.allocs.iter().filter(|alloc| alloc.job_id == job && alloc.client_status == status).count()
@@ -105,7 +104,7 @@ impl Picture {
             deployment.status == "successful"
                 || (deployment.status == "running" && deployment.task_groups.values().all(healthy))
         });
-        // The lists come one after the other: an allocation may be seen at its end before its job is.
+        // The lists are fetched in sequence, so an allocation may appear finished before its job does.
         let ended = self.jobs.iter().any(|job| job.id == jobs::BATCH && job.status == "dead");
         deployed
             && ended
@@ -113,7 +112,7 @@ impl Picture {
             && count(jobs::BATCH, "complete") == 1
     }
 
-    /// Name and HTTP address of a server that does not lead.
+    /// Name and HTTP address of a follower.
     pub(super) fn follower(&self) -> Option<(String, String)> {
         let follower = self.servers.iter().find(|server| server.answers && !server.leads)?;
         Some((follower.name.clone(), follower.http.clone()))
@@ -125,7 +124,7 @@ impl Picture {
         Some(&answering.http)
     }
 
-    /// Process id of the leader, while the others are enough to go on without it.
+    /// Process ID of the leader, if the other servers have a quorum without it.
     pub(super) fn leader_to_spare(&self) -> Option<u32> {
         let all_answer = self.servers.iter().all(|server| server.answers);
         let leader = self.servers.iter().find(|server| server.leads)?;
@@ -227,10 +226,10 @@ fn pid(pid: Option<u32>) -> String {
     pid.map(|pid| pid.to_string()).unwrap_or_default()
 }
 
-/// Ask one question; no answer in time is none.
+/// Sends one request. Returns `None` on error or timeout.
 async fn ask<T: DeserializeOwned>(client: &ApiClient, path: &str) -> Option<T> {
-    let answer = client.shape::<T>(path, &[("stale", "true")]);
-    let answer = tokio::time::timeout(PATIENCE, answer).await.ok()?;
+    let answer = client.get_typed::<T>(path, &[("stale", "true")]);
+    let answer = tokio::time::timeout(TIMEOUT, answer).await.ok()?;
     answer.ok().map(|(shape, _)| shape)
 }
 

@@ -1,9 +1,9 @@
-//! Pictures of clusters that are not there.
+//! Tests of the demo's overview with fixed data.
 
 use super::*;
 use api::deployments::GroupDeployment;
 
-fn picture() -> Picture {
+fn overview() -> Overview {
     let server = |name: &str, leads| ServerView {
         name: name.to_owned(),
         http: "127.0.0.1:1".to_owned(),
@@ -17,11 +17,11 @@ fn picture() -> Picture {
         status: "ready".to_owned(),
         ..NodeStub::default()
     };
-    Picture {
+    Overview {
         servers: vec![server("s1", false), server("s2", true), server("s3", false)],
         clients: BTreeMap::from([("n1".to_owned(), Some(8)), ("n2".to_owned(), None)]),
         nodes: vec![node("n1"), node("n2")],
-        ..Picture::default()
+        ..Overview::default()
     }
 }
 
@@ -35,52 +35,52 @@ fn alloc(job: &str, status: &str) -> AllocStub {
 }
 
 #[test]
-fn jobs_are_registered_through_a_follower_once_all_is_there() {
-    let mut picture = picture();
-    assert!(picture.is_ready());
+fn jobs_are_registered_through_a_follower_once_the_cluster_is_ready() {
+    let mut overview = overview();
+    assert!(overview.is_ready());
     // The second client agent does not run, so the first one is needed.
-    assert_eq!((picture.leader_to_spare(), picture.client_to_spare()), (Some(7), None));
-    assert_eq!(picture.follower().map(|(name, _)| name).as_deref(), Some("s1"));
-    picture.nodes[1].status = "down".to_owned();
-    assert!(!picture.is_ready());
-    picture.nodes[1].status = "ready".to_owned();
-    picture.servers[1].leads = false;
-    assert!(!picture.is_ready());
+    assert_eq!((overview.leader_to_spare(), overview.client_to_spare()), (Some(7), None));
+    assert_eq!(overview.follower().map(|(name, _)| name).as_deref(), Some("s1"));
+    overview.nodes[1].status = "down".to_owned();
+    assert!(!overview.is_ready());
+    overview.nodes[1].status = "ready".to_owned();
+    overview.servers[1].leads = false;
+    assert!(!overview.is_ready());
 }
 
 #[test]
 fn all_is_done_when_the_service_is_deployed_and_the_batch_job_complete() {
-    let mut picture = picture();
+    let mut overview = overview();
     let group = GroupDeployment { desired_total: 2, healthy_allocs: 1, ..GroupDeployment::default() };
-    picture.deployment = Some(Deployment {
+    overview.deployment = Some(Deployment {
         status: "running".to_owned(),
         task_groups: BTreeMap::from([("counters".to_owned(), group)]),
         ..Deployment::default()
     });
-    picture.allocs = vec![
+    overview.allocs = vec![
         alloc(jobs::SERVICE, "running"),
         alloc(jobs::SERVICE, "running"),
         alloc(jobs::BATCH, "complete"),
     ];
-    assert!(!picture.is_done());
-    if let Some(deployment) = &mut picture.deployment {
+    assert!(!overview.is_done());
+    if let Some(deployment) = &mut overview.deployment {
         deployment.status = "successful".to_owned();
     }
-    // Its allocation has been seen to end, but not the job.
-    assert!(!picture.is_done());
+    // The allocation is complete, but the job is not dead yet.
+    assert!(!overview.is_done());
     let (id, status) = (jobs::BATCH.to_owned(), "dead".to_owned());
-    picture.jobs = vec![JobStub { id, status, ..JobStub::default() }];
-    assert!(picture.is_done());
-    picture.allocs.pop();
-    assert!(!picture.is_done());
+    overview.jobs = vec![JobStub { id, status, ..JobStub::default() }];
+    assert!(overview.is_done());
+    overview.allocs.pop();
+    assert!(!overview.is_done());
 }
 
 #[test]
-fn what_does_not_run_is_shown_too() {
-    let mut picture = picture();
-    picture.servers[0].pid = None;
-    picture.servers[2].answers = false;
-    let states: Vec<String> = picture.server_rows().into_iter().skip(1).map(|row| row[3].clone()).collect();
+fn stopped_agents_are_listed() {
+    let mut overview = overview();
+    overview.servers[0].pid = None;
+    overview.servers[2].answers = false;
+    let states: Vec<String> = overview.server_rows().into_iter().skip(1).map(|row| row[3].clone()).collect();
     assert_eq!(states, ["stopped", "leader", "does not answer"]);
-    assert_eq!(picture.node_rows()[2], ["n2", "n2-0-0", "", "ready", "0"]);
+    assert_eq!(overview.node_rows()[2], ["n2", "n2-0-0", "", "ready", "0"]);
 }
