@@ -1,5 +1,4 @@
-//! Bodies as the decoder sees them: the attributes and blocks a schema asks for, whatever form they were written in,
-//! with `dynamic` blocks replaced by what they make.
+//! Extracts the attributes and blocks that a schema expects from a native or JSON body, and expands `dynamic` blocks.
 
 mod dynamic;
 mod json;
@@ -13,7 +12,7 @@ use crate::suggest::closest;
 use crate::syntax::json::Node as JsonNode;
 use crate::syntax::tree::{Attribute, Body as NativeBody};
 
-/// A body and the names that can be used in it.
+/// A body and its scope.
 #[derive(Debug, Clone)]
 pub(crate) struct Body {
     pub(crate) form: Form,
@@ -37,13 +36,13 @@ pub(crate) struct Block {
     pub(crate) body: Body,
 }
 
-/// What a body may have.
+/// The attributes and blocks that a body may contain.
 pub(crate) struct Shape<'s> {
-    /// Names of attributes, sorted, and whether they must be there.
+    /// Sorted attribute names, and whether each is required.
     pub(crate) attributes: Vec<(&'s str, bool)>,
-    /// Kinds of blocks, sorted, and what their labels are called.
+    /// Sorted block types with their label names.
     pub(crate) blocks: Vec<(&'s str, Vec<&'s str>)>,
-    /// Whether `dynamic` blocks are replaced.
+    /// Whether to expand `dynamic` blocks.
     pub(crate) dynamic: bool,
     /// Names that are known and yet never suggested for misspelled ones.
     pub(crate) quiet: Vec<&'s str>,
@@ -77,7 +76,7 @@ impl Shape<'_> {
 }
 
 impl Body {
-    /// Where diagnostics about missing things point.
+    /// The range for diagnostics about missing items.
     pub(crate) fn missing_range(&self) -> Range {
         match &self.form {
             Form::Native(body) => body.range.at_start(),
@@ -87,7 +86,7 @@ impl Body {
 }
 
 impl Env<'_> {
-    /// What the body has of the shape; everything else is reported.
+    /// Returns the items that match the shape and reports all others.
     pub(crate) fn content(&self, body: &Body, shape: &Shape<'_>, out: &mut Out) -> Content {
         match &body.form {
             Form::Native(native) => self.native_content(native, body, shape, out),
@@ -181,7 +180,7 @@ impl Env<'_> {
         self.report(out, range, "Unsupported block type", &detail);
     }
 
-    /// All attributes of a body that may have any, but no blocks.
+    /// Returns all attributes of a body that allows any attribute but no blocks.
     pub(crate) fn just_attributes(&self, body: &Body, out: &mut Out) -> Vec<Attribute> {
         match &body.form {
             Form::Native(native) => {
@@ -196,7 +195,7 @@ impl Env<'_> {
     }
 }
 
-/// ` Did you mean "x"?` among names of both sorts.
+/// Suggests a similar attribute or block name.
 fn hint_any(given: &str, shape: &Shape<'_>) -> String {
     let mut names: Vec<&str> = shape.attributes.iter().map(|(name, _)| *name).collect();
     names.extend(shape.blocks.iter().map(|(name, _)| *name));

@@ -1,6 +1,6 @@
-//! What clients fill in before they register a job: a table of defaults for each block, and the few rules beside it.
+//! Client-side defaults, applied before a job is registered: a table per block and a few rules.
 //!
-//! The job that comes in is one that [`crate::parse`] made or any other of that form; what is already there is kept.
+//! The input has the form that [`crate::parse`] returns. Existing values are kept.
 
 mod group;
 mod service;
@@ -14,7 +14,6 @@ const SECOND: i64 = 1_000_000_000;
 const MINUTE: i64 = 60 * SECOND;
 const HOUR: i64 = 60 * MINUTE;
 
-/// A default.
 #[derive(Debug, Clone, Copy)]
 enum Default {
     Text(&'static str),
@@ -38,7 +37,7 @@ impl Default {
     }
 }
 
-/// Sets what is null or missing.
+/// Sets null and missing fields.
 fn fill(object: &mut Object, defaults: Defaults) {
     for (name, default) in defaults {
         if object.get(*name).is_none_or(Json::is_null) {
@@ -47,7 +46,7 @@ fn fill(object: &mut Object, defaults: Defaults) {
     }
 }
 
-/// Sets empty texts as well.
+/// Like `fill`, and also replaces empty strings.
 fn fill_empty(object: &mut Object, defaults: Defaults) {
     for (name, _) in defaults {
         if object.get(*name).and_then(Json::as_str) == Some("") {
@@ -57,7 +56,7 @@ fn fill_empty(object: &mut Object, defaults: Defaults) {
     fill(object, defaults);
 }
 
-/// The object behind a name, if there is one.
+/// The nested object with this name, if any.
 fn inner<'o>(object: &'o mut Object, name: &str) -> Option<&'o mut Object> {
     object.get_mut(name).and_then(Json::as_object_mut)
 }
@@ -71,7 +70,7 @@ fn text_of<'o>(object: &'o Object, name: &str) -> &'o str {
     object.get(name).and_then(Json::as_str).unwrap_or_default()
 }
 
-/// What the second one has, over what the first one has.
+/// Merges two objects. Fields of `over` win.
 fn merge(base: Option<&Json>, over: Option<&Json>) -> Option<Object> {
     let (base, over) = (base.and_then(Json::as_object), over.and_then(Json::as_object));
     let mut merged = base.or(over)?.clone();
@@ -128,14 +127,14 @@ const REGION: Defaults =
     &[("Count", Default::Number(1)), ("Datacenters", Default::List), ("Meta", Default::Map)];
 const WEIGHT: Defaults = &[("Weight", Default::Number(50))];
 
-/// Affinities and spreads weigh fifty unless they say otherwise.
+/// The default weight of affinities and spreads is 50.
 fn weights(object: &mut Object) {
     for name in ["Affinities", "Spreads"] {
         each(object, name).for_each(|one| fill(one, WEIGHT));
     }
 }
 
-/// Fills in what a job file may leave open, as `POST /v1/jobs/parse` does with `Canonicalize: true`.
+/// Applies the defaults, as `POST /v1/jobs/parse` does with `Canonicalize: true`.
 #[must_use]
 pub fn canonicalize(job: Json) -> Json {
     let Json::Object(mut job) = job else { return job };

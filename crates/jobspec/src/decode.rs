@@ -1,4 +1,4 @@
-//! From bodies to the JSON of the API, as the schema says.
+//! Decodes bodies into API JSON according to the schema.
 
 mod attribute;
 mod constraint;
@@ -16,7 +16,7 @@ use crate::schema::{Constant, Form, Kind, Schema, Sub};
 
 pub(crate) type Object = Map<String, Json>;
 
-/// An object of the schema with nothing in it.
+/// An empty object of the schema.
 pub(crate) fn empty_object(schema: &Schema) -> Object {
     let mut object = Map::new();
     for attribute in schema.attributes {
@@ -46,14 +46,14 @@ pub(crate) fn empty_object(schema: &Schema) -> Object {
     object
 }
 
-/// What a body of the schema may have.
+/// The attributes and blocks that the schema allows.
 fn shape_of(schema: &Schema) -> Shape<'static> {
     let mut attributes: Vec<(&'static str, bool)> =
         schema.attributes.iter().map(|attribute| (attribute.name, attribute.required)).collect();
     let mut blocks: Vec<(&'static str, Vec<&'static str>)> = Vec::new();
     let mut quiet = Vec::new();
     for sub in schema.blocks {
-        // The original reads these before it looks at the rest of a block.
+        // Nomad decodes these before the rest of a block.
         if matches!(sub.form, Form::Single(_) | Form::Lenient(_) | Form::TaskScaling) || sub.json == "task" {
             quiet.push(sub.name);
         }
@@ -77,7 +77,7 @@ fn shape_of(schema: &Schema) -> Shape<'static> {
 }
 
 impl Env<'_> {
-    /// A block of the schema.
+    /// Decodes one block.
     pub(crate) fn decode_block(&self, block: &Block, schema: &Schema, out: &mut Out) -> Object {
         let mut object = empty_object(schema);
         for (label, (text, _)) in schema.labels.iter().zip(&block.labels) {

@@ -1,24 +1,24 @@
-//! What is wrong with a job file, in the words its users already know, and where.
+//! Diagnostics for job files, with Nomad's wording and source positions.
 
 use std::fmt;
 
 use crate::position::Position;
 
-/// How bad it is. Only errors are made today; the level exists so that hints need no new type.
+/// Only errors exist so far. The enum lets hints be added without a new type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Severity {
     /// The job cannot be read.
     Error,
 }
 
-/// The place a diagnostic points at.
+/// The source range of a diagnostic.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
-    /// The name of the text as it was given; may be empty (values from the command line).
+    /// The file name as given. Empty for values from the command line.
     pub file: String,
     /// The first character.
     pub start: Position,
-    /// Behind the last character.
+    /// The position after the last character.
     pub end: Position,
 }
 
@@ -33,25 +33,23 @@ impl fmt::Display for Subject {
     }
 }
 
-/// One thing that is wrong.
+/// One error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// How bad it is.
     pub severity: Severity,
-    /// A few words.
+    /// A short title.
     pub summary: String,
-    /// A sentence or more.
+    /// The explanation, in full sentences.
     pub detail: String,
-    /// Where; absent when the file as a whole is meant.
+    /// `None` if the diagnostic concerns the whole file.
     pub subject: Option<Subject>,
-    /// Counted with the one before instead of shown on a line of its own.
+    /// Counted with the previous diagnostic instead of printed separately.
     pub(crate) follows: bool,
-    /// How many came after it that are counted, but not kept.
+    /// Number of later diagnostics that were counted but not kept.
     pub(crate) left_out: usize,
 }
 
 impl Diagnostic {
-    /// An error.
     pub(crate) fn error(subject: Option<Subject>, summary: &str, detail: &str) -> Self {
         let (summary, detail) = (summary.to_owned(), detail.to_owned());
         Self { severity: Severity::Error, summary, detail, subject, follows: false, left_out: 0 }
@@ -68,8 +66,8 @@ impl fmt::Display for Diagnostic {
     }
 }
 
-/// Everything that is wrong, in the order it was found. Its text is what clients of `/v1/jobs/parse` read behind
-/// `Failed to parse job: `, which the caller puts in front.
+/// All diagnostics in the order found. `/v1/jobs/parse` returns their text after the prefix `Failed to parse job: `,
+/// which the caller adds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Diagnostics {
     /// The list, never empty.
@@ -79,19 +77,19 @@ pub struct Diagnostics {
 }
 
 impl Diagnostics {
-    /// The diagnostics of a text that did not even parse: the first one and a count of the others.
+    /// Formats syntax errors as the first diagnostic and a count of the others.
     pub(crate) fn collapsed(mut list: Vec<Diagnostic>, prefix: &'static str) -> Self {
         collapse(&mut list);
         Self { list, prefix }
     }
 
-    /// Each diagnostic on a line of its own, except for those that follow another.
+    /// Formats each diagnostic on its own line, except collapsed ones.
     pub(crate) fn lines(list: Vec<Diagnostic>) -> Self {
         Self { list, prefix: "" }
     }
 
-    /// For a terminal: each diagnostic with the line it points at and a mark under the place.
-    /// `text_of` answers with the text of a file by its name, where there is one.
+    /// Renders each diagnostic for a terminal, with its source line and a marker. `text_of` returns a file's source by
+    /// name.
     pub fn render(&self, text_of: &dyn Fn(&str) -> Option<String>) -> String {
         let blocks: Vec<String> = self.list.iter().map(|one| render_one(one, text_of)).collect();
         blocks.join("\n")
@@ -118,7 +116,7 @@ impl fmt::Display for Diagnostics {
     }
 }
 
-/// Marks all but the first as counted with it.
+/// Collapses all diagnostics into the first.
 pub(crate) fn collapse(list: &mut [Diagnostic]) {
     for (index, one) in list.iter_mut().enumerate() {
         one.follows = index > 0;

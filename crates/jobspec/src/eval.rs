@@ -1,7 +1,7 @@
-//! Evaluation of expressions.
+//! Expression evaluation.
 //!
-//! Evaluation never stops at an error: it writes a diagnostic down and goes on with [`Value::Unknown`], so that several
-//! mistakes are shown at once. Its work is counted and ends at a limit.
+//! After an error, evaluation records a diagnostic and continues with [`Value::Unknown`], so several errors are
+//! reported at once. Total work is limited.
 
 pub(crate) mod call;
 pub(crate) mod iterate;
@@ -26,13 +26,13 @@ use crate::value::convert::convert;
 use crate::value::types::Type;
 use scope::Scope;
 
-/// A text of this parse and the name it is shown under.
+/// A source text and its file name.
 pub(crate) struct Text {
     pub(crate) source: Rc<str>,
     pub(crate) file: Rc<str>,
 }
 
-/// What one parse shares.
+/// The shared state of one parse.
 pub(crate) struct Env<'a> {
     pub(crate) texts: RefCell<Vec<Text>>,
     pub(crate) options: &'a Options<'a>,
@@ -54,14 +54,14 @@ impl<'a> Env<'a> {
         }
     }
 
-    /// Adds a text; its index is what ranges carry.
+    /// Adds a source text and returns the index that ranges use for it.
     pub(crate) fn add_text(&self, source: &Rc<str>, file: &Rc<str>) -> usize {
         let mut texts = self.texts.borrow_mut();
         texts.push(Text { source: source.clone(), file: file.clone() });
         texts.len() - 1
     }
 
-    /// What stands in the range.
+    /// The source text of a range.
     pub(crate) fn source(&self, range: Range) -> String {
         let texts = self.texts.borrow();
         let source = texts.get(range.text).map(|text| text.source.as_ref()).unwrap_or_default();
@@ -84,12 +84,12 @@ impl<'a> Env<'a> {
         }
     }
 
-    /// Whether there was too much work; the diagnostic about it has been written.
+    /// Whether the work limit was exceeded. If so, that has been reported.
     pub(crate) fn is_exhausted(&self) -> bool {
         self.exhausted.get()
     }
 
-    /// Counts work. False once there was too much of it.
+    /// Counts work. Returns `false` once the limit is exceeded.
     pub(crate) fn spend(&self, amount: usize, range: Range, out: &mut Out) -> bool {
         if self.exhausted.get() {
             return false;
@@ -178,7 +178,7 @@ impl<'a> Env<'a> {
             let name = self.object_key(key, scope, out);
             let place = value.range;
             let value = self.evaluate(value, scope, out);
-            // What is wrong with the value of the key comes behind what is wrong in the expressions.
+            // Errors in the key's value are reported after errors in the expressions.
             match name.and_then(|name| self.key_text(&name, key.expression.range, place, out)) {
                 Some(name) => {
                     entries.insert(name, value);
@@ -211,7 +211,7 @@ impl<'a> Env<'a> {
 
     fn key_text(&self, value: &Value, range: Range, value_range: Range, out: &mut Out) -> Option<String> {
         if value.is_null() {
-            // The original points at the value behind the key here.
+            // Nomad points at the value here, not at the key.
             self.report(out, value_range, "Null value as key", "Can't use a null value as a key.");
             return None;
         }

@@ -45,18 +45,18 @@ pub(crate) struct Function {
     pub(crate) parameters: &'static [Parameter],
     pub(crate) variadic: Option<Parameter>,
     pub(crate) run: fn(&[Value], &Options<'_>) -> Answer,
-    /// How many times it may walk over its arguments.
+    /// Work factor: how many times the function may traverse its arguments.
     pub(crate) cost: usize,
 }
 
 pub(crate) struct Parameter {
     pub(crate) name: &'static str,
     pub(crate) want: Want,
-    /// Whether it may be null.
+    /// Whether the argument may be null.
     pub(crate) null: bool,
 }
 
-/// The type a parameter wants.
+/// A parameter's type.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Want {
     Any,
@@ -91,12 +91,12 @@ pub(crate) fn find(name: &str) -> Option<&'static Function> {
     table::FUNCTIONS.iter().find(|function| function.name == name)
 }
 
-/// All names, those of functions with rules of their own included.
+/// All function names, including the specially evaluated ones.
 pub(crate) fn names() -> impl Iterator<Item = &'static str> {
     table::FUNCTIONS.iter().map(|function| function.name).chain(["can", "convert", "try"])
 }
 
-/// The text of an argument.
+/// An argument as a string.
 fn text(values: &[Value], index: usize) -> &str {
     match values.get(index) {
         Some(Value::String(text)) => text,
@@ -104,7 +104,7 @@ fn text(values: &[Value], index: usize) -> &str {
     }
 }
 
-/// The number of an argument.
+/// An argument as a number.
 fn number(values: &[Value], index: usize) -> Number {
     match values.get(index) {
         Some(Value::Number(number)) => number.clone(),
@@ -112,7 +112,7 @@ fn number(values: &[Value], index: usize) -> Number {
     }
 }
 
-/// The whole number of an argument.
+/// An argument as an integer.
 fn whole(values: &[Value], index: usize) -> Result<i64, Failure> {
     number(values, index).to_i64().ok_or_else(|| {
         let (low, high) = (i64::MIN, i64::MAX);
@@ -124,7 +124,7 @@ fn list_like(value: &Value) -> bool {
     value.elements().is_some()
 }
 
-/// Refuses results that so many pieces of such a length would make too large.
+/// Fails if `pieces` pieces of this length would exceed the size limit.
 fn check_growth(pieces: usize, length: usize) -> Result<(), Failure> {
     match pieces.saturating_mul(length) / 8 > MAX_VALUE_WEIGHT {
         true => Err(Failure::Call("the result is too large".to_owned())),

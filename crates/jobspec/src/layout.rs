@@ -1,9 +1,8 @@
-//! The canonical layout of a text in this language, as HCL's own formatter lays it out.
+//! Formats HCL like the official formatter.
 //!
-//! Only blanks between tokens change: two of them for each level of brackets at the beginning of a line, one or none
-//! between tokens, and as many as it takes before the equals signs of neighbouring lines and before their comments.
-//! Line feeds, comments, literal text and heredocs stay as they are, and so does the meaning. Laying out a result once
-//! more changes nothing.
+//! Only spaces change: two per bracket level at the start of a line, at most one between tokens, and padding that
+//! aligns the equals signs and comments of adjacent lines. Line feeds, comments, literals and heredocs are preserved.
+//! Formatting is idempotent.
 
 mod columns;
 mod gaps;
@@ -18,11 +17,11 @@ use crate::position::Position;
 use crate::syntax::{parse_file, scan};
 use lines::Line;
 
-/// Lays out a text. `name` is what diagnostics call the file.
+/// Formats a source text. `name` is the file name for diagnostics.
 ///
 /// # Errors
 ///
-/// What is wrong with its syntax; a text that cannot be understood is not touched.
+/// Returns the syntax errors of a text that does not parse.
 pub fn layout(name: &str, text: &str) -> Result<String, Diagnostics> {
     check_size(name, text)?;
     let (source, file): (Rc<str>, Rc<str>) = (text.into(), name.into());

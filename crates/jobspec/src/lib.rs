@@ -1,14 +1,11 @@
-//! Job files: HCL2 (or HCL's form of JSON) in, the JSON of the jobs API out.
+//! Converts job files in HCL2 or HCL's JSON syntax to the JSON of the jobs API.
 //!
-//! [`parse`] reads a job file as `POST /v1/jobs/parse` does, in four steps: text to tree (`syntax`), variables and locals
-//! (`variables`), expressions to values (`eval`, `functions`), and blocks to JSON by a table that describes the job
-//! specification (`schema`, `decode`). [`canonicalize`] fills in what clients fill in before they register a job, and
-//! [`layout`] writes a text as it is usually written.
+//! [`parse`] works like `POST /v1/jobs/parse`, in four steps: parsing (`syntax`), variables and locals (`variables`),
+//! evaluation (`eval`, `functions`), and table-driven decoding (`schema`, `decode`). [`canonicalize`] applies
+//! client-side defaults, [`layout`] formats a file, and [`node_pool`] parses a node pool file.
 //!
-//! [`node_pool`] reads the file of a node pool with the same reader.
-//!
-//! Mistakes are answered with [`Diagnostics`] in the words users know. Text, nesting, work and results are limited, and
-//! nothing in here panics on any text. The crate reads no file, no clock and no environment: see [`Options`].
+//! Errors are [`Diagnostics`] with Nomad's wording. Input size, nesting, work and results are limited, and no input
+//! causes a panic. The crate accesses no files, clock or environment; see [`Options`].
 
 mod body;
 mod canonical;

@@ -1,4 +1,4 @@
-//! Files of node pools: one block, described by a schema like those of job files, without variables.
+//! Node pool files: a single block without variables, decoded by a schema like job files.
 
 use serde_json::Value as Json;
 
@@ -27,13 +27,13 @@ const NODE_POOL: Schema = Schema {
     ..EMPTY
 };
 
-/// Reads the file of a node pool. The answer is the body of the API's write.
+/// Parses a node pool file into the API's request body.
 ///
-/// `name` is what diagnostics call the file.
+/// `name` is the file name for diagnostics.
 ///
 /// # Errors
 ///
-/// Everything that is wrong with the file.
+/// Returns all diagnostics of the file.
 pub fn node_pool(name: &str, text: &str) -> Result<Json, Diagnostics> {
     check_size(name, text)?;
     // Nothing in such a file can ask for random bytes.
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_are_said_with_their_place() {
+    fn errors_include_their_position() {
         for (text, said) in [
             (
                 "nosuch = 1\n",

@@ -1,7 +1,7 @@
-//! Numbers: binary floating point, so that integers of any useful size and decimals read as written.
+//! Arbitrary-precision binary floats, so that large integers and decimals print as they were written.
 //!
-//! Every number knows how many bits it was found out with: 512 when it was written down, fewer when it was counted or
-//! comes from a function that calculates with 53. The text of a number is as long as its precision asks for.
+//! Each number carries its precision: 512 bits for literals, fewer for counts and for results of `f64` functions. The
+//! precision determines how many digits are printed.
 
 mod shortest;
 
@@ -9,11 +9,11 @@ use std::cmp::Ordering;
 
 use num_bigint::BigUint;
 
-/// Of what was written down.
+/// Precision of literals.
 const WRITTEN: u64 = 512;
-/// Of what was counted.
+/// Precision of counts.
 const COUNTED: u64 = 64;
-/// Of what came out of floating point with 64 bits.
+/// Precision of `f64` results.
 const FLOAT: u64 = 53;
 /// Beyond this power of two a number counts as infinite, below its negative as zero.
 const MAX_EXPONENT: i64 = 20_000;
@@ -88,7 +88,7 @@ impl Number {
         Self::build(negative, value, 0, precision)
     }
 
-    /// None for what is not a number.
+    /// Returns `None` for NaN.
     pub(crate) fn from_f64(value: f64) -> Option<Self> {
         if value.is_nan() {
             return None;
@@ -174,7 +174,7 @@ impl Number {
         !self.infinite && (self.exponent >= 0 || self.is_zero())
     }
 
-    /// The size without its sign, when it is a whole number.
+    /// The absolute value, if the number is an integer.
     pub(crate) fn magnitude(&self) -> Option<BigUint> {
         if !self.is_integer() {
             return None;
@@ -196,7 +196,7 @@ impl Number {
         self.to_u64().and_then(|value| usize::try_from(value).ok())
     }
 
-    /// The power of two that it is smaller than.
+    /// The exponent of the next power of two above the absolute value.
     fn top(&self) -> i64 {
         self.exponent.saturating_add(i64::try_from(self.mantissa.bits()).unwrap_or(i64::MAX))
     }
@@ -209,7 +209,7 @@ impl Number {
 
     fn size_f64(&self) -> f64 {
         let top = self.top();
-        // The smallest numbers have fewer bits. What has none is nothing or the very smallest.
+        // Subnormals have fewer bits. With none left, the result is zero or the smallest subnormal.
         let bits = u64::try_from((top + 1_074).clamp(0, 53)).unwrap_or_default();
         if bits == 0 {
             let more_than_half = top == -1_074 && self.mantissa.bits() > 1;
@@ -217,7 +217,7 @@ impl Number {
         }
         let rounded = Self::build(false, self.mantissa.clone(), self.exponent, bits);
         let digits = u64::try_from(&rounded.mantissa).unwrap_or_default() as f64;
-        // In two steps, because the power alone may be too small to be written.
+        // Scale in two steps, because the power alone may underflow.
         let half = rounded.exponent / 2;
         digits * power_of_two(half) * power_of_two(rounded.exponent - half)
     }
@@ -287,8 +287,8 @@ impl Number {
         Some(Self::quotient(negative, &self.mantissa, &other.mantissa, exponent, precision))
     }
 
-    /// What is left after taking `other` away as often as it goes in; the number itself for a divisor of zero, and none
-    /// with infinity. All of it happens in the precision of the number.
+    /// The remainder, computed in this number's precision. A zero divisor returns the number itself, and infinity gives
+    /// `None`.
     pub(crate) fn modulo(&self, other: &Self) -> Option<Self> {
         if self.infinite || other.infinite {
             return None;
@@ -308,7 +308,7 @@ impl Number {
         Self::build(self.negative, self.mantissa, self.exponent, precision)
     }
 
-    /// Without the fraction.
+    /// Drops the fraction.
     pub(crate) fn truncate(&self) -> Self {
         if self.infinite || self.exponent >= 0 && !self.is_zero() {
             return self.clone();
@@ -365,7 +365,7 @@ fn exponent_of(text: &str) -> Option<i64> {
     Some(if text.starts_with('-') { -size } else { size })
 }
 
-/// For exponents of normal numbers.
+/// Valid only for the exponents of normal floats.
 fn power_of_two(exponent: i64) -> f64 {
     let field = u64::try_from(exponent + 1_023).unwrap_or_default().min(0x7ff);
     f64::from_bits(field << 52)

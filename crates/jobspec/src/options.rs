@@ -1,6 +1,6 @@
-//! What the caller decides: values of variables, files, and where random numbers come from.
+//! Inputs from the caller: variable values, file access and randomness.
 
-/// Access to files for the functions that want it. The command line has it, the API has not.
+/// File access for the file functions. The CLI provides it; the API does not.
 pub struct Files<'a> {
     /// The bytes of a file.
     pub read: &'a dyn Fn(&str) -> Result<Vec<u8>, FileError>,
@@ -17,9 +17,9 @@ pub struct Files<'a> {
 /// Why a file could not be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FileError {
-    /// There is none of this name.
+    /// The file does not exist.
     Missing,
-    /// Anything else, in words.
+    /// Any other error, as a message.
     Other(String),
 }
 
@@ -28,28 +28,21 @@ pub enum FileError {
 pub enum Given {
     /// `NOMAD_VAR_name=value`.
     Environment {
-        /// The name behind `NOMAD_VAR_`.
+        /// The name after `NOMAD_VAR_`.
         name: String,
-        /// The text of the value.
         value: String,
     },
-    /// The text of a file of values, HCL or JSON.
+    /// A variable file in HCL or JSON.
     File {
         /// The name shown in diagnostics.
         name: String,
-        /// The text.
         text: String,
     },
     /// `-var name=value`.
-    Argument {
-        /// The name.
-        name: String,
-        /// The text of the value.
-        value: String,
-    },
+    Argument { name: String, value: String },
 }
 
-/// How a job file is read.
+/// Options for parsing a job file.
 pub struct Options<'a> {
     /// Values of variables; of files and arguments the last one wins, and both win over the environment.
     pub given: Vec<Given>,

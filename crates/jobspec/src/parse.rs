@@ -1,4 +1,4 @@
-//! From the text of a job file to a job.
+//! The entry point for parsing a job file.
 
 use std::rc::Rc;
 
@@ -14,14 +14,13 @@ use crate::schema::job::JOB;
 use crate::syntax::{json, parse_file};
 use crate::variables::{top_shape, values_body};
 
-/// Reads a job file. The answer is the job as the API writes it, with nothing filled in that the file leaves open.
+/// Parses a job file into API JSON, without applying defaults.
 ///
-/// `name` is what diagnostics call the file: `input.hcl` at the endpoint.
+/// `name` is the file name for diagnostics; the endpoint uses `input.hcl`.
 ///
 /// # Errors
 ///
-/// Everything that is wrong with the file or with the values given to it. The text of the error begins behind
-/// `Failed to parse job: `.
+/// Returns all diagnostics of the file and the variable values, without the prefix `Failed to parse job: `.
 pub fn parse(name: &str, text: &str, options: &Options<'_>) -> Result<Json, Diagnostics> {
     check_size(name, text)?;
     let env = Env::new(options);

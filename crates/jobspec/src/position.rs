@@ -1,8 +1,8 @@
-//! Places in a text: lines and columns as people count them, bytes as the parser does.
+//! Source positions and ranges.
 
 use unicode_segmentation::UnicodeSegmentation;
 
-/// A place in a text. Lines and columns start at one; a column is one character as it is seen (a grapheme cluster).
+/// A source position. Lines and columns start at one, and a column is one grapheme cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Position {
     /// The line, from one.
@@ -16,7 +16,7 @@ pub struct Position {
 impl Position {
     pub(crate) const START: Self = Self { line: 1, column: 1, byte: 0 };
 
-    /// The place behind `text`, which begins here.
+    /// The position after `text`, if it starts here.
     pub(crate) fn after(self, text: &str) -> Self {
         let byte = self.byte + text.len();
         if text.bytes().all(|byte| byte.is_ascii() && byte != b'\n') {
@@ -35,10 +35,10 @@ impl Position {
     }
 }
 
-/// From where to where, within one of the texts of a parse.
+/// A range within one source text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Range {
-    /// Which text, as an index into the list of the parse.
+    /// The index of the source text.
     pub(crate) text: usize,
     pub(crate) start: Position,
     pub(crate) end: Position,

@@ -1,4 +1,4 @@
-//! The job specification as data: which attributes and blocks there are, and how the API calls them.
+//! The job specification as data: its attributes and blocks, and their API names.
 
 pub(crate) mod connect;
 pub(crate) mod gateway;
@@ -17,7 +17,7 @@ pub(crate) struct Schema {
     pub(crate) labels: &'static [Label],
     /// Members that no attribute sets.
     pub(crate) constants: &'static [(&'static str, Constant)],
-    /// What is still to do when everything is there.
+    /// Post-processes the decoded object.
     pub(crate) finish: fn(&mut Map<String, Json>),
 }
 
@@ -30,7 +30,7 @@ pub(crate) struct Attribute {
     pub(crate) name: &'static str,
     pub(crate) json: &'static str,
     pub(crate) kind: Kind,
-    /// May be left out or null, and is null then; otherwise it is empty, zero or false.
+    /// If set, an omitted or null attribute becomes null. Otherwise it becomes empty, zero or false.
     pub(crate) null: bool,
     pub(crate) required: bool,
 }
@@ -39,9 +39,9 @@ pub(crate) struct Attribute {
 pub(crate) enum Kind {
     Text,
     Flag,
-    /// A whole number with a sign, of so many bits.
+    /// A signed integer with this many bits.
     Signed(u32),
-    /// A whole number without a sign, of so many bits.
+    /// An unsigned integer with this many bits.
     Unsigned(u32),
     /// A text such as `1m30s` or a number of nanoseconds.
     Duration,
@@ -52,7 +52,7 @@ pub(crate) enum Kind {
 }
 
 pub(crate) struct Label {
-    /// What diagnostics call it; may be empty.
+    /// The name in diagnostics; may be empty.
     pub(crate) name: &'static str,
     pub(crate) json: &'static str,
 }
@@ -65,7 +65,7 @@ pub(crate) enum Constant {
     Empty,
 }
 
-/// A block inside of a block.
+/// A nested block.
 pub(crate) struct Sub {
     pub(crate) name: &'static str,
     pub(crate) json: &'static str,
@@ -76,20 +76,20 @@ pub(crate) struct Sub {
 pub(crate) enum Form {
     /// At most one.
     One(&'static Schema),
-    /// At most one; of several the last counts, and what is wrong in it is not said.
+    /// At most one. If there are several, the last wins. Errors inside it are not reported.
     Lenient(&'static Schema),
-    /// At most one, in the words of another decoder.
+    /// At most one, with the error wording of a different Nomad decoder.
     Single(&'static Schema),
     Many(&'static Schema),
-    /// Many, by their label.
+    /// Any number, keyed by label.
     Keyed(&'static Schema),
-    /// One block of any names with texts.
+    /// A map of strings, written as a block.
     TextMap,
-    /// The same, which may be an attribute as well.
+    /// A map of strings, written as a block or an attribute.
     TextMapOrAttribute,
-    /// One block of any names with lists of texts.
+    /// A map of string lists, written as a block.
     TextsMap,
-    /// Anything at all.
+    /// Arbitrary content.
     Free,
     Constraint,
     Affinity,
@@ -104,12 +104,10 @@ const fn attribute(name: &'static str, json: &'static str, kind: Kind) -> Attrib
 }
 
 impl Attribute {
-    /// May be null.
     pub(crate) const fn null(self) -> Self {
         Self { null: true, ..self }
     }
 
-    /// Must be there.
     pub(crate) const fn required(self) -> Self {
         Self { required: true, ..self }
     }

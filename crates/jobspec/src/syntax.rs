@@ -26,7 +26,7 @@ pub(crate) use scanner::scan;
 pub(crate) use template_tree::as_text;
 pub(crate) use token::{Kind, Token};
 
-/// Parses a whole file. The body is what could be understood; it means nothing when there are diagnostics.
+/// Parses a file. The returned body is only valid if there are no diagnostics.
 pub(crate) fn parse_file(source: &Rc<str>, text: usize, file: &Rc<str>) -> (Body, Vec<Diagnostic>) {
     let tokens = scanner::scan(source, text, Position::START);
     let mut parser = Parser::new(tokens.clone(), source.clone(), file.clone());
@@ -36,8 +36,7 @@ pub(crate) fn parse_file(source: &Rc<str>, text: usize, file: &Rc<str>) -> (Body
     (body, parser.diagnostics)
 }
 
-/// Parses a template that has no quotes around it; `start` is the place of its first character. There is none when
-/// something is wrong with it.
+/// Parses an unquoted template that begins at `start`. Returns no expression on error.
 pub(crate) fn parse_template(
     source: &Rc<str>,
     text: usize,
@@ -51,7 +50,7 @@ pub(crate) fn parse_template(
     (expression, parser.diagnostics)
 }
 
-/// Parses one expression, to the end of the text. There is none when something is wrong inside of it.
+/// Parses a text that is a single expression. Returns no expression on error.
 pub(crate) fn parse_expression(
     source: &Rc<str>,
     text: usize,

@@ -15,7 +15,7 @@ use crate::limits::{MAX_VALUE_DEPTH, MAX_VALUE_WEIGHT};
 use crate::number::Number;
 use types::Type;
 
-/// A value. `Unknown` stands for what could not be found out: a diagnostic has been written about it.
+/// A value. `Unknown` is the result of an error that has been reported.
 #[derive(Debug, Clone)]
 pub(crate) enum Value {
     Null(Type),
@@ -32,7 +32,7 @@ pub(crate) enum Value {
 
 #[derive(Debug)]
 pub(crate) struct Elements {
-    /// What all elements of a list or a set are; any type for a tuple.
+    /// The element type of a list or set; dynamic for a tuple.
     pub(crate) element: Type,
     pub(crate) items: Vec<Value>,
     size: Size,
@@ -40,13 +40,13 @@ pub(crate) struct Elements {
 
 #[derive(Debug)]
 pub(crate) struct Entries {
-    /// What all values of a map are; any type for an object.
+    /// The value type of a map; dynamic for an object.
     pub(crate) element: Type,
     pub(crate) items: BTreeMap<String, Value>,
     size: Size,
 }
 
-/// How much there is of a value and how deep it goes.
+/// The weight and depth of a value.
 #[derive(Debug, Clone, Copy)]
 struct Size {
     weight: usize,
@@ -69,7 +69,7 @@ impl Value {
         Self::Null(Type::Dynamic)
     }
 
-    /// Text, in the normal form C, as all text of the language is.
+    /// A string, normalized to NFC like all HCL strings.
     pub(crate) fn text(text: &str) -> Self {
         if text.is_ascii() {
             return Self::String(text.into());
@@ -114,7 +114,7 @@ impl Value {
         }
     }
 
-    /// The object behind a name such as `local`, which may hold many values that are within the limits each.
+    /// The object for a name such as `local`. The size limits apply to each of its values, not to the whole.
     pub(crate) fn names(items: BTreeMap<String, Self>) -> Self {
         let weight = items.values().fold(1, |sum: usize, item| sum.saturating_add(item.weight()));
         let depth = items.values().map(Self::depth).max().unwrap_or_default() + 1;
@@ -128,7 +128,7 @@ impl Value {
         }
     }
 
-    /// How much walking over it costs.
+    /// The cost of traversing the value.
     pub(crate) fn weight(&self) -> usize {
         match self {
             Self::String(text) => 1 + text.len() / 8,
@@ -182,7 +182,7 @@ impl Value {
         }
     }
 
-    /// Keys and values in order; the keys of a set are its elements. None when there is nothing to walk over.
+    /// Keys and values in order. A set's keys are its elements. `None` if the value is not iterable.
     pub(crate) fn pairs(&self) -> Option<Vec<(Self, Self)>> {
         if let Some(entries) = self.entries() {
             return Some(entries.iter().map(|(key, value)| (Self::text(key), value.clone())).collect());

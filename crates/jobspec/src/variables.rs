@@ -17,7 +17,7 @@ use crate::value::Value;
 use declaration::Declaration;
 pub(crate) use given::values_body;
 
-/// The top of a job file: the shape of its blocks.
+/// The top-level blocks of a job file.
 pub(crate) fn top_shape() -> Shape<'static> {
     Shape {
         attributes: Vec::new(),
@@ -37,7 +37,7 @@ fn object(values: &BTreeMap<String, Value>) -> Value {
 }
 
 impl Env<'_> {
-    /// The names a job can use, or None when something about them is wrong.
+    /// Builds the job's scope. `None` on error.
     pub(crate) fn names(&self, blocks: &[Block], out: &mut Out) -> Option<Rc<Scope>> {
         let mut declarations: BTreeMap<String, Declaration> = BTreeMap::new();
         for block in blocks {

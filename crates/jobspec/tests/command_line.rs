@@ -1,4 +1,4 @@
-//! What the command line may do and the endpoint may not: variables from several places, and files.
+//! Features of the CLI that the endpoint lacks: variables from several sources, and file access.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use jobspec::{FileError, Files, Given, Options};
@@ -40,7 +40,7 @@ fn the_last_argument_or_file_wins_and_both_win_over_the_environment() {
 }
 
 #[test]
-fn values_that_do_not_fit_are_refused_in_known_words() {
+fn invalid_values_are_rejected_with_nomads_wording() {
     assert_eq!(
         refusal(vec![argument("n", "many")]),
         ":0,0-0: Invalid argument value for -var variable; The received arg value for n is not compatible with the variable's type constraint: a number is required."

@@ -1,4 +1,4 @@
-//! The corpus of job files with the answers of the original: every good file gives its JSON, every bad one its error.
+//! A corpus of job files with Nomad's results: JSON for valid files and errors for invalid ones.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 #[path = "corpus/compare.rs"]
@@ -11,9 +11,9 @@ use std::collections::BTreeSet;
 use files::Case;
 use serde_json::Value;
 
-/// Files whose answer differs, each with the reason. The list may only become shorter.
+/// Files whose result differs, with reasons. This list may only shrink.
 const EXCEPTIONS: [(&str, &str); 0] = [];
-/// How many texts of bad files are equal to the letter. The number may only grow.
+/// The number of error texts that match exactly. It may only grow.
 const STRICT_MIN: usize = 323;
 const PREFIX: &str = "Failed to parse job: ";
 
@@ -28,7 +28,7 @@ fn options(variables: Option<&str>) -> jobspec::Options<'static> {
     }
 }
 
-/// The text of the endpoint, which answers for a file without any text itself.
+/// The endpoint's result, including its own error for an empty file.
 fn error_text(case: &Case) -> Result<Value, String> {
     if case.text.is_empty() {
         return Err("Job spec is empty".to_owned());
@@ -54,7 +54,7 @@ fn differences(case: &Case) -> Vec<String> {
 }
 
 #[test]
-fn every_file_gets_the_answer_of_the_original() {
+fn every_file_gives_nomads_result() {
     let known: BTreeSet<&str> = EXCEPTIONS.iter().map(|(name, _)| *name).collect();
     let mut bad = Vec::new();
     let mut met = BTreeSet::new();
@@ -75,7 +75,7 @@ fn every_file_gets_the_answer_of_the_original() {
 }
 
 #[test]
-fn error_texts_are_equal_to_the_letter() {
+fn error_texts_match_exactly() {
     let mut bad = Vec::new();
     let mut equal = 0;
     for case in files::all().iter().filter(|case| case.answer["ok"] == false) {

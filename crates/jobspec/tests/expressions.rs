@@ -1,11 +1,11 @@
-//! Values of expressions and the words for their mistakes, where they are easy to get almost right.
+//! Edge cases in the values and error messages of expressions.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use jobspec::Options;
 use serde_json::Value;
 
-/// What the expression gives in the configuration of a task: a value as JSON, or the columns and the text of the first
-/// mistake with the number of the others.
+/// Evaluates an expression in a task's config. Returns JSON, or the first error with its columns and the number of
+/// further errors.
 fn answer(expression: &str) -> String {
     let job = format!(
         "job \"a\" {{\n  group \"g\" {{\n    task \"t\" {{\n      driver = \"x\"\n      config {{\n        v = [{expression}]\n      }}\n    }}\n  }}\n}}\n"
@@ -29,7 +29,7 @@ fn check(table: &[(&str, &str)]) {
 }
 
 #[test]
-fn numbers_show_as_many_digits_as_they_were_found_out_with() {
+fn printed_digits_follow_the_precision() {
     check(&[
         (r#""x${length([1]) / length([1, 2, 3])}""#, r#""x0.33333333333333333334""#),
         (r#""x${pow(2, 0.5)}""#, r#""x1.4142135623730951""#),
@@ -51,7 +51,7 @@ fn numbers_show_as_many_digits_as_they_were_found_out_with() {
 }
 
 #[test]
-fn loops_and_splats_check_their_parts_without_elements() {
+fn loops_and_splats_are_checked_for_empty_collections() {
     check(&[
         (
             "[for x in [] : x if null]",
@@ -95,7 +95,7 @@ fn loops_and_splats_check_their_parts_without_elements() {
 }
 
 #[test]
-fn what_has_failed_keeps_its_type() {
+fn a_failed_expression_keeps_its_type() {
     check(&[
         (
             "true ? 1 : ![]",
@@ -130,7 +130,7 @@ fn what_has_failed_keeps_its_type() {
 }
 
 #[test]
-fn format_reads_its_verbs_as_the_original() {
+fn format_verbs_match_nomad() {
     check(&[
         (
             r#"format("%5[1]s|%[1]5s", 1)"#,
@@ -162,7 +162,7 @@ fn format_reads_its_verbs_as_the_original() {
 }
 
 #[test]
-fn patterns_have_the_dialect_of_the_original() {
+fn regular_expressions_match_nomads_dialect() {
     check(&[
         (r#"regex_replace("é1", "\\w", "x")"#, r#""éx""#),
         (r#"regex_replace("a.b", "\\Q.\\E", "x")"#, r#""axb""#),
@@ -200,7 +200,7 @@ fn patterns_have_the_dialect_of_the_original() {
 }
 
 #[test]
-fn json_and_csv_are_read_with_the_same_words() {
+fn json_and_csv_errors_match_nomad() {
     check(&[
         (r#"jsondecode("\"\\ud83d\"")"#, r#""�""#),
         (r#"jsondecode("[1]]")"#, "[1]"),
@@ -240,7 +240,7 @@ fn json_and_csv_are_read_with_the_same_words() {
 }
 
 #[test]
-fn dates_are_read_with_the_same_words() {
+fn date_errors_match_nomad() {
     check(&[
         (r#"formatdate("hh 'o''clock' ''", "2020-01-01T12:00:00Z")"#, r#""12 o'clock '""#),
         (
@@ -264,7 +264,7 @@ fn dates_are_read_with_the_same_words() {
 }
 
 #[test]
-fn functions_of_collections_know_their_arguments() {
+fn collection_functions_check_their_arguments() {
     check(&[
         ("try([1, 2]...)", "1"),
         (

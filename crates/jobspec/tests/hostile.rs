@@ -1,4 +1,4 @@
-//! Files that nobody should write: they are refused, in time and without a panic.
+//! Hostile input is rejected quickly and without a panic.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 #[path = "corpus/files.rs"]
@@ -57,7 +57,7 @@ fn deep_nesting_is_refused_in_every_form() {
     assert!(refusal(&blocks).contains("Nesting too deep"));
     let directives = local(&format!("\"{}\"", "%{ if true }".repeat(70_000)));
     assert!(refusal(&directives).contains("Nesting too deep"));
-    // What stands in directives in a template in directives in a template is as deep as all of them.
+    // Nested directives and templates add up to one depth.
     let directives = format!("\"{}${{", "%{ if true }".repeat(20)).repeat(20);
     let mixed = local(&format!("{directives}1{}", format!("}}{}\"", "%{ endif }".repeat(20)).repeat(20)));
     assert!(refusal(&mixed).contains("Nesting too deep"));
@@ -65,9 +65,9 @@ fn deep_nesting_is_refused_in_every_form() {
     assert!(refusal(&json).contains("Nesting too deep"));
 }
 
-/// What the limit lets through must fit on the stack of a thread, evaluation included.
+/// Input within the limit must fit a thread's stack, including evaluation.
 #[test]
-fn nesting_up_to_the_limit_has_an_answer() {
+fn nesting_up_to_the_limit_does_not_overflow_the_stack() {
     let forms = [
         ("[", "]"),
         ("(", ")"),
@@ -97,14 +97,14 @@ fn nesting_up_to_the_limit_has_an_answer() {
 }
 
 #[test]
-fn long_chains_of_operators_are_no_nesting() {
+fn long_operator_chains_do_not_count_as_nesting() {
     let text = local(&format!("1{}", " + 1".repeat(100_000)));
     assert!(jobspec::parse("input.hcl", &text, &options(None)).is_ok());
     let text = local(&format!("x{}", ".a".repeat(100_000)));
     assert!(jobspec::parse("input.hcl", &text, &options(None)).is_ok());
 }
 
-/// `l0` doubled so many times over.
+/// Locals that double `l0` `times` times.
 fn doubled(first: &str, double: impl Fn(usize) -> String, times: usize) -> String {
     let mut text = format!("locals {{\n  l0 = {first}\n");
     for index in 0..times {
@@ -149,9 +149,9 @@ fn loops_and_products_that_take_too_long_are_refused() {
     assert!(!refusal(&many).is_empty());
 }
 
-/// Each of these texts once took time with the square of its length.
+/// Each of these inputs once took quadratic time.
 #[test]
-fn long_texts_take_no_longer_than_their_length() {
+fn long_inputs_take_linear_time() {
     let comments = "/* ".repeat(300_000);
     assert!(refusal(&comments).contains("Argument or block definition required"));
     let escapes = format!("a = \"{}", "\\n".repeat(400_000));
@@ -161,14 +161,14 @@ fn long_texts_take_no_longer_than_their_length() {
 }
 
 #[test]
-fn mistakes_without_number_are_counted_but_not_kept() {
+fn excess_errors_are_counted_but_not_kept() {
     let text = "@".repeat(500_000);
     let error = jobspec::parse("input.hcl", &text, &options(None)).unwrap_err();
     assert!(error.to_string().ends_with("and 500000 other diagnostic(s)"), "{error}");
     assert!(error.list.len() <= 1_000);
 }
 
-/// Cuts every file at many places, and takes single characters out: the answer may be any, but there must be one.
+/// Truncates each file at many positions and deletes single characters. Any result except a panic passes.
 #[test]
 fn truncated_and_damaged_files_never_panic() {
     for case in files::all().iter().filter(|case| case.answer.is_object()) {

@@ -1,8 +1,8 @@
-//! Mistakes in the syntax, in the words of the original: where it sees the first one, and how many it counts after it.
-//! The files of the corpus have one mistake each; what is told when several meet is held in place here.
+//! Syntax errors must match Nomad's in wording, position and count. Corpus files have one error each; these tests also
+//! cover combinations.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
-/// Texts, each with what is told behind `input.hcl:`.
+/// Checks inputs against the expected error after `input.hcl:`.
 fn check(table: &[(&str, &str)]) {
     let options =
         jobspec::Options { given: Vec::new(), undeclared_is_error: false, files: None, mint: &|| [7; 16] };
@@ -13,7 +13,7 @@ fn check(table: &[(&str, &str)]) {
 }
 
 #[test]
-fn tokens_that_mean_nothing() {
+fn invalid_tokens() {
     check(&[
         (
             "a = 'x' + 'y' + 'z'\n",
@@ -117,7 +117,7 @@ fn blocks_on_one_line() {
 }
 
 #[test]
-fn steps_behind_a_term() {
+fn invalid_traversals() {
     check(&[
         (
             "a = .b.\n",
@@ -151,7 +151,7 @@ fn steps_behind_a_term() {
 }
 
 #[test]
-fn brackets_that_hold_something_else() {
+fn invalid_bracket_contents() {
     check(&[
         (
             "a = [1 (2].\n",
@@ -211,7 +211,7 @@ fn directives_that_do_not_match() {
 }
 
 #[test]
-fn texts_without_an_end() {
+fn unterminated_strings() {
     check(&[
         (
             "a = \"x\n\n",
@@ -238,7 +238,7 @@ fn texts_without_an_end() {
 }
 
 #[test]
-fn mistakes_after_the_first_one() {
+fn errors_after_the_first() {
     check(&[
         (
             "a = ]\nb = ] + c.\nd\n",

@@ -88,7 +88,7 @@ impl Env<'_> {
         Vec::new()
     }
 
-    /// The blocks of one kind: properties are labels until there are enough of them.
+    /// Decodes the blocks of one type. Each level of properties is a label until all labels are read.
     fn json_blocks(
         &self,
         node: &Rc<Node>,
@@ -132,7 +132,7 @@ impl Env<'_> {
         attributes
     }
 
-    /// A JSON value as an expression. Texts are templates, unless everything must be literal here.
+    /// Converts a JSON value to an expression. Strings are templates unless `literal` is set.
     pub(crate) fn json_expression(&self, node: &Node, literal: bool, out: &mut Out) -> Expression {
         let range = node.range;
         let value = |value: Value| Expression { kind: Kind::Literal(value), range };

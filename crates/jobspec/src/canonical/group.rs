@@ -1,4 +1,4 @@
-//! Groups: what they take over from their job, and their own defaults.
+//! Group defaults and the settings inherited from the job.
 
 use serde_json::Value as Json;
 
@@ -55,8 +55,8 @@ const RESCHEDULE_NONE: Defaults = &[
     ("Unlimited", Default::Flag(false)),
 ];
 
-/// Whether an update strategy says nothing, so that it is not taken over.
-fn says_nothing(update: Option<&Json>) -> bool {
+/// Whether an update strategy is empty and therefore not inherited.
+fn is_empty_strategy(update: Option<&Json>) -> bool {
     let nothing = |value: &Json| match value {
         Json::Null => true,
         Json::Bool(flag) => !flag,
@@ -67,10 +67,10 @@ fn says_nothing(update: Option<&Json>) -> bool {
     update.and_then(Json::as_object).is_none_or(|update| update.values().all(nothing))
 }
 
-/// The policies that a group takes over from its job and fills in.
+/// Inherits the job's policies and applies their defaults.
 fn inherit(group: &mut Object, job: &Object, kind: &str) {
     let own = group.get("Update").filter(|update| !update.is_null());
-    if own.is_some() || !says_nothing(job.get("Update")) {
+    if own.is_some() || !is_empty_strategy(job.get("Update")) {
         set(group, "Update", merge(job.get("Update"), group.get("Update")));
     }
     if let Some(update) = inner(group, "Update") {

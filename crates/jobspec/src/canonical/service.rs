@@ -1,4 +1,4 @@
-//! Services, their checks, and what belongs to the service mesh.
+//! Defaults of services, checks and service mesh blocks.
 
 use serde_json::Value as Json;
 
@@ -11,7 +11,7 @@ const SERVICE: Defaults = &[
 ];
 const GRACE: Defaults = &[("Grace", Default::Number(SECOND))];
 
-/// The restart rules of a service, over which those of its check go.
+/// Merges restart rules. The check's override the service's.
 fn merge_restart(service: Option<&Json>, check: Option<&Json>) -> Json {
     let (service, check) = (service.and_then(Json::as_object), check.and_then(Json::as_object));
     let Some(mut merged) = service.or(check).cloned() else { return Json::Null };

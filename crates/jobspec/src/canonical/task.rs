@@ -1,4 +1,4 @@
-//! Tasks.
+//! Task defaults.
 
 use serde_json::Value as Json;
 
@@ -60,7 +60,7 @@ pub(super) const VOLUME_MOUNT: Defaults = &[
 const CSI_PLUGIN: Defaults =
     &[("MountDir", Default::Text("/csi")), ("StagePublishBaseDir", Default::Text("/local/csi"))];
 
-/// A task with cores needs no share of a processor.
+/// A task that reserves cores gets no default CPU share.
 pub(super) fn resources(resources: &mut Object) {
     with_every_key(resources, &schema::network::RESOURCES);
     let cores = resources.get("Cores").is_some_and(|cores| !cores.is_null());
@@ -80,7 +80,7 @@ pub(super) fn logs(logs: &mut Object) {
     fill(logs, LOGS);
 }
 
-/// A block that the file leaves out has the same keys as one that it writes.
+/// Gives an omitted block the same keys as an explicit one.
 fn with_every_key(block: &mut Object, schema: &Schema) {
     for (key, unset) in empty_object(schema) {
         block.entry(key).or_insert(unset);
@@ -100,7 +100,7 @@ fn template(template: &mut Object) {
     }
 }
 
-/// A single file goes to its own name, everything else into the task's folder.
+/// The default destination is the file's own name for a single file, otherwise the task's directory.
 fn artifact(artifact: &mut Object) {
     fill(artifact, ARTIFACT);
     if artifact.get("RelativeDest").is_none_or(Json::is_null) {

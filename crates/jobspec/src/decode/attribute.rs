@@ -1,4 +1,4 @@
-//! Attributes: values in the types the schema wants.
+//! Converts attribute values to the schema's types.
 
 use std::rc::Rc;
 
@@ -19,7 +19,7 @@ pub(super) const UNKNOWN: &str = "value must be known";
 pub(super) const NULL: &str = "null value is not allowed";
 
 impl Env<'_> {
-    /// The value of an attribute; null when it is null and may be, None when it is wrong.
+    /// Decodes an attribute. Returns null for a permitted null and `None` on error.
     pub(super) fn decode_attribute(
         &self,
         attribute: &Attribute,
@@ -66,7 +66,7 @@ fn wanted(kind: Kind) -> Type {
     }
 }
 
-/// A value that already has the type.
+/// Converts a value of the right type to JSON.
 fn plain(value: &Value, kind: Kind) -> Result<Json, String> {
     let element = if kind == Kind::Ports { Kind::Unsigned(16) } else { Kind::Text };
     match value {

@@ -11,7 +11,7 @@ use crate::value::Value;
 use crate::value::convert::convert;
 use crate::value::types::Type;
 
-/// The attributes of both; the short forms of a constraint in the order in which they override one another.
+/// Attributes of constraints and affinities. A constraint's short forms are in override order.
 const TEXTS: [&str; 12] = [
     "attribute",
     "value",
@@ -40,7 +40,7 @@ fn text<'g>(given: &'g Given, name: &str) -> &'g str {
     }
 }
 
-/// The two sides and the operator, after the short forms.
+/// The two operands and the operator, with short forms applied.
 fn sides(given: &Given, short: &[&str]) -> (String, String, String) {
     let left = text(given, "attribute").to_owned();
     let mut right = text(given, "value").to_owned();
@@ -115,7 +115,7 @@ impl Env<'_> {
     }
 }
 
-/// The whole part in eight bits, as the original takes it.
+/// Truncates to an eight-bit integer, as Nomad does.
 fn wrap(number: &Number) -> i8 {
     let whole = number.truncate().to_i64().unwrap_or_default();
     i8::from_le_bytes([whole.to_le_bytes()[0]])

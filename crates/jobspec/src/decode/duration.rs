@@ -22,7 +22,7 @@ const UNITS: [(&str, i128); 8] = [
     ("h", 3_600_000_000_000),
 ];
 
-/// Nanoseconds, or what is wrong with the text.
+/// Parses a duration into nanoseconds.
 pub(crate) fn parse_duration(text: &str) -> Result<i64, String> {
     let invalid = || format!("time: invalid duration {text:?}");
     let (negative, mut rest) = match text.strip_prefix('-') {
@@ -55,7 +55,7 @@ pub(crate) fn parse_duration(text: &str) -> Result<i64, String> {
     i64::try_from(signed).map_err(|_| invalid())
 }
 
-/// The length of a number and the number itself, as digits over a power of ten.
+/// Parses a decimal number. Returns its length, its digits and its power-of-ten denominator.
 fn quantity(text: &str) -> Option<(usize, i128, i128)> {
     let mut count: i128 = 0;
     let mut denominator: i128 = 1;
@@ -111,7 +111,7 @@ impl Env<'_> {
     }
 }
 
-/// The type of a value as the original happens to print it here.
+/// The type name that Nomad prints in this error.
 fn go_type(value: &Value) -> String {
     match value {
         Value::Bool(_) => "{{{} %!s(cty.primitiveTypeKind=66)}}".to_owned(),

@@ -1,4 +1,4 @@
-//! What the job specification means beyond its single blocks.
+//! Post-processing that spans several blocks of a job.
 
 use serde_json::{Value as Json, json};
 
@@ -30,7 +30,7 @@ pub(crate) fn template(object: &mut Object) {
     default(object, "Splay", json!(5_000_000_000_i64));
 }
 
-/// Ports with a number are reserved ones. Blocks of the old kind `reserved_ports` count for nothing.
+/// Moves ports with a static number to the reserved ports. Legacy `reserved_ports` blocks are ignored.
 fn sort_ports(owner: Option<&mut Json>) {
     for network in owner.and_then(Json::as_array_mut).into_iter().flatten() {
         let Some(network) = network.as_object_mut() else { continue };
@@ -64,7 +64,7 @@ pub(crate) fn task(object: &mut Object) {
     object.insert("Identities".to_owned(), Json::Array(others));
 }
 
-/// Gives its vault block to the tasks that have none.
+/// Copies a vault block to the tasks that have none.
 fn inherit_vault(tasks: Option<&mut Json>, vault: Option<&Json>) {
     let Some(vault) = vault.filter(|vault| !vault.is_null()) else { return };
     for task in tasks.and_then(Json::as_array_mut).into_iter().flatten() {
@@ -97,7 +97,7 @@ pub(crate) fn job(object: &mut Object) {
     }
 }
 
-/// The group of a task that stands directly in the job.
+/// Wraps a task declared directly in the job in its own group.
 fn group_of(task: Json) -> Json {
     let mut group = empty_object(&GROUP);
     group.remove("vault");

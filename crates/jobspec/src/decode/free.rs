@@ -1,7 +1,7 @@
-//! Blocks that may hold anything, such as the configuration of a task's driver.
+//! Free-form blocks, such as a task's driver configuration.
 //!
-//! A block inside of one becomes a list of maps, one layer for each label; so does an object that is written out as the
-//! value of an attribute, because drivers read both alike.
+//! A nested block becomes a list of maps, with one level per label. So does an object literal in an attribute, because
+//! drivers treat both the same.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::value::json::to_json;
 use super::attribute::UNKNOWN;
 
 impl Env<'_> {
-    /// The body as JSON. What is wrong in it is counted together.
+    /// Decodes the body to JSON. Its diagnostics are collapsed into one.
     pub(super) fn decode_free(&self, body: &Body, out: &mut Out) -> Json {
         let mut found = Vec::new();
         let json = match &body.form {

@@ -1,4 +1,4 @@
-//! Blocks whose names are free and whose values are texts: `meta`, `env`, `header` and the like.
+//! Blocks with arbitrary keys and string values, such as `meta`, `env` and `header`.
 
 use std::rc::Rc;
 
@@ -15,7 +15,7 @@ const TEXTS: Known = Known { name: "", json: "", kind: Kind::Texts, null: false,
 const MAP: Known = Known { name: "", json: "", kind: Kind::TextMap, null: true, required: false };
 
 impl Env<'_> {
-    /// The attributes of a body as a map of texts, or of lists of texts.
+    /// Decodes a body into a map of strings or of string lists.
     pub(super) fn decode_map(&self, body: &Body, lists: bool, out: &mut Out) -> Option<Json> {
         let known = if lists { &TEXTS } else { &TEXT };
         let mut map = Map::new();
@@ -38,7 +38,7 @@ impl Env<'_> {
         Some(Json::Object(map))
     }
 
-    /// The same written as an attribute.
+    /// Decodes such a map when it is written as an attribute.
     pub(super) fn decode_map_attribute(
         &self,
         attribute: &Attribute,

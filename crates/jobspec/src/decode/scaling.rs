@@ -1,4 +1,4 @@
-//! Scaling policies: one of a group, and those of a task for its processor and its memory.
+//! Scaling policies of a group, and of a task's CPU and memory.
 
 use serde_json::Value as Json;
 
@@ -7,7 +7,7 @@ use crate::eval::{Env, Out};
 use crate::schema::group::{SCALING, TASK_SCALING};
 
 impl Env<'_> {
-    /// Where the type of a policy is set.
+    /// The source range of a policy's type.
     fn type_range(&self, block: &Block) -> crate::position::Range {
         let shape = Shape {
             attributes: vec![("type", false)],

@@ -13,14 +13,14 @@ use crate::value::convert::convert;
 use super::scope::Scope;
 use super::{Env, Out};
 
-/// Where an argument stands. Those that come out of one list all point at the whole of it.
+/// The source range of an argument. Arguments expanded from a list all point at the list.
 #[derive(Clone, Copy)]
 struct Place<'c> {
     expression: &'c Expression,
     range: Range,
 }
 
-/// How many arguments are written out, and not spread from a list.
+/// The number of explicit arguments, excluding those expanded from a list.
 fn count_written(call: &Call) -> usize {
     call.arguments.len().saturating_sub(usize::from(call.expand))
 }
@@ -59,7 +59,7 @@ impl Env<'_> {
                 Some(value) => value.clone(),
                 None => self.evaluate(place.expression, scope, out),
             };
-            converted.extend(self.fitted(function, index, &value, *place, out));
+            converted.extend(self.convert_argument(function, index, &value, *place, out));
         }
         if out.len() > before {
             return Value::Unknown;
@@ -78,7 +78,7 @@ impl Env<'_> {
         self.report(out, call.name_range, "Call to unknown function", &detail);
     }
 
-    /// The elements of a list that is spread over the last parameters; None when there is something wrong with it.
+    /// The elements of an expanded final argument. `None` on error.
     fn expanded(&self, call: &Call, plain: usize, scope: &Rc<Scope>, out: &mut Out) -> Option<Vec<Value>> {
         let Some(last) = call.arguments.get(plain) else { return Some(Vec::new()) };
         let value = self.evaluate(last, scope, out);
@@ -114,8 +114,8 @@ impl Env<'_> {
         true
     }
 
-    /// The argument in the type of its parameter.
-    fn fitted(
+    /// Converts an argument to its parameter's type.
+    fn convert_argument(
         &self,
         function: &Function,
         index: usize,
@@ -180,7 +180,7 @@ impl Env<'_> {
         Value::Unknown
     }
 
-    /// The first argument that has a value.
+    /// `try`: the first argument that evaluates without error.
     fn call_try(&self, call: &Call, scope: &Rc<Scope>, out: &mut Out) -> Value {
         let plain = count_written(call);
         let Some(expanded) = self.expanded(call, plain, scope, out) else { return Value::Unknown };
@@ -208,7 +208,7 @@ impl Env<'_> {
         self.failed(call, &why, out)
     }
 
-    /// Whether the argument has a value. What comes out of a list has one.
+    /// `can`: whether the argument evaluates without error. An expanded argument always does.
     fn call_can(&self, call: &Call, scope: &Rc<Scope>, out: &mut Out) -> Value {
         let plain = count_written(call);
         let Some(expanded) = self.expanded(call, plain, scope, out) else { return Value::Unknown };
@@ -225,7 +225,7 @@ impl Env<'_> {
         Value::Bool(found.is_empty())
     }
 
-    /// The first argument in the type the second one names.
+    /// `convert`: converts the first argument to the type that the second names.
     fn call_convert(&self, call: &Call, scope: &Rc<Scope>, out: &mut Out) -> Value {
         let [value, kind] = call.arguments.as_slice() else {
             let missing = if call.arguments.is_empty() { "value" } else { "type" };
@@ -246,7 +246,7 @@ impl Env<'_> {
         }
     }
 
-    /// With the place of the first argument too many, if there are any.
+    /// Reports a wrong argument count, pointing at the first extra argument, if any.
     fn count_error(
         &self,
         call: &Call,

@@ -1,4 +1,4 @@
-//! `for`.
+//! Evaluates `for` expressions.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -62,7 +62,7 @@ impl Env<'_> {
         }
     }
 
-    /// Finds what is wrong with the condition whatever the elements are, so that it shows even without any.
+    /// Checks the condition independently of the elements, so that errors also show for an empty collection.
     fn condition_fails(&self, parts: &For, scope: &Rc<Scope>, out: &mut Out) -> bool {
         let Some(condition) = &parts.condition else { return false };
         let names = parts.key_name.iter().chain([&parts.value_name]);
@@ -198,11 +198,11 @@ impl Env<'_> {
     }
 }
 
-/// What an element of the collection gives.
+/// The result for one element.
 enum Found<T> {
     Value(T),
-    /// It is unknown; what made it so has been reported, and other elements may have mistakes of their own.
+    /// The value is unknown and the cause has been reported. Other elements may have their own errors.
     Nothing,
-    /// It has the wrong type, which the other elements would only repeat.
+    /// A type error, which the other elements would only repeat.
     Mistake,
 }

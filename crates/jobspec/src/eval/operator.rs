@@ -15,7 +15,7 @@ use super::unknown::result_type;
 use super::{Env, Out};
 
 const FAILED: &str = "Operation failed";
-/// One side of an operator.
+/// An operand.
 struct Side {
     value: Value,
     kind: Type,
@@ -79,7 +79,7 @@ impl Env<'_> {
         left
     }
 
-    /// Without `clean`, a mistake on either side has been reported, and the operator has nothing to add but its types.
+    /// If `clean` is false, an operand already has an error, and only type errors are added.
     fn operate(
         &self,
         operator: Operator,

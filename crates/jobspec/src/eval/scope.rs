@@ -1,4 +1,4 @@
-//! Names and their values.
+//! Scopes, which bind names to values.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -9,12 +9,12 @@ use crate::value::Value;
 pub(crate) struct Scope {
     names: BTreeMap<String, Value>,
     parent: Option<Rc<Scope>>,
-    /// Neither names nor functions: values must be literal here.
+    /// Variables and functions are not allowed.
     pub(crate) literal: bool,
 }
 
 impl Scope {
-    /// Where only literal values may stand.
+    /// A scope that allows only literal values.
     pub(crate) fn literal() -> Rc<Self> {
         Rc::new(Self { names: BTreeMap::new(), parent: None, literal: true })
     }

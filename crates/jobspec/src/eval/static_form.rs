@@ -1,8 +1,8 @@
-//! Expressions that are read as they stand instead of being evaluated: keywords, lists of expressions, type names.
+//! Expressions that are inspected instead of evaluated: keywords, expression lists and type names.
 
 use crate::syntax::tree::{Expression, Kind};
 
-/// The expressions of a list that is written out.
+/// The elements of a list literal.
 pub(crate) fn static_list(expression: &Expression) -> Option<&[Expression]> {
     match &expression.kind {
         Kind::Tuple { items, .. } => Some(items),
@@ -10,7 +10,7 @@ pub(crate) fn static_list(expression: &Expression) -> Option<&[Expression]> {
     }
 }
 
-/// The name and the number of steps of a reference that is written out.
+/// The root name and number of steps of a static reference.
 pub(crate) fn static_reference(expression: &Expression) -> Option<(&str, usize)> {
     match &expression.kind {
         Kind::Root { name, steps, .. } => Some((name, steps.len())),

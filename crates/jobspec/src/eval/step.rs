@@ -1,4 +1,4 @@
-//! From a value to a part of it: names, attributes, indexes and splats.
+//! Traversals: names, attributes, indexes and splats.
 
 use std::rc::Rc;
 
@@ -10,7 +10,7 @@ use crate::value::types::Type;
 use gotext::quote;
 
 use super::scope::Scope;
-use super::unknown::stand_in;
+use super::unknown::placeholder;
 use super::{Env, Out};
 
 const ATTRIBUTE: &str = "Unsupported attribute";
@@ -18,7 +18,7 @@ const INDEX: &str = "Invalid index";
 const KEY: &str = "The given key does not identify an element in this collection value";
 
 impl Env<'_> {
-    /// A name and the way from it. Names that nobody declared are for the scheduler and the client: they stay text.
+    /// Evaluates a traversal from a name. Undeclared names stay text, for the scheduler and the client to interpolate.
     pub(super) fn root(
         &self,
         name: &str,
@@ -88,7 +88,7 @@ impl Env<'_> {
         Value::Unknown
     }
 
-    /// The same with a key that may be unknown, but not of any type.
+    /// Indexes with a key whose value may be unknown but whose type is known.
     pub(super) fn index_by(
         &self,
         value: &Value,
@@ -168,10 +168,10 @@ impl Env<'_> {
         let results: Vec<Value> = items.into_iter().map(&mut each_of).collect();
         let result = match &value {
             Value::List(list) | Value::Set(list) => {
-                // An empty list still says what it is a list of, and whether that has such a part.
+                // An empty list still has an element type against which the traversal is checked.
                 let kind = match results.first() {
                     Some(first) => first.type_of(),
-                    None => each_of(stand_in(&list.element)).type_of(),
+                    None => each_of(placeholder(&list.element)).type_of(),
                 };
                 Value::list(kind, results)
             }

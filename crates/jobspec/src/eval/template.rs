@@ -34,7 +34,7 @@ impl Env<'_> {
         if self.spend(value.weight(), range, out) { value } else { Value::Unknown }
     }
 
-    /// Puts a part behind the text. False when the part is unknown; what cannot be text is reported and left out.
+    /// Appends a part. Returns `false` if it is unknown. A value that cannot become a string is reported and skipped.
     fn append(&self, value: &Value, range: Range, text: &mut String, out: &mut Out) -> bool {
         const SUMMARY: &str = "Invalid template interpolation value";
         if value.is_null() {
@@ -60,7 +60,7 @@ impl Env<'_> {
         }
     }
 
-    /// `${…}`: a name that nobody declared stays exactly as it was written.
+    /// Evaluates `${…}`. An undeclared name is kept verbatim.
     pub(super) fn sequence(
         &self,
         inner: &Expression,
@@ -80,7 +80,7 @@ impl Env<'_> {
         self.evaluate(inner, scope, out)
     }
 
-    /// The strings of a `%{ for }` as one.
+    /// Concatenates the results of a `%{ for }`.
     pub(super) fn join(&self, inner: &Expression, range: Range, scope: &Rc<Scope>, out: &mut Out) -> Value {
         let value = self.evaluate(inner, scope, out);
         let Some(items) = value.elements() else { return Value::Unknown };
@@ -165,7 +165,7 @@ impl Env<'_> {
     }
 }
 
-/// What makes two types impossible to bring together.
+/// Explains why two types cannot be unified.
 fn difference(yes: &Type, no: &Type) -> String {
     match (yes, no) {
         (Type::Object(left), Type::Object(right)) => {

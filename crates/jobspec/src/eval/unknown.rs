@@ -1,7 +1,7 @@
-//! What is known of values that are not known.
+//! The types of unknown values.
 //!
-//! An expression with a mistake has no value, but often a type: a comparison gives a bool even when it fails. Where that
-//! type is wrong as well, it is a mistake of its own.
+//! A failed expression has no value but often has a type: a comparison is a bool even if it fails. If that type is
+//! wrong too, it is reported as a separate error.
 
 use crate::syntax::tree::{Expression, Kind, Operator};
 use crate::value::Value;
@@ -11,7 +11,7 @@ use crate::value::unify::unify;
 
 use super::Env;
 
-/// What the operator gives.
+/// An operator's result type.
 pub(super) fn result_type(operator: Operator) -> Type {
     use Operator::{Add, Divide, Modulo, Multiply, Subtract};
     match operator {
@@ -24,7 +24,7 @@ fn is_null(expression: &Expression) -> bool {
     matches!(&expression.kind, Kind::Literal(value) if value.is_null())
 }
 
-/// The type of the expression, as far as its form alone shows it.
+/// The type of an expression, as far as its syntax determines it.
 fn form_type(expression: &Expression) -> Type {
     match &expression.kind {
         Kind::Wrap(inner) | Kind::Paren(inner) | Kind::Sequence { inner, .. } => form_type(inner),
@@ -45,36 +45,36 @@ fn form_type(expression: &Expression) -> Type {
     }
 }
 
-/// A value to try on an expression what it does with the elements of a list that has none.
-pub(super) fn stand_in(kind: &Type) -> Value {
+/// A placeholder element for type-checking an expression over an empty list.
+pub(super) fn placeholder(kind: &Type) -> Value {
     match kind {
         Type::Bool => Value::Bool(false),
         Type::Number => Value::integer(0),
         Type::String => Value::text(""),
         Type::Object(attributes) => {
-            Value::object(attributes.iter().map(|(name, kind)| (name.clone(), stand_in(kind))).collect())
+            Value::object(attributes.iter().map(|(name, kind)| (name.clone(), placeholder(kind))).collect())
         }
-        // What can be empty would complain about it.
+        // An empty collection as placeholder would cause spurious errors.
         _ => Value::Unknown,
     }
 }
 
 impl Env<'_> {
-    /// The type of the value that the expression has given.
+    /// The type of an expression's value.
     pub(super) fn type_of(&self, value: &Value, expression: &Expression) -> Type {
         if value.is_unknown() { self.unknown_type(value, expression) } else { value.type_of() }
     }
 
-    /// The type that the value would have, if it is unknown; any type for others, whose own type costs a walk.
+    /// The type of an unknown value. Returns the dynamic type for known values, to avoid traversing them.
     pub(super) fn unknown_type(&self, value: &Value, expression: &Expression) -> Type {
-        // Once the work has come to its end, what is unknown says nothing about the expression.
+        // After the work limit, an unknown value implies nothing about the expression.
         match value.is_unknown() && !self.is_exhausted() {
             true => form_type(expression),
             false => Type::Dynamic,
         }
     }
 
-    /// The value of the expression in the wanted type, or why not. What is unknown stays so.
+    /// Converts an expression's value to a type. Unknown values stay unknown.
     pub(super) fn convert_from(
         &self,
         expression: &Expression,

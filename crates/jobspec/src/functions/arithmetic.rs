@@ -1,4 +1,4 @@
-//! Numbers.
+//! Numeric functions.
 
 use num_bigint::BigUint;
 
@@ -28,7 +28,7 @@ fn from_float(value: f64) -> Answer {
 }
 
 pub(super) fn log(values: &[Value], _: &Options<'_>) -> Answer {
-    // The platform's own logarithm may end in another digit.
+    // The platform's logarithm may differ in the last digit.
     from_float(libm::log(number(values, 0).to_f64()) / libm::log(number(values, 1).to_f64()))
 }
 
@@ -36,8 +36,8 @@ pub(super) fn pow(values: &[Value], _: &Options<'_>) -> Answer {
     from_float(power(number(values, 0).to_f64(), number(values, 1).to_f64()))
 }
 
-/// The power as the original calculates it: the whole part of the exponent by multiplying, only the rest by logarithm.
-/// The last digits depend on the way, and they show.
+/// Computes a power as Nomad does: by multiplication for the exponent's integer part and by logarithm for the rest. The
+/// method affects the last printed digits.
 fn power(base: f64, exponent: f64) -> f64 {
     const EXACT: f64 = 9_007_199_254_740_992.0;
     let size = exponent.abs();
@@ -90,7 +90,7 @@ pub(super) fn signum(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::Number(Number::from_i64(whole.signum())))
 }
 
-/// What a digit is worth; beyond base 36 small and capital letters differ.
+/// A digit's value. Above base 36, letters are case-sensitive.
 fn digit(letter: char, base: u32) -> Option<u32> {
     let worth = match letter {
         '0'..='9' | 'a'..='z' => letter.to_digit(36)?,

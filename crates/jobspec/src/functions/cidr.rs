@@ -15,7 +15,7 @@ struct Net {
     bits: u32,
 }
 
-/// All ones in the lowest bits.
+/// A mask of the lowest `bits` bits.
 fn ones(bits: u32) -> u128 {
     if bits >= 128 { u128::MAX } else { (1 << bits) - 1 }
 }
@@ -43,7 +43,7 @@ fn show(address: u128, bits: u32) -> String {
     }
 }
 
-/// Where the number lies among as many as the bits can count; negative ones count from the end.
+/// Converts a number to an offset within `bits` bits. Negative numbers count from the end.
 fn place(number: &Number, bits: u32) -> Option<u128> {
     let size = u128::try_from(number.magnitude()?).ok()?;
     match number.is_negative() && size > 0 {

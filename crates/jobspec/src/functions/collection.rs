@@ -15,7 +15,7 @@ fn fail(why: &str) -> Answer {
 pub(super) fn coalesce(values: &[Value], _: &Options<'_>) -> Answer {
     let types: Vec<Type> = values.iter().map(Value::type_of).collect();
     let common = match unify(&types.iter().collect::<Vec<_>>()) {
-        // With a plain null among them, the others need not have anything in common.
+        // With an untyped null among the arguments, the others need no common type.
         found if types.contains(&Type::Dynamic) => {
             Some(found.filter(Type::is_primitive).unwrap_or(Type::Dynamic))
         }

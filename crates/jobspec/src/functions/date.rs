@@ -24,7 +24,7 @@ const MONTHS: [&str; 12] = [
 ];
 const DAYS: [&str; 7] = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 
-/// A point in time as it is written down.
+/// The fields of a timestamp.
 struct Time {
     year: i64,
     month: i64,
@@ -67,7 +67,7 @@ fn days_in_month(year: i64, month: i64) -> i64 {
     }
 }
 
-/// Reads along a timestamp.
+/// A timestamp parser.
 struct Reader<'t> {
     rest: &'t str,
 }
@@ -86,17 +86,17 @@ impl Reader<'_> {
         Ok(number)
     }
 
-    /// A number that a clock or a calendar shows.
+    /// Parses a date or time field within a range.
     fn number_in(&mut self, range: RangeInclusive<i64>, what: &str) -> Result<i64, String> {
         let number = self.number(2, what)?;
         match range.contains(&number) {
             true => Ok(number),
-            // What is left behind the number, as the original has it.
+            // Nomad quotes the text after the number.
             false => Err(format!("cannot use {} as {what}", quote(self.rest))),
         }
     }
 
-    /// One digit will do for the hour, and only there.
+    /// Only the hour may have a single digit.
     fn hour(&mut self) -> Result<i64, String> {
         if self.rest.get(1..).is_some_and(|rest| rest.starts_with(':')) {
             return self.number(1, "hour");
@@ -231,7 +231,7 @@ pub(super) fn formatdate(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&shown))
 }
 
-/// Text in single quotes, in which two of them stand for one; and how long it is with its quotes.
+/// Parses single-quoted text, in which a doubled quote is literal. Returns it and its length including quotes.
 fn quoted(text: &str) -> Option<(String, usize)> {
     let mut literal = String::new();
     let mut letters = text.char_indices().skip(1).peekable();

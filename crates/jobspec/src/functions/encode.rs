@@ -20,7 +20,7 @@ pub(super) fn base64decode(values: &[Value], _: &Options<'_>) -> Answer {
         bytes.map_err(|_| Failure::Call(format!("failed to decode base64 data '{}'", text(values, 0))))?;
     match String::from_utf8(bytes) {
         Ok(text) => Ok(Value::text(&text)),
-        // The doubled word is that of the original.
+        // The doubled word matches Nomad.
         Err(_) => {
             Err(Failure::Call("the result of decoding the the provided string is not valid UTF-8".to_owned()))
         }
@@ -47,7 +47,7 @@ struct Record {
     line: usize,
 }
 
-/// Reads along a text of comma separated values.
+/// A CSV parser.
 struct Csv<'t> {
     rest: &'t str,
     line: usize,

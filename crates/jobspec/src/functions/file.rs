@@ -1,4 +1,4 @@
-//! Files and paths. The endpoint has no files, so all of these fail there.
+//! File and path functions. They all fail in the HTTP endpoint, which has no file access.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -12,7 +12,7 @@ fn files<'o>(options: &'o Options<'_>) -> Result<&'o Files<'o>, Failure> {
     options.files.as_ref().ok_or_else(|| Failure::Call("filesystem function disabled".to_owned()))
 }
 
-/// Without `.`, `..` and doubled slashes where they can be resolved.
+/// Resolves `.`, `..` and repeated slashes where possible.
 fn clean(path: &str) -> String {
     let absolute = path.starts_with('/');
     let mut parts: Vec<&str> = Vec::new();
@@ -81,7 +81,7 @@ pub(super) fn fileset(values: &[Value], options: &Options<'_>) -> Answer {
     Ok(Value::set(Type::String, found.iter().map(|path| Value::text(path)).collect()))
 }
 
-/// Parts of a path against parts of a pattern, where `**` stands for any number of folders.
+/// Matches path segments against a pattern. `**` matches any number of directories.
 fn matches_path(pattern: &[&str], path: &[&str]) -> bool {
     let mut reachable = vec![false; path.len() + 1];
     reachable.first_mut().into_iter().for_each(|first| *first = true);
@@ -101,7 +101,7 @@ fn matches_path(pattern: &[&str], path: &[&str]) -> bool {
     reachable.last().copied().unwrap_or_default()
 }
 
-/// One name against a pattern with `*`, `?`, `[…]` and `{a,b}`.
+/// Matches a name against a pattern with `*`, `?`, `[…]` and `{a,b}`.
 fn matches_name(pattern: &str, name: &str) -> bool {
     let mut expression = String::from("^");
     let mut letters = pattern.chars();

@@ -16,11 +16,11 @@ const WIDTH_MAX: usize = 10_000;
 /// One verb of a format.
 #[derive(Clone)]
 struct Verb {
-    /// As it is written, and where.
+    /// The verb's source text and offset.
     raw: String,
     offset: usize,
     letter: char,
-    /// The argument it formats, from zero.
+    /// The zero-based index of its argument.
     argument: usize,
     plus: bool,
     space: bool,
@@ -34,7 +34,7 @@ struct Verb {
 enum Part {
     Text(String),
     Verb(Verb),
-    /// What cannot be read. The verbs before it get their say first.
+    /// A syntax error. Errors of earlier verbs are reported first.
     Mistake(String),
 }
 
@@ -42,7 +42,7 @@ fn fail(why: String) -> Failure {
     Failure::Call(why)
 }
 
-/// Splits a format, up to the first mistake; arguments are counted from left to right unless a verb names one.
+/// Splits a format up to its first error. Verbs take arguments in order unless they give an index.
 fn parse(format: &str) -> Vec<Part> {
     let mut parts = Vec::new();
     let mut next_argument = 0;
@@ -90,7 +90,7 @@ fn bounded(text: &str) -> usize {
     text.parse().unwrap_or(WIDTH_MAX).min(WIDTH_MAX)
 }
 
-/// Reads `%`, flags, a width, a precision, the number of an argument and a letter. On failure, where that is.
+/// Parses `%`, flags, width, precision, argument index and letter. Returns the offset on error.
 fn parse_verb(source: &str, offset: usize, next_argument: &mut usize) -> Result<Verb, usize> {
     let mut verb = Verb {
         raw: String::new(),
@@ -190,7 +190,7 @@ fn one(verb: &Verb, value: &Value) -> Result<String, Failure> {
         }
     };
     match convert(value, &wanted).map_err(unsupported)? {
-        // A width means nothing here.
+        // The width is ignored here.
         Value::Bool(flag) => Ok(flag.to_string()),
         Value::Number(number) => {
             let digits = number_digits(verb, &number)
@@ -234,7 +234,7 @@ fn quote(text: &str) -> String {
     shown
 }
 
-/// The digits of a number without its sign; None when it would have to be a whole one.
+/// The digits without the sign. `None` if the verb needs an integer and the number is not one.
 fn number_digits(verb: &Verb, number: &Number) -> Option<String> {
     let whole = |radix| number.magnitude().map(|size| size.to_str_radix(radix));
     match verb.letter {
@@ -271,7 +271,7 @@ fn signed(verb: &Verb, number: &Number, digits: &str) -> String {
         _ => "",
     };
     let least = match verb.precision.filter(|_| whole) {
-        // Nothing at all says zero here.
+        // Zero with precision 0 prints as an empty string.
         Some(0) if number.is_zero() => return String::new(),
         Some(least) => least,
         None if verb.zero && !verb.minus => verb.width.saturating_sub(sign.len() + base.len()),
@@ -280,7 +280,7 @@ fn signed(verb: &Verb, number: &Number, digits: &str) -> String {
     pad(&Verb { zero: false, ..verb.clone() }, &format!("{sign}{base}{digits:0>least$}"))
 }
 
-/// Fills up to the width, on the right side with the flag for it; with zeros where they are asked for, even there.
+/// Pads to the width, on the right with the `-` flag. Zero padding applies on either side.
 fn pad(verb: &Verb, text: &str) -> String {
     let missing = verb.width.saturating_sub(text.graphemes(true).count());
     let fill = if verb.zero { "0" } else { " " }.repeat(missing);

@@ -4,7 +4,7 @@ use num_bigint::BigUint;
 
 use crate::number::Number;
 
-/// With so many digits behind the point.
+/// Fixed notation with `places` decimals.
 pub(super) fn fixed(number: &Number, places: usize) -> String {
     if number.is_infinite() {
         return "Inf".to_owned();
@@ -30,7 +30,7 @@ fn decimal(number: &Number) -> (String, i64) {
     if digits.is_empty() { ("0".to_owned(), 0) } else { (digits.to_owned(), exponent) }
 }
 
-/// So many digits in all, rounded, and the power of ten of the first one.
+/// Rounds to `count` significant digits. Returns them and the first digit's power of ten.
 fn rounded(number: &Number, count: usize) -> (String, i64) {
     let (_, exponent) = decimal(number);
     let count = i64::try_from(count).unwrap_or(1);
@@ -51,7 +51,7 @@ fn with_exponent(digits: &str, exponent: i64) -> String {
     format!("{first}{point}{rest}e{sign}{:02}", exponent.abs())
 }
 
-/// With an exponent and so many digits behind the point.
+/// Scientific notation with `places` decimals.
 pub(super) fn scientific(number: &Number, places: usize) -> String {
     if number.is_infinite() {
         return "Inf".to_owned();
@@ -61,7 +61,7 @@ pub(super) fn scientific(number: &Number, places: usize) -> String {
     with_exponent(&digits, exponent)
 }
 
-/// With an exponent where that is shorter; all digits unless a precision is given.
+/// Uses an exponent if that is shorter. Prints all digits unless a precision is given.
 pub(super) fn general(number: &Number, precision: Option<usize>) -> String {
     if number.is_infinite() {
         return "Inf".to_owned();

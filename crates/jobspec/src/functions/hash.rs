@@ -90,7 +90,7 @@ pub(super) fn uuidv5(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&show(first, 5)))
 }
 
-/// The bytes of an identifier, with or without dashes, braces or `urn:uuid:`.
+/// Parses a UUID, with or without dashes, braces or `urn:uuid:`.
 fn uuid_bytes(given: &str) -> Result<Vec<u8>, String> {
     let plain = match given.len() {
         36 => given,
@@ -112,8 +112,7 @@ fn uuid_bytes(given: &str) -> Result<Vec<u8>, String> {
     (0..32).step_by(2).map(|at| pair(at).ok_or_else(|| "invalid UUID format".to_owned())).collect()
 }
 
-/// Checks its input as the original does; the decryption itself is not offered, because a private key does not belong
-/// into a job file.
+/// Validates its input as Nomad does but does not decrypt, because a private key does not belong in a job file.
 pub(super) fn rsadecrypt(values: &[Value], _: &Options<'_>) -> Answer {
     let given = text(values, 0);
     if STANDARD.decode(given).is_err() {

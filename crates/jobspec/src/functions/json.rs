@@ -1,4 +1,4 @@
-//! JSON, read with the messages of the original's reader and written as it writes it.
+//! JSON functions, with Nomad's error messages and output format.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ fn has_infinity(value: &Value) -> bool {
     }
 }
 
-/// The value as JSON without blanks.
+/// Writes compact JSON.
 pub(super) fn write(value: &Value, out: &mut String) {
     match value {
         Value::Null(_) | Value::Unknown => out.push_str("null"),
@@ -81,7 +81,7 @@ fn write_text(text: &str, out: &mut String) {
     out.push('"');
 }
 
-/// Reads along a text.
+/// A JSON parser.
 struct Reader<'t> {
     text: &'t str,
     at: usize,
@@ -94,7 +94,7 @@ pub(super) fn jsondecode(values: &[Value], _: &Options<'_>) -> Answer {
     let mut reader = Reader { text: text(values, 0), at: 0, depth: 0 };
     let value = reader.value().map_err(Failure::Call)?;
     match reader.peek() {
-        // A closing bracket too many goes unnoticed in the original.
+        // Nomad ignores an extra closing bracket.
         None | Some(']' | '}') => Ok(value),
         Some(_) => Err(Failure::Call("extraneous data after JSON object".to_owned())),
     }
@@ -105,14 +105,14 @@ impl Reader<'_> {
         self.text.get(self.at..).unwrap_or_default()
     }
 
-    /// The next character that is no blank.
+    /// The next non-whitespace character.
     fn peek(&mut self) -> Option<char> {
         let rest = self.rest();
         self.at += rest.len() - rest.trim_start_matches([' ', '\t', '\r', '\n']).len();
         self.rest().chars().next()
     }
 
-    /// The first byte of what is left, as the original shows it: without regard to the letter that it begins.
+    /// The error for the next byte. Like Nomad, it shows only the first byte of a multi-byte character.
     fn unexpected(&self, context: &str) -> String {
         match self.rest().bytes().next() {
             Some(byte) => format!("invalid character {}{context}", quote_letter(char::from(byte))),
@@ -169,7 +169,7 @@ impl Reader<'_> {
     fn number(&mut self) -> Read<Value> {
         let start = self.at;
         self.skip(&['-']);
-        // Nothing follows a zero in front.
+        // No digits may follow a leading zero.
         if !self.skip(&['0']) {
             self.digits(" in numeric literal")?;
         }
@@ -207,7 +207,7 @@ impl Reader<'_> {
         }
     }
 
-    /// What stands behind a backslash.
+    /// Parses the escape after a backslash.
     fn escape(&mut self) -> Read<char> {
         let letter = match self.rest().chars().next() {
             Some(letter @ ('"' | '\\' | '/')) => letter,
@@ -223,7 +223,7 @@ impl Reader<'_> {
         Ok(letter)
     }
 
-    /// A letter by its number. What is wrong is the first character that is no digit.
+    /// Parses a `\u` escape. The error names the first non-digit.
     fn code_point(&mut self) -> Read<char> {
         let escape = unicode_escape(self.text.get(self.at - 1..).unwrap_or_default());
         let (letter, length) = escape.map_err(|digits| {
@@ -265,7 +265,7 @@ impl Reader<'_> {
             match self.peek() {
                 Some('"') => {}
                 None => return Err("EOF".to_owned()),
-                // The original says more only behind a comma.
+                // Nomad adds context only after a comma.
                 Some(_) if items.is_empty() => return Err(self.unexpected("")),
                 Some(_) => return Err(self.unexpected(" looking for beginning of object key string")),
             }

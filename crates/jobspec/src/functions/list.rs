@@ -136,7 +136,7 @@ pub(super) fn slice(values: &[Value], _: &Options<'_>) -> Answer {
         })
     };
     let count = i64::try_from(list.len()).unwrap_or(i64::MAX);
-    // The start is looked at first, whatever is wrong with the end.
+    // The start index is checked before the end index.
     let checked = |index: usize, name: &str| {
         let at = bound(index)?;
         let why = match (at < 0, at > count) {

@@ -16,8 +16,8 @@ fn element_type(value: &Value) -> Type {
     }
 }
 
-/// All sets in one element type.
-fn alike(values: &[Value]) -> Result<(Type, Vec<Vec<Value>>), Failure> {
+/// Converts all sets to a common element type.
+fn unify_sets(values: &[Value]) -> Result<(Type, Vec<Vec<Value>>), Failure> {
     let types: Vec<Type> = values.iter().map(element_type).collect();
     let common = unify(&types.iter().collect::<Vec<_>>())
         .ok_or_else(|| Failure::Call("given sets must all have compatible element types".to_owned()))?;
@@ -30,12 +30,12 @@ fn alike(values: &[Value]) -> Result<(Type, Vec<Vec<Value>>), Failure> {
 }
 
 pub(super) fn setunion(values: &[Value], _: &Options<'_>) -> Answer {
-    let (element, sets) = alike(values)?;
+    let (element, sets) = unify_sets(values)?;
     Ok(Value::set(element, sets.into_iter().flatten().collect()))
 }
 
 pub(super) fn setintersection(values: &[Value], _: &Options<'_>) -> Answer {
-    let (element, sets) = alike(values)?;
+    let (element, sets) = unify_sets(values)?;
     let mut sets = sets.into_iter();
     let mut common = sets.next().unwrap_or_default();
     for set in sets {

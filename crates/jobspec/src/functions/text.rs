@@ -1,4 +1,4 @@
-//! Text.
+//! String functions.
 
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -46,7 +46,7 @@ pub(super) fn join(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&parts.join(text(values, 0))))
 }
 
-/// One letter for one letter: what would become several letters stays.
+/// Maps characters one to one. A character that would expand to several is kept.
 fn map_letters(given: &str, map: fn(char) -> String) -> String {
     let mut mapped = String::with_capacity(given.len());
     for letter in given.chars() {
@@ -60,7 +60,7 @@ fn map_letters(given: &str, map: fn(char) -> String) -> String {
 }
 
 pub(super) fn lower(values: &[Value], _: &Options<'_>) -> Answer {
-    // The one letter that would become two loses the second, a dot.
+    // The only character that lowercases to two loses the second, a combining dot.
     Ok(Value::text(&map_letters(text(values, 0), |letter| letter.to_lowercase().take(1).collect())))
 }
 
@@ -68,14 +68,14 @@ pub(super) fn upper(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&map_letters(text(values, 0), |letter| letter.to_uppercase().collect())))
 }
 
-/// The letter in front of a word, which is not always a capital.
+/// A character's title case, which is not always its upper case.
 fn title_letter(letter: char) -> String {
     match letter {
         'Ǆ' | 'ǆ' => "ǅ".to_owned(),
         'Ǉ' | 'ǉ' => "ǈ".to_owned(),
         'Ǌ' | 'ǌ' => "ǋ".to_owned(),
         'Ǳ' | 'ǳ' => "ǲ".to_owned(),
-        // Those in the middle of the pairs above, and Georgian, which has capitals only for whole words.
+        // Title-case digraphs stay, and so does Georgian, which has capitals only for whole words.
         'ǅ' | 'ǈ' | 'ǋ' | 'ǲ' | 'ა'..='ჿ' => letter.to_string(),
         other => other.to_uppercase().collect(),
     }
@@ -133,7 +133,7 @@ pub(super) fn substr(values: &[Value], _: &Options<'_>) -> Answer {
     let (offset, length) = (whole(values, 1)?, whole(values, 2)?);
     let count = i64::try_from(letters.len()).unwrap_or(i64::MAX);
     let start = if offset < 0 { offset.saturating_add(count).max(0) } else { offset };
-    // Nothing at all from the end is the rest there, an oddity of the original.
+    // As in Nomad, length 0 with a negative offset means the rest of the string.
     let rest = length < 0 || length == 0 && offset < 0;
     let end = if rest { count } else { start.saturating_add(length).min(count) };
     let bounds = (usize::try_from(start).unwrap_or_default(), usize::try_from(end).unwrap_or_default());

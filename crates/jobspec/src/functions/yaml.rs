@@ -1,4 +1,4 @@
-//! YAML, written.
+//! YAML encoding.
 
 use super::Answer;
 use crate::options::Options;
@@ -19,7 +19,7 @@ fn pad(indent: usize, out: &mut String) {
     out.extend(std::iter::repeat_n(' ', indent));
 }
 
-/// Writes the value with its line feed. `inline` means that something stands before it on its line already.
+/// Writes a value and a line feed. `inline` means that the line already has content.
 fn write(value: &Value, indent: usize, inline: bool, out: &mut String) {
     match value {
         Value::List(inner) | Value::Set(inner) | Value::Tuple(inner) if !inner.items.is_empty() => {
@@ -48,7 +48,7 @@ fn write(value: &Value, indent: usize, inline: bool, out: &mut String) {
     }
 }
 
-/// The value behind a key: sequences stand under their key, maps further in.
+/// Writes the value after a key. Sequences align with the key, and maps are indented.
 fn write_member(value: &Value, indent: usize, out: &mut String) {
     let filled = |count: usize| count > 0;
     if value.elements().is_some_and(|items| filled(items.len())) {
@@ -76,7 +76,7 @@ fn write_scalar(value: &Value, indent: usize, out: &mut String) {
     }
 }
 
-/// Text of several lines, as it stands.
+/// Writes a multi-line string as a literal block.
 fn write_block(text: &str, indent: usize, out: &mut String) {
     out.push('|');
     if text.starts_with([' ', '\n']) {

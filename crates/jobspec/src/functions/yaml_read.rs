@@ -1,4 +1,4 @@
-//! YAML, read.
+//! YAML decoding.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::number::Number;
 use crate::options::Options;
 use crate::value::Value;
 
-/// The place is always this one: so it is in the original, too.
+/// Nomad always reports this position.
 const PLACE: &str = "on line 1, column 1";
 
 struct Reader<'t> {
@@ -29,7 +29,7 @@ pub(super) fn yamldecode(values: &[Value], _: &Options<'_>) -> Answer {
     reader.document().map_err(|why| Failure::Call(format!("{PLACE}: {why}")))
 }
 
-/// The words of the original for what its reader finds most often.
+/// Translates the most common parser errors to Nomad's wording.
 fn describe(info: &str) -> String {
     match info {
         "did not find expected ',' or ']'" | "while parsing a flow sequence, expected ',' or ']'" => {
@@ -166,7 +166,7 @@ fn scalar(text: &str, style: ScalarStyle, tag: Option<&Tag>) -> Read<Value> {
     }
 }
 
-/// What a bare word means.
+/// Resolves a plain scalar.
 fn resolve(text: &str) -> Value {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => return Value::null(),

@@ -1,4 +1,4 @@
-//! Neighbouring lines: their equals signs stand below each other, and so do the comments behind them.
+//! Aligns the equals signs and trailing comments of adjacent lines.
 
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -9,7 +9,7 @@ pub(super) fn align(lines: &mut [Line<'_>]) {
     chains(lines, Line::comment);
 }
 
-/// In every run of lines that have such a column, give it the same place.
+/// Aligns a column within each run of consecutive lines that have it.
 fn chains<'a>(lines: &mut [Line<'a>], column: fn(&Line<'a>) -> Option<usize>) {
     let mut rest = lines;
     while !rest.is_empty() {
@@ -27,7 +27,7 @@ fn chains<'a>(lines: &mut [Line<'a>], column: fn(&Line<'a>) -> Option<usize>) {
     }
 }
 
-/// Columns that pieces take; of those with line feeds, their last line.
+/// The width of pieces in columns. For multi-line pieces, the last line counts.
 fn width(pieces: &[Piece<'_>]) -> usize {
     pieces.iter().fold(0, |width, piece| match piece.text.rsplit_once('\n') {
         Some((_, last)) => last.graphemes(true).count(),

@@ -1,14 +1,14 @@
-//! Blanks between the tokens of a line: one, or none where they belong together.
+//! Decides whether a space separates two tokens.
 
 use crate::syntax::Kind;
 
-use super::lines::{Line, Piece, What};
+use super::lines::{Line, Piece, PieceKind};
 
-/// Words that stand before an expression, and are no names of functions or lists there.
+/// Keywords that precede an expression and must not be treated as function or list names.
 const KEYWORDS: [&str; 3] = ["in", "if", "for"];
 
 pub(super) fn set(lines: &mut [Line<'_>]) {
-    // What a closing brace ends may have begun lines before: true inside of `${` and `%{`.
+    // The open braces, which may span lines: true for `${` and `%{`.
     let mut open: Vec<bool> = Vec::new();
     for line in lines {
         for at in 0..line.pieces.len() {
@@ -27,24 +27,24 @@ pub(super) fn set(lines: &mut [Line<'_>]) {
     }
 }
 
-/// Directives keep the blanks that people like to give them: `%{ if x ~}`.
+/// Directives keep their inner spaces: `%{ if x ~}`.
 fn kept(pieces: &[Piece<'_>], at: usize) -> Option<usize> {
     let before = pieces.get(at.checked_sub(1)?)?;
-    before.is(Kind::Directive { trim: false }).then(|| pieces[at].were.min(1))
+    before.is(Kind::Directive { trim: false }).then(|| pieces[at].source_blanks.min(1))
 }
 
-/// Whether a blank stands before the piece; `directive` says that it is inside of `%{`.
+/// Whether a space precedes the piece. `directive` means that it is inside `%{`.
 fn apart(pieces: &[Piece<'_>], at: usize, directive: bool) -> bool {
     let (before, piece) = (&pieces[at - 1], &pieces[at]);
-    let (What::Token(left), What::Token(right)) = (before.what, piece.what) else { return true };
+    let (PieceKind::Token(left), PieceKind::Token(right)) = (before.what, piece.what) else { return true };
     match (left, right) {
-        (_, Kind::SequenceEnd { .. }) if directive => piece.were > 0,
-        // Literal text and what it is made of.
+        (_, Kind::SequenceEnd { .. }) if directive => piece.source_blanks > 0,
+        // The parts of string literals.
         (Kind::OpenQuote | Kind::QuotedText | Kind::OpenHeredoc { .. } | Kind::HeredocText, _)
         | (_, Kind::CloseQuote | Kind::QuotedText | Kind::HeredocText | Kind::CloseHeredoc)
         | (Kind::Interpolation { .. } | Kind::SequenceEnd { .. }, _)
         | (_, Kind::SequenceEnd { .. } | Kind::Interpolation { .. } | Kind::Directive { .. }) => false,
-        // Names with their steps and arguments.
+        // Traversals and calls.
         (_, Kind::Comma | Kind::Dot | Kind::Ellipsis | Kind::DoubleColon)
         | (Kind::Dot | Kind::DoubleColon | Kind::Bang, _) => false,
         (Kind::Minus, _) => !unary(pieces, at - 1),
@@ -57,14 +57,14 @@ fn apart(pieces: &[Piece<'_>], at: usize, directive: bool) -> bool {
     }
 }
 
-/// A sign of the number behind it, not the difference of two.
+/// Whether a minus is a negation, not a subtraction.
 fn unary(pieces: &[Piece<'_>], minus: usize) -> bool {
     let Some(at) = minus.checked_sub(1) else { return true };
     let splat = at.checked_sub(1).is_some_and(|dot| pieces[dot].is(Kind::Dot));
     let ends_a_value = match pieces[at].what {
-        What::Token(Kind::Ident) => !keyword(pieces, at),
-        What::Token(Kind::Star) => splat,
-        What::Token(
+        PieceKind::Token(Kind::Ident) => !keyword(pieces, at),
+        PieceKind::Token(Kind::Star) => splat,
+        PieceKind::Token(
             Kind::Number | Kind::CloseBrace | Kind::CloseBracket | Kind::CloseParen | Kind::CloseQuote,
         ) => true,
         _ => false,
@@ -72,7 +72,7 @@ fn unary(pieces: &[Piece<'_>], minus: usize) -> bool {
     !ends_a_value
 }
 
-/// A word of an expression; behind a dot it is a name.
+/// Whether a word is a keyword. After a dot it is a name.
 fn keyword(pieces: &[Piece<'_>], at: usize) -> bool {
     let behind_dot = at.checked_sub(1).is_some_and(|before| pieces[before].is(Kind::Dot));
     KEYWORDS.contains(&pieces[at].text) && !behind_dot

@@ -1,11 +1,11 @@
-//! Blanks at the beginning of lines: two for each level.
+//! Indents lines by two spaces per level.
 //!
-//! A line that opens brackets makes one level, however many they are, and the lines behind it are one level deeper until
-//! as many are closed. A line that closes more than it opens is as deep as what comes behind it.
+//! A line that opens any number of brackets adds one level until they are closed. A line that closes more than it opens
+//! is indented like the lines after it.
 
 use super::lines::{Line, Piece};
 
-/// Blanks of a level.
+/// Spaces per level.
 const STEP: usize = 2;
 
 pub(super) fn set(lines: &mut [Line<'_>]) {

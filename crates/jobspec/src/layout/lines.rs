@@ -1,36 +1,35 @@
-//! A text as lines of pieces: its tokens, and the comments between them.
+//! Splits a source text into lines of tokens and comments.
 //!
-//! A line ends at a line feed that is a token of its own; a heredoc or a comment over several lines is one piece of one
-//! line.
+//! Only a newline token ends a line. A heredoc or multi-line comment is a single piece.
 
 use crate::syntax::{Kind, Token};
 
-/// What stands between blanks.
+/// The kind of a piece.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum PieceKind {
     Token(Kind),
     Comment,
 }
 
 #[derive(Debug)]
 pub(super) struct Piece<'a> {
-    pub(super) what: What,
+    pub(super) what: PieceKind,
     pub(super) text: &'a str,
-    /// Blanks before it.
+    /// Spaces before the piece in the output.
     pub(super) blanks: usize,
-    /// Blanks that stood before it.
-    pub(super) were: usize,
+    /// Spaces before the piece in the source.
+    pub(super) source_blanks: usize,
 }
 
 impl Piece<'_> {
     pub(super) fn is(&self, kind: Kind) -> bool {
-        matches!(self.what, What::Token(own) if own.same(kind))
+        matches!(self.what, PieceKind::Token(own) if own.same(kind))
     }
 
-    /// One more bracket is open behind it, or one less.
+    /// The change in bracket depth.
     pub(super) fn brackets(&self) -> isize {
         match self.what {
-            What::Token(
+            PieceKind::Token(
                 Kind::OpenBrace
                 | Kind::OpenBracket
                 | Kind::OpenParen
@@ -39,7 +38,7 @@ impl Piece<'_> {
                 | Kind::Interpolation { .. }
                 | Kind::Directive { .. },
             ) => 1,
-            What::Token(
+            PieceKind::Token(
                 Kind::CloseBrace
                 | Kind::CloseBracket
                 | Kind::CloseParen
@@ -55,26 +54,26 @@ impl Piece<'_> {
 #[derive(Debug, Default)]
 pub(super) struct Line<'a> {
     pub(super) pieces: Vec<Piece<'a>>,
-    /// Its line feed, or nothing at the end of the text.
+    /// The line ending; empty at the end of the text.
     pub(super) end: &'a str,
 }
 
 impl Line<'_> {
-    /// Where its assignment begins: the equals sign, if the brackets behind it are closed again.
+    /// The index of the equals sign, if the brackets after it are balanced.
     pub(super) fn assignment(&self) -> Option<usize> {
         let at = self.pieces.iter().skip(1).position(|piece| piece.is(Kind::Assign))? + 1;
         let open: isize = self.pieces[at..].iter().map(Piece::brackets).sum();
         (open == 0).then_some(at)
     }
 
-    /// Where the comment behind everything else begins.
+    /// The index of the trailing comment.
     pub(super) fn comment(&self) -> Option<usize> {
         let last = self.pieces.len().checked_sub(1).filter(|last| *last > 0)?;
-        (self.pieces[last].what == What::Comment).then_some(last)
+        (self.pieces[last].what == PieceKind::Comment).then_some(last)
     }
 }
 
-/// Cut a text along its tokens.
+/// Splits a text into lines at its newline tokens.
 pub(super) fn split<'a>(text: &'a str, tokens: &[Token]) -> Vec<Line<'a>> {
     let mut lines = Vec::new();
     let mut line = Line::default();
@@ -85,18 +84,18 @@ pub(super) fn split<'a>(text: &'a str, tokens: &[Token]) -> Vec<Line<'a>> {
         let words = text.get(start..end).unwrap_or_default();
         at = end;
         let after = between(&mut line, gap);
-        let mut push = |what, text| line.pieces.push(Piece { what, text, blanks: 0, were: after });
+        let mut push = |what, text| line.pieces.push(Piece { what, text, blanks: 0, source_blanks: after });
         match token.kind {
             Kind::Newline => {
                 let bare = words.trim_end_matches(['\n', '\r']);
                 if !bare.is_empty() {
-                    push(What::Comment, bare);
+                    push(PieceKind::Comment, bare);
                 }
                 line.end = &words[bare.len()..];
                 lines.push(std::mem::take(&mut line));
             }
             Kind::End => {}
-            kind => push(What::Token(kind), words),
+            kind => push(PieceKind::Token(kind), words),
         }
     }
     if !line.pieces.is_empty() {
@@ -105,21 +104,26 @@ pub(super) fn split<'a>(text: &'a str, tokens: &[Token]) -> Vec<Line<'a>> {
     lines
 }
 
-/// The comments in what the scanner passed over. Gives the blanks behind the last of them.
+/// Adds the comments in a gap between tokens. Returns the number of spaces after the last one.
 fn between<'a>(line: &mut Line<'a>, gap: &'a str) -> usize {
     let mut rest = gap;
     loop {
         let comment = rest.trim_start_matches([' ', '\t']);
-        let were = rest.len() - comment.len();
+        let source_blanks = rest.len() - comment.len();
         if comment.is_empty() {
-            return were;
+            return source_blanks;
         }
         let length = match comment.strip_prefix("/*").and_then(|inner| inner.find("*/")) {
             Some(inner) => inner + 4,
             // The last line of the text may be a comment without a line feed.
             None => comment.len(),
         };
-        line.pieces.push(Piece { what: What::Comment, text: &comment[..length], blanks: 0, were });
+        line.pieces.push(Piece {
+            what: PieceKind::Comment,
+            text: &comment[..length],
+            blanks: 0,
+            source_blanks,
+        });
         rest = &comment[length..];
     }
 }

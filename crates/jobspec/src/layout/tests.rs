@@ -1,4 +1,4 @@
-//! What HCL's own formatter makes of such texts.
+//! Tests against the output of the official HCL formatter.
 
 use super::*;
 
@@ -24,7 +24,7 @@ fn blocks_are_indented_and_neighbours_aligned() {
 }
 
 #[test]
-fn comments_behind_lines_are_aligned() {
+fn trailing_comments_are_aligned() {
     becomes(
         "a = 1 # one\nlonger = 2   // two\nb = 3\nc = /* in */ 4 # four\n# end",
         "a      = 1 # one\nlonger = 2 // two\nb      = 3\nc      = /* in */ 4 # four\n# end",
@@ -41,7 +41,7 @@ fn heredocs_stay_and_count_as_one_line() {
 }
 
 #[test]
-fn tokens_have_one_blank_or_none_between_them() {
+fn tokens_are_separated_by_at_most_one_space() {
     for (before, after) in [
         ("a=[ 1,2 ,3 ]", "a = [1, 2, 3]"),
         ("a = {b=1,c = 2}", "a = { b = 1, c = 2 }"),
@@ -78,7 +78,7 @@ fn line_feeds_stay_as_they_are() {
 }
 
 #[test]
-fn what_is_no_text_of_the_language_is_refused() {
+fn invalid_syntax_is_rejected() {
     let error = layout("f.hcl", "job \"b\" {\n").unwrap_err();
     assert_eq!(error.list[0].summary, "Unclosed configuration block");
     assert!(layout("f.hcl", &" ".repeat(crate::MAX_TEXT + 1)).is_err());

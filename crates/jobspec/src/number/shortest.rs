@@ -1,14 +1,14 @@
-//! Numbers as text.
+//! The shortest decimal representation of a number.
 
 use num_bigint::BigUint;
 
 use super::Number;
 
-/// More than 512 bits can tell apart.
+/// More digits than 512 bits can distinguish.
 const MAX_DIGITS: u64 = 200;
 
 impl Number {
-    /// As people write it: all digits that tell it from its neighbours, without an exponent.
+    /// The shortest decimal text without an exponent that identifies the number.
     pub(crate) fn text(&self) -> String {
         let sign = if self.negative { "-" } else { "" };
         if self.infinite {
@@ -21,13 +21,13 @@ impl Number {
         }
     }
 
-    /// Whether two numbers are the same to people: they are written alike, whatever they were found out with.
+    /// Whether two numbers print the same, regardless of their precision.
     pub(crate) fn reads_as(&self, other: &Self) -> bool {
         let plain = |number: &Self| number.infinite || number.is_zero();
         if self.precision == other.precision || plain(self) || plain(other) {
             return self == other;
         }
-        // Texts are long: they are only compared where the numbers are neighbours in the lower precision.
+        // Formatting is expensive, so compare texts only if the numbers are adjacent at the lower precision.
         let precision = i64::try_from(self.precision.min(other.precision)).unwrap_or(i64::MAX);
         let last_bit = self.top().max(other.top()) - precision;
         let near = self.subtract(other).is_some_and(|gap| gap.is_zero() || gap.top() <= last_bit + 1);
@@ -37,18 +37,18 @@ impl Number {
     fn shortest(&self) -> String {
         let bits = self.mantissa.bits();
         let lift = self.precision.saturating_sub(bits) + 1;
-        // In half units of the last place, so that the borders to the neighbours are whole numbers.
+        // Work in half ULPs, so that the rounding boundaries are integers.
         let middle = &self.mantissa << lift;
         let exponent = self.exponent - i64::try_from(lift).unwrap_or_default();
         let places = u32::try_from(exponent.unsigned_abs()).unwrap_or_default();
-        // Half units that are fractions get their digits behind the point, the others zeros before it.
+        // A negative exponent gives digits after the point, a positive one zeros before it.
         let (power, behind) = match exponent < 0 {
             true => (BigUint::from(5u8).pow(places), i64::from(places)),
             false => (BigUint::from(1u8) << places, 0),
         };
         let inclusive = !(&self.mantissa << (lift - 1)).bit(0);
         let (lower, upper) = ((&middle - 1u8) * &power, (&middle + 1u8) * &power);
-        // Thousands of digits take long to write, and the borders part after those of the precision.
+        // Formatting thousands of digits is slow, and the boundaries already differ within the precision.
         let count = upper.bits().saturating_mul(30_103) / 100_000;
         let cut = count.saturating_sub(MAX_DIGITS);
         let scale = BigUint::from(10u8).pow(u32::try_from(cut).unwrap_or_default());
@@ -63,7 +63,7 @@ impl Number {
     }
 }
 
-/// The fewest digits that lie between the borders.
+/// The fewest digits that lie between the boundaries.
 fn shorten(lower: &str, middle: &str, upper: &str, inclusive: bool) -> String {
     let end_of = |text: &str| text.trim_end_matches('0').len();
     let (lower_end, upper_end) = (end_of(lower), end_of(upper));
@@ -93,7 +93,7 @@ fn increment(digits: &str) -> String {
     }
 }
 
-/// Puts the decimal point behind the first `whole` digits, which may be none or too many.
+/// Inserts the decimal point after `whole` digits, padding with zeros as needed.
 fn place_point(digits: &str, whole: i64) -> String {
     let digits_before = usize::try_from(whole).unwrap_or_default();
     if digits.len() <= digits_before {

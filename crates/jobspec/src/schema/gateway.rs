@@ -1,4 +1,4 @@
-//! `gateway`: ways in and out of the service mesh.
+//! `gateway`: ingress and egress of the service mesh.
 
 use super::{EMPTY, Form, Label, Schema, duration, flag, int, sub, text, texts, unsigned};
 

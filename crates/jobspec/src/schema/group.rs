@@ -1,4 +1,4 @@
-//! `group` and what stands directly in it.
+//! `group` and its direct children.
 
 use super::network::NETWORK;
 use super::service::SERVICE;
@@ -96,7 +96,7 @@ const VOLUME: Schema = Schema {
     ..EMPTY
 };
 
-/// The scaling policy of a task: the members of a group's, and none has to be there.
+/// A task's scaling policy. It has the same fields as a group's, all optional.
 pub(crate) const TASK_SCALING: Schema = Schema {
     attributes: &[
         flag("enabled", "Enabled").null(),
@@ -126,7 +126,6 @@ pub(crate) const SCALING: Schema = Schema {
     ..EMPTY
 };
 
-/// The group block.
 pub(crate) const GROUP: Schema = Schema {
     attributes: &[
         int("count", "Count").null(),

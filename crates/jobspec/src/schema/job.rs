@@ -1,4 +1,4 @@
-//! `job` and what stands directly in it.
+//! `job` and its direct children.
 
 use serde_json::{Map, Value as Json};
 
@@ -19,7 +19,7 @@ const PERIODIC: Schema = Schema {
     ..EMPTY
 };
 
-/// A schedule that is there is one of the cron kind.
+/// Sets the type to cron if a schedule is given.
 fn name_cron(periodic: &mut Map<String, Json>) {
     let given = |name: &str| periodic.get(name).is_some_and(|value| !value.is_null());
     if given("Spec") || given("Specs") {
@@ -68,7 +68,6 @@ const UI: Schema = Schema {
     ..EMPTY
 };
 
-/// The job block.
 pub(crate) const JOB: Schema = Schema {
     attributes: &[
         text("id", "ID").null(),

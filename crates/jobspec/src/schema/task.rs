@@ -1,4 +1,4 @@
-//! `task` and what stands directly in it.
+//! `task` and its direct children.
 
 use super::network::RESOURCES;
 use super::service::SERVICE;
@@ -163,7 +163,6 @@ const SECRET: Schema = Schema {
     ..EMPTY
 };
 
-/// The task block.
 pub(crate) const TASK: Schema = Schema {
     attributes: &[
         text("driver", "Driver"),

@@ -22,7 +22,7 @@ enum Item {
 }
 
 impl Parser {
-    /// A body up to the closing token, which is read too.
+    /// Parses a body and consumes its closing token.
     pub(crate) fn body(&mut self, end: Kind) -> Body {
         let start = self.previous();
         let mut body = Body { attributes: Vec::new(), blocks: Vec::new(), range: start };
@@ -63,7 +63,7 @@ impl Parser {
         }
     }
 
-    /// `set` has the arguments of the body by name, with their places.
+    /// Adds an item. `set` holds the ranges of the attributes seen so far.
     fn add(&mut self, body: &mut Body, set: &mut BTreeMap<String, Range>, item: Item) {
         match item {
             Item::Block(block) => body.blocks.push(block),
@@ -95,7 +95,7 @@ impl Parser {
         })
     }
 
-    /// A name behind which neither a value nor a block begins.
+    /// Reports a name that is followed by neither a value nor a block.
     fn lone_name(&mut self, name: Token) {
         let detail = format!(
             "{ITEM_DETAIL} To set an argument, use the equals sign \"=\" to introduce the argument value."
@@ -108,7 +108,7 @@ impl Parser {
         self.read();
         let before = self.reported;
         let value = self.expression()?;
-        if self.is_lost(before) {
+        if self.needs_recovery(before) {
             self.recover_item();
         } else if !single {
             self.attribute_end();
@@ -164,8 +164,8 @@ impl Parser {
         Ok(Some(Block { kind, kind_range: name.range, labels, open, body: Rc::new(body?) }))
     }
 
-    /// What stands where a label or the opening brace should. That it is no block, or none on this line, is certain and
-    /// reported after other mistakes too.
+    /// Reports an unexpected token in a block header. An error that cannot be a consequence of earlier ones is reported
+    /// even during recovery.
     fn bad_header(&mut self, next: Token) {
         match next.kind {
             Kind::Assign => self.report(
@@ -225,7 +225,7 @@ impl Parser {
         let inner = self.diagnostics.len();
         self.single_line_end(open);
         if self.diagnostics.len() > inner {
-            // What is wrong with the block as a whole is told before what is wrong inside.
+            // Report the error about the block before the errors inside it.
             self.diagnostics.get_mut(before..).unwrap_or_default().rotate_right(1);
         }
         body.range = open.to(self.previous());

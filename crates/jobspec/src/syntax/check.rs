@@ -1,21 +1,21 @@
-//! Characters that have no place in the language. They are reported before anything else.
+//! Reports invalid characters, before all other errors.
 
 use super::cursor::Parser;
 use super::token::{Kind, Token};
 
-/// How many mistakes of each sort were met, told or not.
+/// The number of errors of each kind, reported or not.
 #[derive(Default)]
-struct Met {
+struct ErrorCounts {
     bitwise: usize,
     backticks: usize,
     apostrophes: usize,
     semicolons: usize,
 }
 
-impl Met {
-    /// Whether to tell about one more. Who writes another language's operators or quotes does so in many places, and a few
-    /// are enough; quotes come in pairs, of which only the first one is told.
-    fn is_told(&mut self, kind: Kind) -> bool {
+impl ErrorCounts {
+    /// Whether to report another error of this kind. Foreign operators and quotes tend to repeat, so a few reports
+    /// suffice. Only the first quote of a pair is reported.
+    fn should_report(&mut self, kind: Kind) -> bool {
         let nth = |count: &mut usize| std::mem::replace(count, *count + 1);
         match kind {
             Kind::BitAnd | Kind::BitOr | Kind::BitXor | Kind::BitNot => nth(&mut self.bitwise) < 4,
@@ -29,9 +29,9 @@ impl Met {
 
 impl Parser {
     pub(crate) fn check_tokens(&mut self, tokens: &[Token]) {
-        let mut met = Met::default();
+        let mut met = ErrorCounts::default();
         for token in tokens {
-            if met.is_told(token.kind)
+            if met.should_report(token.kind)
                 && let Some((summary, detail)) = self.complaint(*token)
             {
                 self.report(summary, &detail, token.range);

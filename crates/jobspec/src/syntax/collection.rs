@@ -27,7 +27,7 @@ impl Parser {
                 return Ok(Expression { kind: Kind::Tuple { open, items }, range: open.to(next.range) });
             }
             items.push(self.expression()?);
-            if self.is_lost(before) {
+            if self.needs_recovery(before) {
                 break;
             }
             let next = self.peek();
@@ -115,12 +115,12 @@ impl Parser {
         self.report_first("Unterminated object constructor expression", "There is no corresponding closing brace before the end of the file. This may be caused by incorrect brace nesting elsewhere in this file.", open);
     }
 
-    /// A key and its value; nothing when the rest of the object cannot be understood.
+    /// Parses a key and its value. `None` if the rest of the object cannot be parsed.
     fn object_item(&mut self, open: Range) -> Result<Option<(Key, Expression)>, TooDeep> {
         let before = self.reported;
         let forced = self.peek().kind == Token::OpenParen;
         let expression = self.expression()?;
-        if self.is_lost(before) {
+        if self.needs_recovery(before) {
             return Ok(None);
         }
         let next = self.peek();
@@ -130,7 +130,7 @@ impl Parser {
         }
         self.read();
         let value = self.expression()?;
-        Ok((!self.is_lost(before)).then_some((Key { expression, forced }, value)))
+        Ok((!self.needs_recovery(before)).then_some((Key { expression, forced }, value)))
     }
 
     fn bad_key(&mut self, open: Range, next: Read) {
@@ -175,7 +175,7 @@ impl Parser {
         Some(self.text(next.range).to_owned())
     }
 
-    /// The names in front of `in`, which is read too: that of the key, if there is one, and that of the value.
+    /// Parses the optional key name and the value name, and consumes `in`.
     fn loop_names(&mut self) -> Option<(Option<String>, String)> {
         let mut value_name = self.loop_name("For expression requires variable name after 'for'.")?;
         let mut key_name = None;
@@ -197,12 +197,12 @@ impl Parser {
         Some((key_name, value_name))
     }
 
-    /// All behind `for`; nothing when the rest up to the closing bracket cannot be understood.
+    /// Parses everything after `for`. `None` if the rest up to the closing bracket cannot be parsed.
     fn for_inner(&mut self, open: Range, closer: Token) -> Result<Option<Expression>, TooDeep> {
         let before = self.reported;
         let Some((key_name, value_name)) = self.loop_names() else { return Ok(None) };
         let collection = self.expression()?;
-        if self.is_lost(before) {
+        if self.needs_recovery(before) {
             return Ok(None);
         }
         let colon = self.peek();
@@ -222,7 +222,7 @@ impl Parser {
             key = Some(value);
             value = self.expression()?;
         }
-        if self.is_lost(before) {
+        if self.needs_recovery(before) {
             return Ok(None);
         }
         let ellipsis = self.peek();
@@ -234,7 +234,7 @@ impl Parser {
         if self.at_keyword("if") {
             self.read();
             condition = Some(self.expression()?);
-            if self.is_lost(before) {
+            if self.needs_recovery(before) {
                 return Ok(None);
             }
         }

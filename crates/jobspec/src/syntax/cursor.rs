@@ -1,4 +1,4 @@
-//! The parser's place in the tokens, its state of recovery, and how it finds a place to go on from.
+//! The parser's token cursor and error recovery.
 
 use std::rc::Rc;
 
@@ -14,22 +14,22 @@ pub(crate) struct Parser {
     at: usize,
     /// Whether line feeds count, innermost last.
     newlines: Vec<bool>,
-    /// Set once something was wrong: what follows may only be a consequence.
+    /// Set after an error, since later errors may be mere consequences.
     pub(crate) recovery: bool,
     depth: usize,
-    /// Indexes and splats that stand inside one another although no bracket shows it: `a[b][c][d]`.
+    /// Depth of chained indexes and splats, which nest in the tree: `a[b][c][d]`.
     pub(crate) chained: usize,
-    /// Nested too deeply: everything ends here.
+    /// The nesting limit was exceeded, which aborts parsing.
     pub(crate) too_deep: bool,
     pub(crate) source: Rc<str>,
     pub(crate) file: Rc<str>,
     pub(crate) diagnostics: Vec<Diagnostic>,
-    /// How many mistakes were reported, kept or not.
+    /// The number of errors, including those not kept.
     pub(crate) reported: usize,
 }
 
-/// The text is nested too deeply, which ends everything. All other mistakes are written down and parsing goes on, with
-/// [`Parser::nothing`] in place of what could not be understood.
+/// The nesting limit was exceeded, which aborts parsing. After any other error, parsing continues with
+/// [`Parser::nothing`] as a placeholder.
 #[derive(Debug)]
 pub(crate) struct TooDeep;
 
@@ -76,7 +76,7 @@ impl Parser {
 
     pub(crate) fn read(&mut self) -> Token {
         let token = self.peek();
-        // The end stays the next token for ever, but the line feeds in front of it are gone.
+        // The end token is never consumed, but the newlines before it are.
         self.at = self.next_index() + usize::from(token.kind != Kind::End);
         token
     }
@@ -106,13 +106,13 @@ impl Parser {
         }
     }
 
-    /// One level further in. Past the limit everything ends with a diagnostic of its own.
+    /// Enters a nesting level. Exceeding the limit aborts with a diagnostic.
     pub(crate) fn deeper(&mut self) -> Result<(), TooDeep> {
         self.depth += 1;
         self.within(self.depth)
     }
 
-    /// One more index or splat behind a term.
+    /// Counts one more chained index or splat.
     pub(crate) fn chain(&mut self) -> Result<(), TooDeep> {
         self.chained += 1;
         self.within(self.chained)
@@ -155,26 +155,26 @@ impl Parser {
         }
     }
 
-    /// As [`Parser::report`], unless something was wrong before.
+    /// Like [`Parser::report`], but silent during recovery.
     pub(crate) fn report_first(&mut self, summary: &str, detail: &str, range: Range) {
         if !self.recovery {
             self.report(summary, detail, range);
         }
     }
 
-    /// Whether what was parsed since `before` mistakes were reported has come to a place from where only a search for the
-    /// next closing token leads on. After an earlier mistake that is so only for what is reported nevertheless.
-    pub(crate) fn is_lost(&self, before: usize) -> bool {
+    /// Whether the parser must skip to a closing token because of errors since the count was `before`. Errors
+    /// suppressed during recovery do not count.
+    pub(crate) fn needs_recovery(&self, before: usize) -> bool {
         self.recovery && self.reported > before
     }
 
-    /// Stands for an expression that could not be understood.
+    /// A placeholder for an expression that failed to parse.
     pub(crate) fn nothing(range: Range) -> Expression {
         Expression { kind: super::tree::Kind::Literal(crate::value::Value::Unknown), range }
     }
 
-    /// Reads to behind the closing token of the wanted kind. Pairs of that kind on the way are passed over; brackets of
-    /// other kinds are not looked at, because where one mistake is, they may not match either.
+    /// Skips past the closing token `end`, including nested pairs of the same kind. Other brackets are ignored, because
+    /// they may be unbalanced near an error.
     pub(crate) fn recover(&mut self, end: Kind) -> Token {
         self.recovery = true;
         let mut open = 0usize;
@@ -194,7 +194,7 @@ impl Parser {
         }
     }
 
-    /// Reads to the next line that is not inside brackets opened on the way.
+    /// Skips to the next line outside any brackets opened meanwhile.
     pub(crate) fn recover_item(&mut self) {
         self.recovery = true;
         let mut open: Vec<Kind> = Vec::new();
@@ -204,7 +204,7 @@ impl Parser {
                 Kind::End => return,
                 Kind::Newline if open.is_empty() => return,
                 kind if kind.is_closer() => {
-                    // Brackets left open inside of this pair end with it; a closer without a partner ends them all.
+                    // A closer also closes brackets left open inside its pair. An unmatched one closes all.
                     while open.pop().is_some_and(|closer| !closer.same(kind)) {}
                 }
                 kind => open.extend(kind.closer()),

@@ -5,13 +5,13 @@ use crate::position::{Position, Range};
 use super::cursor::Parser;
 
 impl Parser {
-    /// The meaning of literal text; bad escapes are reported and left out.
+    /// Decodes literal text. Invalid escapes are reported and dropped.
     pub(crate) fn unescape(&mut self, range: Range, quoted: bool) -> String {
         let source = self.text(range).to_owned();
         let mut meaning = String::with_capacity(source.len());
         let mut rest = source.as_str();
         let mut done = 0;
-        // The place of the last escape, from where that of the next one is counted.
+        // The position of the previous escape, from which the next one's is computed.
         let (mut place, mut counted) = (range.start, 0);
         while let Some(first) = rest.chars().next() {
             let length = match first {
@@ -83,7 +83,7 @@ impl Parser {
     }
 }
 
-/// A run of `$` or `%`: in front of a brace the last but one escapes the last.
+/// Handles a run of `$` or `%`. Before a brace, the second to last escapes the last.
 fn doubled(rest: &str, sign: char, meaning: &mut String) -> usize {
     let run = rest.chars().take_while(|next| *next == sign).count();
     let brace = rest.get(run..).is_some_and(|behind| behind.starts_with('{'));
@@ -92,7 +92,7 @@ fn doubled(rest: &str, sign: char, meaning: &mut String) -> usize {
     run
 }
 
-/// A character as Go quotes it: what cannot be seen is written as an escape.
+/// Quotes a character as Go does, escaping unprintable ones.
 fn visible(symbol: char) -> String {
     let code = u32::from(symbol);
     match symbol {
@@ -103,7 +103,7 @@ fn visible(symbol: char) -> String {
         '\u{b}' => "\\v".to_owned(),
         '\u{c}' => "\\f".to_owned(),
         '\0'..='\u{7f}' => format!("\\x{code:02x}"),
-        // Behind a letter, because a mark that stands alone is escaped too.
+        // Test after a letter, because a lone combining mark would be escaped too.
         _ if format!("a{symbol}").escape_debug().count() == 2 => symbol.to_string(),
         '\u{80}'..='\u{ffff}' => format!("\\u{code:04x}"),
         _ => format!("\\U{code:08x}"),

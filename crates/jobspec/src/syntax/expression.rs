@@ -1,4 +1,4 @@
-//! Expressions: conditionals, operators, terms and what hangs behind them.
+//! Parses expressions: conditionals, operators, terms and traversals.
 
 use crate::number::Number;
 use crate::position::Range;
@@ -35,7 +35,7 @@ fn operator_of(token: Token) -> Option<Operator> {
 /// Operands, each with the operator in front of it.
 type Operands = Vec<(Operator, Expression)>;
 
-/// Splits at the operators of a precedence; what stands between them binds more tightly.
+/// Builds the tree by splitting at the operators of each precedence level.
 fn by_precedence(first: Expression, rest: Operands, level: usize) -> Expression {
     let Some(operators) = LEVELS.get(level).filter(|_| !rest.is_empty()) else { return first };
     let mut head = Vec::new();
@@ -56,7 +56,6 @@ fn by_precedence(first: Expression, rest: Operands, level: usize) -> Expression 
 }
 
 impl Parser {
-    /// A whole expression.
     pub(crate) fn expression(&mut self) -> Parsed {
         self.deeper()?;
         let outer = std::mem::take(&mut self.chained);
@@ -69,12 +68,12 @@ impl Parser {
     fn conditional(&mut self) -> Parsed {
         let before = self.reported;
         let condition = self.operators()?;
-        if self.is_lost(before) || self.peek().kind != Token::Question {
+        if self.needs_recovery(before) || self.peek().kind != Token::Question {
             return Ok(condition);
         }
         self.read();
         let yes = self.expression()?;
-        if self.is_lost(before) {
+        if self.needs_recovery(before) {
             return Ok(condition);
         }
         let colon = self.peek();
@@ -93,13 +92,13 @@ impl Parser {
         Ok(Expression { kind, range })
     }
 
-    /// Operands and operators as they follow one another, put in order afterwards: a level of recursion for each
-    /// precedence would fill the stack of nested expressions for nothing.
+    /// Parses a flat sequence of operands and operators and applies precedence afterwards. Recursing per precedence
+    /// level would waste stack in nested expressions.
     fn operators(&mut self) -> Parsed {
         let before = self.reported;
         let first = self.with_steps()?;
         let mut rest = Vec::new();
-        while !self.is_lost(before)
+        while !self.needs_recovery(before)
             && let Some(operator) = operator_of(self.peek().kind)
         {
             self.read();
@@ -169,7 +168,7 @@ impl Parser {
         self.push_newlines(false);
         let before = self.reported;
         let inner = self.expression()?;
-        // Here any mistake leads to a search for the end.
+        // Any error here triggers recovery to the closing token.
         if self.reported > before {
             let close = self.recover(Token::CloseParen);
             self.pop_newlines();
@@ -265,7 +264,7 @@ impl Parser {
                 return Ok((arguments, false, next.range));
             }
             arguments.push(self.expression()?);
-            if self.is_lost(before) {
+            if self.needs_recovery(before) {
                 return Ok((arguments, false, self.recover(Token::CloseParen).range));
             }
             let separator = self.read();

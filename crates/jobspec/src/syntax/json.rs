@@ -1,4 +1,4 @@
-//! JSON with places, for job files and variable values that are written in it.
+//! A JSON parser with source positions, for job and variable files.
 
 mod text;
 mod token;
@@ -36,7 +36,7 @@ pub(crate) struct Property {
 }
 
 const VALUE: &str = "A JSON value must start with a brace, a bracket, a number, a string, or a keyword.";
-// The spelling is the original's.
+// The misspelling matches Nomad.
 const SEPARATOR: &str = "Missing attribute seperator comma";
 const COLON: &str = "Missing property value colon";
 const UNCLOSED: &str = "Unclosed object";
@@ -50,7 +50,7 @@ struct Reader<'a> {
     found: Vec<Diagnostic>,
 }
 
-/// Nothing where a value could not be understood; why is written down.
+/// `None` if parsing failed; a diagnostic has been recorded.
 type Read = Option<Node>;
 
 /// Parses a whole text.
@@ -91,8 +91,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads to behind a closing bracket. One that closes brackets opened on the way is taken for it, unless it leaves
-    /// some of them open.
+    /// Skips past a closing bracket. Also stops at one that closes a nested bracket, unless other nested ones are still
+    /// open.
     fn recover(&mut self, open: Kind, close: Kind) {
         let mut depth = 0usize;
         loop {
@@ -110,7 +110,7 @@ impl Reader<'_> {
         }
     }
 
-    /// A value. A text or a word that means nothing is read over; a sign that starts no value stays where it is.
+    /// Parses a value. An invalid string or word is consumed; unexpected punctuation is not.
     fn value(&mut self) -> Read {
         let range = self.next.range;
         let (summary, detail) = match self.next.kind {
@@ -187,8 +187,7 @@ impl Reader<'_> {
         None
     }
 
-    /// Whether another property follows. Nothing when the rest of the object cannot be understood; that is shown where
-    /// reading goes on.
+    /// Whether another property follows. `None` on error, which is reported where parsing resumes.
     fn after_property(&mut self, open: Range) -> Option<bool> {
         match self.next.kind {
             Kind::Comma => {
@@ -298,7 +297,7 @@ impl Reader<'_> {
         match text::decode(self.text(range)) {
             Ok(text) => Some(Node { kind: NodeKind::Text(text), range }),
             Err(at) => {
-                // Bytes are taken for columns.
+                // Bytes count as columns here.
                 let column = range.start.column + at;
                 let start = Position { column, byte: range.start.byte + at, ..range.start };
                 let end = Position { column: column + 1, byte: start.byte + 1, ..start };

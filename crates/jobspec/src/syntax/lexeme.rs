@@ -1,4 +1,4 @@
-//! How far names, numbers and literal text go.
+//! Finds the lengths of names, numbers and literal text.
 
 use hcl_primitives::ident::{is_id_continue, is_id_start};
 
@@ -16,8 +16,8 @@ fn continues_name(next: char) -> bool {
     next == '-' || next == '_' || (is_id_continue(next) && !joiner)
 }
 
-/// Digits, dots and exponents in any order, up to the last digit. `1.2.3` is one number, which the parser refuses:
-/// users are told about the number, and not about a dot in the middle of it.
+/// Takes digits, dots and exponents in any order, up to the last digit. `1.2.3` is one token, so the error is about the
+/// number and not about a stray dot.
 pub(crate) fn number_length(text: &str) -> usize {
     let bytes = text.as_bytes();
     let digit = |at: usize| bytes.get(at).is_some_and(u8::is_ascii_digit);
@@ -42,8 +42,8 @@ pub(crate) fn number_length(text: &str) -> usize {
     }
 }
 
-/// How far a piece of text inside quotes goes: to a sign, to the end of the line or the quotes, or to a character that
-/// [`is_stray`]. A sign that is text is a piece of its own, which shows where diagnostics point at the first piece.
+/// The length of a quoted literal: up to `$` or `%`, the end of the line, the closing quote, or a character that
+/// [`is_stray`]. A literal `$` or `%` is its own piece, which affects the ranges of diagnostics.
 pub(crate) fn quoted_length(text: &str) -> usize {
     let bytes = text.as_bytes();
     if is_sign(bytes.first()) {
@@ -63,12 +63,11 @@ pub(crate) fn quoted_length(text: &str) -> usize {
     at
 }
 
-/// How far a piece of the text of a heredoc goes: to a sign, over the end of the line, or to a carriage return that ends
-/// no line.
+/// The length of a heredoc literal: up to `$` or `%`, past the end of the line, or up to a lone carriage return.
 pub(crate) fn heredoc_length(text: &str) -> usize {
     let bytes = text.as_bytes();
     if is_sign(bytes.first()) {
-        // A single character between a sign and the end of the line belongs to the sign.
+        // A single character between `$` or `%` and the end of the line joins that piece.
         let short = bytes.get(1) != Some(&b'\n') && matches!(bytes.get(2), Some(b'\n' | b'\r'));
         return if short { 2 } else { sign_length(bytes) };
     }
@@ -88,7 +87,7 @@ fn is_sign(byte: Option<&u8>) -> bool {
     matches!(byte, Some(b'$' | b'%'))
 }
 
-/// The length of a sign that stands for itself: with the brace behind it when it is doubled.
+/// The length of a literal `$` or `%`, including the brace if it is doubled.
 fn sign_length(bytes: &[u8]) -> usize {
     match bytes {
         [b'$', b'$', b'{', rest @ ..] | [b'%', b'%', b'{', rest @ ..] => {
@@ -98,7 +97,7 @@ fn sign_length(bytes: &[u8]) -> usize {
     }
 }
 
-/// Whether the text begins with a sign that waits for what follows it, and nothing does.
+/// Whether the text starts with a character that needs a continuation but has none.
 pub(crate) fn is_stray(text: &str, quoted: bool) -> bool {
     match text.as_bytes() {
         [b'$' | b'%'] => true,

@@ -1,11 +1,11 @@
-//! From text to tokens. The scanner never fails: what it does not know becomes [`Kind::Invalid`].
+//! The scanner. It never fails: unrecognized input becomes [`Kind::Invalid`].
 
 use crate::position::{Position, Range};
 
 use super::lexeme::{heredoc_length, is_stray, name_length, number_length, quoted_length};
 use super::token::{Kind, Token};
 
-/// What the scanner stands in.
+/// The scanner's current context.
 enum Mode {
     /// Expressions and bodies; the count is that of braces opened inside a template sequence.
     Plain {
@@ -27,16 +27,16 @@ pub(crate) struct Scanner<'a> {
     base: usize,
     modes: Vec<Mode>,
     tokens: Vec<Token>,
-    /// A comment without an end was met.
+    /// An unterminated comment has been seen.
     endless_comment: bool,
 }
 
-/// All tokens of a text, [`Kind::End`] last. `start` is where its first character stands.
+/// Scans a text that begins at `start`. The last token is [`Kind::End`].
 pub(crate) fn scan(source: &str, text: usize, start: Position) -> Vec<Token> {
     run(source, text, start, Mode::Plain { braces: 0, in_template: false })
 }
 
-/// The tokens of a text that is a template without quotes around it, as JSON strings are.
+/// Scans an unquoted template, such as the contents of a JSON string.
 pub(crate) fn scan_template(source: &str, text: usize, start: Position) -> Vec<Token> {
     run(source, text, start, Mode::Heredoc { marker: String::new(), line_start: false })
 }
@@ -120,7 +120,8 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// False when the comment has no end, and is none therefore. Then no other has one either, and none is looked for.
+    /// Returns `false` for an unterminated comment. Later comments cannot be terminated either, so the search is not
+    /// repeated.
     fn long_comment(&mut self) -> bool {
         let inner = self.rest().get(2..).filter(|_| !self.endless_comment);
         let length = inner.and_then(|inner| inner.find("*/"));
@@ -131,7 +132,7 @@ impl<'a> Scanner<'a> {
         length.is_some()
     }
 
-    /// Braces, which may end a template sequence. False when the character is nothing of the sort.
+    /// Scans a brace, which may end a template sequence. Returns `false` for other characters.
     fn brace(&mut self, first: char) -> bool {
         let trim = self.rest().starts_with("~}");
         let Some(Mode::Plain { braces, in_template }) = self.modes.last_mut() else { return false };
@@ -148,7 +149,7 @@ impl<'a> Scanner<'a> {
         if ends {
             self.modes.pop();
         }
-        // `~}` is one token wherever it stands, although it ends nothing but a sequence.
+        // `~}` is always one token, although it can only end a sequence.
         match ends || trim {
             true => self.emit(Kind::SequenceEnd { trim }, if trim { 2 } else { 1 }),
             false => self.emit(Kind::CloseBrace, 1),
@@ -187,7 +188,7 @@ impl<'a> Scanner<'a> {
                 self.emit(Kind::CloseQuote, 1);
             }
             [b'\n' | b'\r', ..] => {
-                // Empty lines are one mistake.
+                // Consecutive empty lines count as one error.
                 let length = rest.len() - rest.trim_start_matches(['\n', '\r']).len();
                 self.emit(Kind::QuotedNewline, length);
             }
@@ -200,7 +201,7 @@ impl<'a> Scanner<'a> {
     fn heredoc(&mut self) {
         let rest = self.rest();
         let Some(Mode::Heredoc { marker, line_start }) = self.modes.last_mut() else { return };
-        // A template without a marker is a text of its own: nothing in it can be out of place.
+        // In a standalone template, which has no marker, no character is invalid.
         let marked = !marker.is_empty();
         if marked
             && *line_start
@@ -219,7 +220,7 @@ impl<'a> Scanner<'a> {
         }
         let length = heredoc_length(rest);
         match length {
-            // Behind a carriage return that ends no line nothing has a meaning, sequences neither.
+            // After a lone carriage return, the rest is not interpreted, including sequences.
             0 => self.emit(if marked { Kind::Invalid } else { Kind::HeredocText }, rest.len()),
             _ => self.emit(Kind::HeredocText, length),
         }
@@ -229,7 +230,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// `${` or `%{` where it stands for a sequence; escaped ones are literal text.
+    /// Scans a `${` or `%{` that opens a sequence. Escaped ones are literal text.
     fn open_sequence(&mut self) -> bool {
         let rest = self.rest();
         let kind = match rest.get(..2) {
@@ -259,7 +260,7 @@ impl<'a> Scanner<'a> {
     }
 }
 
-/// The length of the line that ends a heredoc, if the text begins with it. A line that the text ends with ends nothing.
+/// The length of a leading heredoc terminator line. It must end with a newline.
 fn closing_length(text: &str, marker: &str) -> Option<usize> {
     let (line, _) = text.split_once('\n')?;
     let line = line.strip_suffix('\r').unwrap_or(line);

@@ -1,4 +1,4 @@
-//! What hangs behind a term: attributes, indexes and splats.
+//! Parses the traversals after a term: attributes, indexes and splats.
 
 use crate::position::Range;
 use crate::value::Value;
@@ -12,7 +12,7 @@ const NAME_DETAIL: &str = "An attribute name is required after a dot.";
 const LEGACY: &str = "Invalid legacy index syntax";
 const CHAINED: &str = "When using the legacy index syntax, chaining two indexes together is not permitted.";
 
-/// Hangs a step behind an expression.
+/// Appends a step to an expression.
 fn follow(from: Expression, step: Step) -> Expression {
     let range = from.range.to(step.range);
     let kind = match from.kind {
@@ -32,7 +32,7 @@ fn follow(from: Expression, step: Step) -> Expression {
     Expression { kind, range }
 }
 
-/// `1.2`, which is two indexes that look like one number, and how to write them.
+/// Suggests the correct syntax for `1.2`, two indexes that scan as one number.
 fn chained_indexes(text: &str) -> Option<String> {
     text.split_once('.').map(|(first, second)| format!("[{first}][{second}]"))
 }
@@ -79,7 +79,7 @@ impl Parser {
                 follow(from, Step { kind, range: dot.to(next.range) })
             }
             _ => {
-                // Reported after other mistakes too: a dot at the end of a line is a mistake of its own.
+                // Reported even during recovery, because a dot at the end of a line is an independent error.
                 self.report(NAME, NAME_DETAIL, next.range);
                 self.recovery = true;
                 from
@@ -87,8 +87,8 @@ impl Parser {
         }
     }
 
-    /// `.*`, which goes on with attributes only. Its mistakes are shown at the star. Tells too whether it has found
-    /// another one, behind which nothing can be understood.
+    /// Parses `.*`, which only attributes may follow. Errors point at the star. Also returns whether a nested splat was
+    /// found, which stops parsing.
     fn attribute_splat(&mut self, from: Expression, dot: Range) -> Result<(Expression, bool), TooDeep> {
         let star = self.read().range;
         let marker = dot.to(star);
@@ -149,7 +149,7 @@ impl Parser {
     fn index(&mut self, from: Expression, open: Range) -> Parsed {
         let before = self.reported;
         let key = self.expression()?;
-        let close = if self.is_lost(before) {
+        let close = if self.needs_recovery(before) {
             self.recover(Token::CloseBracket).range
         } else {
             self.close_bracket(
@@ -171,8 +171,8 @@ impl Parser {
         Ok(Expression { kind, range })
     }
 
-    /// The bracket that has to stand here. Another token is read in its place; the mistake is shown where the bracket
-    /// is found after all.
+    /// Consumes the expected closing bracket. If it is missing, recovers and reports the error where the bracket is
+    /// found.
     fn close_bracket(&mut self, summary: &str, detail: &str) -> Range {
         let close = self.read();
         if close.kind == Token::CloseBracket || self.recovery {

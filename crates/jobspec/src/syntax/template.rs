@@ -1,4 +1,4 @@
-//! Templates: text with `${…}` and `%{…}` in it, and the labels that must do without.
+//! Parses templates with `${…}` and `%{…}`, and block labels, which allow neither.
 
 use crate::position::Range;
 use crate::value::Value;
@@ -39,7 +39,7 @@ impl Parser {
                     return (text, open.to(token.range));
                 }
                 _ => {
-                    // Reported after other mistakes too: the text ends here, whatever came before.
+                    // Reported even during recovery, because the text ends here regardless.
                     self.report(
                         "Invalid string literal",
                         "This item is not valid in a string literal.",
@@ -52,7 +52,7 @@ impl Parser {
         }
     }
 
-    /// The template behind an opening quote or heredoc marker.
+    /// Parses the template after an opening quote or heredoc marker.
     pub(crate) fn quoted_template(&mut self, open: Range, end: Token, flush: bool) -> Parsed {
         self.deeper()?;
         let mut levels = 0;
@@ -67,7 +67,7 @@ impl Parser {
         Ok(self.assemble(pieces, range))
     }
 
-    /// A text that is a template from its start to its end.
+    /// Parses the entire text as a template.
     pub(crate) fn whole_template(&mut self) -> Parsed {
         let open = self.peek().range.at_start();
         let pieces = self.pieces(Token::End, &mut 0)?;
@@ -84,8 +84,8 @@ impl Parser {
         Expression { kind: Kind::Template(parts), range }
     }
 
-    /// The pieces up to the end. What stands between `%{ if }` and `%{ endif }` is a level deeper, as it will be in the
-    /// tree: `levels` is how many of them are left open.
+    /// Parses pieces up to `end`. Directive bodies count towards the nesting limit; `levels` returns how many remain
+    /// open.
     fn pieces(&mut self, end: Token, levels: &mut usize) -> Result<Vec<Piece>, TooDeep> {
         let mut pieces: Vec<Piece> = Vec::new();
         let mut trim_next = false;
@@ -138,7 +138,7 @@ impl Parser {
             }
         };
         if pieces.is_empty() {
-            // The place of nothing is behind the closing mark.
+            // An empty template's range is after the closing token.
             let range = Range { start: end_range.end, ..end_range };
             pieces.push(Piece { kind: PieceKind::Text(String::new()), range });
         }
@@ -150,7 +150,7 @@ impl Parser {
         self.text(self.previous()) == "~}"
     }
 
-    /// `first` is the first piece of the template, where it is shown that a sequence has no end.
+    /// `first` is the template's first piece, at which an unterminated sequence is reported.
     fn interpolation(&mut self, start: Read, first: Range, end: Token) -> Result<Piece, TooDeep> {
         self.push_newlines(false);
         let inner = Box::new(self.expression()?);
@@ -166,7 +166,7 @@ impl Parser {
         Ok(Piece { kind, range: whole })
     }
 
-    /// Reads the end of a sequence, which is `next` when there was no mistake.
+    /// Consumes the end of a sequence, which is `next` unless there was an error.
     fn recover_sequence(&mut self, next: Read) -> Read {
         match next.kind {
             Token::SequenceEnd { .. } => self.read(),
@@ -199,7 +199,7 @@ impl Parser {
         self.recover_sequence(close);
         self.pop_newlines();
         let range = start.range.to(close.range);
-        // What was not understood takes its place without a meaning, so that the directives around it still match.
+        // Keep a placeholder for an invalid directive, so that the surrounding ones still match.
         Ok(Piece { kind: kind.unwrap_or_else(|| PieceKind::Sequence(Self::nothing(range))), range })
     }
 
@@ -240,7 +240,7 @@ impl Parser {
         Some(self.text(next.range).to_owned())
     }
 
-    /// The names in front of `in`, which is read too: that of the key, if there is one, and that of the value.
+    /// Parses the optional key name and the value name, and consumes `in`.
     fn directive_names(&mut self) -> Option<(Option<String>, String)> {
         let mut value_name = self.directive_name("For directive requires variable name after 'for'.")?;
         let mut key_name = None;
@@ -266,7 +266,7 @@ impl Parser {
     }
 }
 
-/// Adds text to the piece before it, where that makes no difference to what `~` and `<<-` take away.
+/// Merges text into the previous piece, unless that would change the trimming by `~` and `<<-`.
 fn add_text(pieces: &mut Vec<Piece>, text: String, range: Range) {
     match pieces.last_mut() {
         Some(Piece { kind: PieceKind::Text(before), range: whole })
@@ -285,7 +285,7 @@ fn trim_before(pieces: &mut [Piece], trim: bool) {
     }
 }
 
-/// A part that is text.
+/// A literal part.
 pub(crate) fn text_part(text: &str, range: Range) -> Expression {
     Expression { kind: Kind::Literal(Value::text(text)), range }
 }

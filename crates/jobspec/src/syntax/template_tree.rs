@@ -1,4 +1,4 @@
-//! From the pieces of a template to a tree: what stands between `%{ if }` and `%{ endif }` belongs together.
+//! Builds a tree from a template's pieces by matching directives such as `%{ if }` and `%{ endif }`.
 
 use unicode_segmentation::UnicodeSegmentation;
 
@@ -25,7 +25,7 @@ pub(crate) enum PieceKind {
     End,
 }
 
-/// Takes the indentation that all lines share from the text of a `<<-` heredoc.
+/// Removes the common indentation of a `<<-` heredoc.
 pub(crate) fn unindent(pieces: &mut [Piece]) {
     let mut shared = usize::MAX;
     let mut at_start = true;
@@ -63,11 +63,11 @@ pub(crate) fn unindent(pieces: &mut [Piece]) {
 pub(crate) struct Assembler<'a> {
     parser: &'a mut Parser,
     pieces: std::iter::Peekable<std::vec::IntoIter<Piece>>,
-    /// Where the template ends, which is where all directives end that are still open.
+    /// The end of the template, which also ends unclosed directives.
     end: Range,
 }
 
-/// What a group of parts ended with.
+/// The terminator of a run of parts.
 enum Ended {
     End(Range),
     Else(Range),
@@ -76,13 +76,13 @@ enum Ended {
 }
 
 impl<'a> Assembler<'a> {
-    /// `whole` is the place of the template.
+    /// `whole` is the template's range.
     pub(crate) fn new(parser: &'a mut Parser, pieces: Vec<Piece>, whole: Range) -> Self {
         let end = pieces.last().map_or(whole, |last| last.range);
         Self { parser, pieces: pieces.into_iter().peekable(), end }
     }
 
-    /// All parts. A directive that ends nothing is reported, and what follows it belongs to the whole again.
+    /// Builds all parts. An unmatched closing directive is reported, and parsing continues at the top level.
     pub(crate) fn root(&mut self) -> Vec<Expression> {
         let mut all = Vec::new();
         loop {
@@ -100,7 +100,7 @@ impl<'a> Assembler<'a> {
         }
     }
 
-    /// Parts up to the next directive that ends something. Texts that follow one another become one.
+    /// Builds parts up to the next closing directive. Adjacent literals are merged.
     fn parts(&mut self) -> (Vec<Expression>, Ended) {
         let mut parts: Vec<Expression> = Vec::new();
         loop {
@@ -155,7 +155,7 @@ impl<'a> Assembler<'a> {
         Expression { kind, range: start.to(end) }
     }
 
-    /// Where an `if` ends. What ends it wrongly is reported and used up.
+    /// The end of an `if`. A wrong terminator is reported and consumed.
     fn if_end(&mut self, start: Range, ended: Ended) -> Range {
         let place = self.parser.subject(start);
         let (summary, detail, end) = match ended {
@@ -209,7 +209,7 @@ impl<'a> Assembler<'a> {
         Expression { kind: Kind::Join(Box::new(tuple)), range }
     }
 
-    /// Where a `for` ends, in the same way.
+    /// Like `if_end`, for a `for`.
     fn for_end(&mut self, start: Range, ended: Ended) -> Range {
         let (summary, detail, end) = match ended {
             Ended::EndFor(range) => return range,
@@ -231,7 +231,7 @@ impl<'a> Assembler<'a> {
     }
 }
 
-/// The text of an expression that is nothing but text.
+/// The text of a string literal.
 pub(crate) fn as_text(expression: &Expression) -> Option<&str> {
     match &expression.kind {
         Kind::Literal(Value::String(text)) => Some(text),

@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     Directive {
         trim: bool,
     },
-    /// `}` of one of those, with `~` to trim behind it.
+    /// The `}` of a sequence, with `~` to trim after it.
     SequenceEnd {
         trim: bool,
     },
@@ -71,7 +71,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// What closes a bracket of this kind.
+    /// The matching closing token.
     pub(crate) fn closer(self) -> Option<Kind> {
         match self {
             Kind::OpenBrace => Some(Kind::CloseBrace),
@@ -97,7 +97,7 @@ impl Kind {
         )
     }
 
-    /// The same kind, trimming left aside.
+    /// Compares kinds, ignoring trim markers.
     pub(crate) fn same(self, other: Kind) -> bool {
         std::mem::discriminant(&self) == std::mem::discriminant(&other)
     }

@@ -1,11 +1,11 @@
-//! The tree of a text: bodies, blocks, attributes and expressions, each with its place.
+//! The syntax tree: bodies, blocks, attributes and expressions with their source ranges.
 
 use std::rc::Rc;
 
 use crate::position::Range;
 use crate::value::Value;
 
-/// What stands between braces, or the whole file.
+/// The contents of a block or file.
 #[derive(Debug)]
 pub(crate) struct Body {
     pub(crate) attributes: Vec<Attribute>,
@@ -40,11 +40,11 @@ pub(crate) struct Expression {
 #[derive(Debug)]
 pub(crate) enum Kind {
     Literal(Value),
-    /// Parts of a text, put together as a string.
+    /// Parts that are concatenated into a string.
     Template(Vec<Expression>),
-    /// A text that is one sequence only: its value as it is.
+    /// A template of a single interpolation, which keeps its value's type.
     Wrap(Box<Expression>),
-    /// `${…}` within a template; the range is that of the expression, this one that of the whole.
+    /// `${…}` in a template. The node's range covers the expression, and this variant's range the whole sequence.
     Sequence {
         inner: Box<Expression>,
         whole: Range,
@@ -79,13 +79,13 @@ pub(crate) enum Kind {
         items: Vec<(Key, Expression)>,
     },
     For(Box<For>),
-    /// A name and the way from it.
+    /// A traversal from a name.
     Root {
         name: String,
         name_range: Range,
         steps: Vec<Step>,
     },
-    /// A way from something else than a name.
+    /// A traversal from any other expression.
     Relative {
         source: Box<Expression>,
         steps: Vec<Step>,
@@ -101,7 +101,7 @@ pub(crate) enum Kind {
         each: Box<Expression>,
         marker: Range,
     },
-    /// The element a splat is at.
+    /// The current element of a splat.
     Anonymous,
     Call(Box<Call>),
 }
@@ -134,7 +134,7 @@ pub(crate) struct For {
 #[derive(Debug)]
 pub(crate) struct Key {
     pub(crate) expression: Expression,
-    /// In parentheses: a bare name is a reference then.
+    /// The key is in parentheses, so a bare name is a reference.
     pub(crate) forced: bool,
 }
 
@@ -168,7 +168,7 @@ pub(crate) enum Operator {
 }
 
 impl Expression {
-    /// The start, as narrow as diagnostics point at it.
+    /// The range of the expression's start, for diagnostics.
     pub(crate) fn start_range(&self) -> Range {
         let mut at = self;
         for _ in 0..=crate::limits::MAX_NESTING * 4 {
@@ -194,7 +194,7 @@ impl Expression {
         at.range
     }
 
-    /// The bare word this is, if it is one.
+    /// The word, if the expression is a bare word.
     pub(crate) fn keyword(&self) -> Option<&str> {
         match &self.kind {
             Kind::Root { name, steps, .. } if steps.is_empty() => Some(name),
@@ -202,7 +202,7 @@ impl Expression {
         }
     }
 
-    /// The text this is, when it is a quoted one without sequences.
+    /// The text, if the expression is a string without sequences.
     pub(crate) fn plain_text(&self) -> Option<&str> {
         let Kind::Template(parts) = &self.kind else { return None };
         match parts.as_slice() {

@@ -1,4 +1,4 @@
-//! Conversion of values to wanted types, and the words for what does not fit.
+//! Type conversion and its error messages.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::types::Type;
 use super::unify::unify;
 use gotext::quote;
 
-/// Whether there is a way from one type to another, which may still fail for a value.
+/// Whether a conversion exists. It may still fail for a particular value.
 pub(crate) fn convertible(got: &Type, want: &Type) -> bool {
     if got == want || *got == Type::Dynamic || *want == Type::Dynamic {
         return true;
@@ -39,7 +39,7 @@ fn all_convertible<'a>(got: impl Iterator<Item = &'a Type>, want: &Type) -> bool
     }
 }
 
-/// Why there is no way from one type to another.
+/// Explains why no conversion exists.
 pub(crate) fn mismatch(got: &Type, want: &Type) -> String {
     match (got, want) {
         (Type::Object(got), Type::Object(want)) => mismatch_objects(got, want),
@@ -100,7 +100,7 @@ fn mismatch_objects(got: &BTreeMap<String, Type>, want: &BTreeMap<String, Type>)
     }
 }
 
-/// The value in the wanted type, or why not.
+/// Converts a value to a type.
 pub(crate) fn convert(value: &Value, want: &Type) -> Result<Value, String> {
     if *want == Type::Dynamic || value.is_unknown() {
         return Ok(value.clone());
@@ -157,7 +157,7 @@ fn apply(value: &Value, want: &Type) -> Result<Value, String> {
     }
 }
 
-/// The wanted type of elements. Where any will do, a collection keeps its own, which it has even when it is empty.
+/// The target element type. For a dynamic target, a collection keeps its own, even if it is empty.
 fn element_of<'t>(value: &'t Value, wanted: &'t Type) -> &'t Type {
     match value {
         Value::List(inner) | Value::Set(inner) if *wanted == Type::Dynamic => &inner.element,
@@ -166,7 +166,7 @@ fn element_of<'t>(value: &'t Value, wanted: &'t Type) -> &'t Type {
     }
 }
 
-/// All elements in one type, which is found when any will do.
+/// Converts all elements to one type, which is inferred if the target is dynamic.
 fn all(items: &[Value], element: &Type) -> Result<(Type, Vec<Value>), String> {
     let element = match element {
         Type::Dynamic => {

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use super::Value;
 use gotext::quote;
 
-/// Whether two values are of one type and the same.
+/// Whether two values have the same type and content.
 pub(crate) fn equal(left: &Value, right: &Value) -> bool {
     match (left, right) {
         (Value::Null(_), Value::Null(_)) => true,
@@ -30,7 +30,7 @@ fn all_equal(left: &[Value], right: &[Value]) -> bool {
     left.len() == right.len() && left.iter().zip(right).all(|(left, right)| equal(left, right))
 }
 
-/// An order over all values, in which sets are kept.
+/// A total order of values, used for sets.
 pub(crate) fn compare(left: &Value, right: &Value) -> Ordering {
     match (left, right) {
         (Value::Bool(left), Value::Bool(right)) => left.cmp(right),
@@ -63,8 +63,7 @@ fn rank(value: &Value) -> u8 {
     }
 }
 
-/// The elements of a set in their order. Those that are collections themselves are ordered by a text of them, in which ten
-/// comes before two.
+/// Sorts and deduplicates set elements. Nested collections sort by their text, so 10 comes before 2.
 pub(crate) fn sorted_unique(mut items: Vec<Value>) -> Vec<Value> {
     if items.iter().any(|item| item.elements().is_some() || item.entries().is_some()) {
         items.sort_by_cached_key(order_text);

@@ -5,7 +5,8 @@ use serde_json::Value as Json;
 use super::Value;
 use super::types::Type;
 
-/// As plain JSON. Whole numbers of 64 bits stay whole, others become floating point; None for what JSON cannot say.
+/// Converts to JSON. 64-bit integers stay integers and other numbers become floats. `None` if JSON cannot represent the
+/// value.
 pub(crate) fn to_json(value: &Value) -> Option<Json> {
     Some(match value {
         Value::Null(_) => Json::Null,
@@ -20,7 +21,7 @@ pub(crate) fn to_json(value: &Value) -> Option<Json> {
             let items: Option<Vec<Json>> = inner.items.iter().map(to_json).collect();
             Json::Array(items?)
         }
-        // The original loses the keys here; drivers have come to read the list.
+        // Nomad drops the keys here, and drivers depend on getting a list.
         Value::Map(inner) if matches!(inner.element, Type::Object(_)) => {
             let items: Option<Vec<Json>> = inner.items.values().map(to_json).collect();
             Json::Array(items?)

@@ -17,7 +17,7 @@ pub(crate) enum Type {
 }
 
 impl Type {
-    /// As people call it.
+    /// The type's name in messages.
     pub(crate) fn name(&self) -> String {
         match self {
             Self::Dynamic => "dynamic".to_owned(),
@@ -32,7 +32,7 @@ impl Type {
         }
     }
 
-    /// As people call it where it is what is wanted.
+    /// The type's name in messages about a required type.
     pub(crate) fn wanted(&self) -> String {
         match self {
             Self::Dynamic => "any type".to_owned(),

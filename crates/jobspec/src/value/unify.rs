@@ -1,4 +1,4 @@
-//! The one type that values of several types can all be brought to.
+//! Type unification: finds a type to which several types convert.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ fn unify_maps(known: &[&Type]) -> Option<Type> {
             _ => return None,
         }
     }
-    // An attribute that is null leaves room for others that have nothing in common.
+    // A null attribute allows the others to have no common type.
     let open = elements.contains(&&Type::Dynamic).then_some(Type::Dynamic);
     Some(Type::Map(Box::new(unify(&elements).or(open)?)))
 }
@@ -55,7 +55,7 @@ fn unify_objects(known: &[&Type]) -> Option<Type> {
 }
 
 fn unify_lists(known: &[&Type]) -> Option<Type> {
-    // Tuples of one length stay tuples or have nothing in common; only others may become lists.
+    // Tuples of equal length unify as tuples or not at all. Only others may become lists.
     if let Some(tuples) = same_length(known) {
         return unify_tuples(&tuples);
     }

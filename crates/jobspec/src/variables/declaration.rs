@@ -15,7 +15,7 @@ use crate::value::types::Type;
 
 use super::kind::parse_type;
 
-/// Where a value came from, the weakest first.
+/// The source of a value, in ascending precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     Default,
@@ -24,7 +24,7 @@ pub(super) enum Source {
     Argument,
 }
 
-/// A value's source and place.
+/// A value's source and range.
 #[derive(Debug, Clone)]
 pub(super) struct Origin {
     pub(super) source: Source,
@@ -39,7 +39,7 @@ pub(super) struct Declaration {
 }
 
 impl Declaration {
-    /// The value that counts: the last one of the strongest source. Files and arguments are equally strong.
+    /// The effective value: the last one from the source with the highest precedence. Files and arguments rank equally.
     pub(super) fn winner(&self) -> Option<(&Value, &Origin)> {
         let best = self.values.iter().max_by_key(|(_, origin)| origin.source.min(Source::File))?;
         Some((&best.0, &best.1))
@@ -51,7 +51,7 @@ fn duplicate(name: &str) -> Diagnostic {
     Diagnostic::error(None, "Duplicate variable", &detail)
 }
 
-/// A letter or an underscore, then also digits and dashes.
+/// Whether the name is a valid identifier: a letter or underscore, followed by those, digits or dashes.
 fn is_name(name: &str) -> bool {
     let mut letters = name.chars();
     letters.next().is_some_and(|first| first == '_' || first.is_alphabetic())
@@ -92,7 +92,7 @@ impl Env<'_> {
         known.insert(name, Declaration { kind, values, validations: content.blocks });
     }
 
-    /// A type, which JSON writes as a text.
+    /// Parses a variable's type. In JSON it is a string.
     fn variable_type(&self, expression: &Expression, out: &mut Out) -> Option<Type> {
         let Kind::Literal(Value::String(_)) = &expression.kind else {
             return parse_type(self, expression, false, out);
@@ -133,7 +133,7 @@ impl Env<'_> {
         }
     }
 
-    /// The older form, in which every attribute is a variable with a default.
+    /// Handles the older `variables` block, in which each attribute declares a variable with a default.
     pub(super) fn declare_all(
         &self,
         block: &Block,

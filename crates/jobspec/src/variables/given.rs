@@ -16,13 +16,13 @@ use crate::value::types::Type;
 
 use super::declaration::{Declaration, Origin, Source};
 
-/// Values from a command line have no place.
-fn nowhere() -> Subject {
+/// Command line values have no source position.
+fn no_position() -> Subject {
     let zero = Position { line: 0, column: 0, byte: 0 };
     Subject { file: String::new(), start: zero, end: zero }
 }
 
-/// The body of a text of values, HCL or JSON.
+/// Parses a variable file in HCL or JSON.
 pub(crate) fn values_body(env: &Env<'_>, name: &str, text: &str) -> Result<Body, Vec<Diagnostic>> {
     let source: Rc<str> = text.into();
     let file: Rc<str> = name.into();
@@ -59,7 +59,7 @@ impl Env<'_> {
     }
 
     fn take_file(&self, name: &str, text: &str, known: &mut BTreeMap<String, Declaration>, out: &mut Out) {
-        // What does not parse was refused before.
+        // Syntax errors were reported earlier.
         let Ok(body) = values_body(self, name, text) else { return };
         for attribute in self.just_attributes(&body, out) {
             let Some(declaration) = known.get_mut(&attribute.name) else {
@@ -89,7 +89,7 @@ impl Env<'_> {
         }
     }
 
-    /// A value given as a text of its own: taken as it is for texts, read as an expression for collections.
+    /// Takes a value given as text: verbatim for strings, parsed as an expression for collections.
     fn take_text(
         &self,
         name: &str,
@@ -101,7 +101,7 @@ impl Env<'_> {
         let plain = declaration.kind == Type::Dynamic || declaration.kind.is_primitive();
         let value =
             if plain { Some(Value::text(text)) } else { self.text_expression(name, text, source, out) };
-        let place = nowhere();
+        let place = no_position();
         let Some(value) = value else {
             declaration.values.push((Value::Unknown, Origin { source, place }));
             return;

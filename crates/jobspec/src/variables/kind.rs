@@ -11,7 +11,7 @@ use crate::value::types::Type;
 
 const SUMMARY: &str = "Invalid type specification";
 
-/// The type an expression names. `any` is one only where a type is a constraint and not an exact type.
+/// Parses a type expression. `any` is allowed only in type constraints.
 pub(crate) fn parse_type(env: &Env<'_>, expression: &Expression, any: bool, out: &mut Out) -> Option<Type> {
     let mut fail = |range: Range, detail: &str| {
         env.report(out, range, SUMMARY, detail);

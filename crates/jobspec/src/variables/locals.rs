@@ -20,8 +20,8 @@ impl Env<'_> {
         locals
     }
 
-    /// Evaluates what can be evaluated until nothing is left, or until nothing more can be: what is wrong with the
-    /// first of the others is the error then.
+    /// Evaluates locals in passes until all are done or no pass makes progress. Then reports the error of the first
+    /// remaining one.
     pub(super) fn evaluate_locals(
         &self,
         locals: &[Attribute],
@@ -38,7 +38,7 @@ impl Env<'_> {
                 let local = super::object(&values);
                 let names = [("var".to_owned(), variables.clone()), ("local".to_owned(), local)];
                 let mut found = Vec::new();
-                // Each local sees all earlier ones, which costs as much as there are of them.
+                // Building each local's scope costs one unit per earlier local.
                 if !self.spend(values.len(), attribute.range, out) {
                     return None;
                 }

@@ -15,7 +15,7 @@ use super::declaration::{Declaration, Origin, Source};
 const CONDITION: &str = "Invalid variable validation condition";
 
 impl Env<'_> {
-    /// Checks the value that counts against all validations.
+    /// Checks the effective value against all validations.
     pub(super) fn validate(
         &self,
         name: &str,

@@ -1,8 +1,8 @@
-//! What texts and numbers of JSON mean.
+//! Decodes JSON strings and validates numbers.
 
 use crate::number::Number;
 
-/// The meaning of a text with its quotes, or at which byte it went wrong, counted from one.
+/// Decodes a quoted string. The error is a one-based byte offset.
 pub(super) fn decode(source: &str) -> Result<String, usize> {
     let inner = source.get(1..).unwrap_or_default();
     let mut meaning = String::with_capacity(source.len());
@@ -37,8 +37,8 @@ pub(super) fn decode(source: &str) -> Result<String, usize> {
     Err(source.len())
 }
 
-/// What the `\u1234` that a text begins with means, and how long it is: twice as long for a letter that takes two. Half of
-/// such a pair is no letter and becomes the sign for that. An error is the number of digits that are there.
+/// Decodes a leading `\u1234` or surrogate pair, and returns the character and its source length. A lone surrogate
+/// becomes U+FFFD. The error is the number of valid digits.
 pub(crate) fn unicode_escape(text: &str) -> Result<(char, usize), usize> {
     let first = unit(text)?;
     let second = text.get(6..).filter(|rest| rest.starts_with("\\u")).and_then(|rest| unit(rest).ok());
@@ -50,14 +50,14 @@ pub(crate) fn unicode_escape(text: &str) -> Result<(char, usize), usize> {
     })
 }
 
-/// The number in `\u1234`, or how many of its digits are there.
+/// The code unit of `\u1234`. The error is the number of valid digits.
 fn unit(text: &str) -> Result<u16, usize> {
     let digits = text.bytes().skip(2).take(4).take_while(u8::is_ascii_hexdigit).count();
     let hex = text.get(2..6).filter(|_| digits == 4);
     hex.and_then(|hex| u16::from_str_radix(hex, 16).ok()).ok_or(digits)
 }
 
-/// Whether it is a number, written as JSON wants it.
+/// Whether the text is a valid JSON number.
 pub(super) fn is_number(text: &str) -> bool {
     let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let unsigned = text.strip_prefix('-').unwrap_or(text);

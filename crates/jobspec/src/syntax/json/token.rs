@@ -1,4 +1,4 @@
-//! The tokens of JSON. Behind a character that is none of JSON's there are no more.
+//! The JSON scanner. It stops after an invalid character.
 
 use crate::position::{Position, Range};
 
@@ -75,7 +75,7 @@ impl<'a> Scanner<'a> {
                     self.place.line += 1;
                     self.place.column = 1;
                 }
-                // The original counts these otherwise here than anywhere else.
+                // Nomad counts these columns differently in JSON than in native syntax.
                 b'\t' => self.place.column += 2,
                 b'\r' => {}
                 _ => self.place.column += 1,
@@ -96,7 +96,7 @@ fn length_of(text: &str, inside: impl Fn(char) -> bool) -> usize {
     text.find(|next| !inside(next)).unwrap_or(text.len())
 }
 
-/// Up to the closing quote, or to a control character, which may not stand in a text.
+/// The length of a string up to its closing quote or an illegal control character.
 fn text_length(text: &str) -> usize {
     let bytes = text.as_bytes();
     let mut at = 1;
