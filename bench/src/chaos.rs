@@ -1,7 +1,7 @@
-//! Done when: leaders killed under load, then every server at once; the acknowledged ids against the stored ones.
+//! Kills leaders under load, then all servers at once, and compares the acknowledged IDs with the stored ones.
 //!
-//! Works on any three servers that have an address and a command that kills them; starts none by itself. A lost id is
-//! an error, so that the exit status tells. Nothing here asserts a time.
+//! Runs against any three existing servers, given their addresses and commands to kill and start them. A lost ID gives
+//! a non-zero exit status. No timing is asserted.
 
 mod load;
 mod servers;
@@ -16,13 +16,12 @@ use load::Load;
 pub(crate) use servers::Servers;
 use servers::{Positions, Sampler};
 
-/// How often and how hard.
 pub(crate) struct Plan {
     /// Leaders to kill.
     pub(crate) kills: usize,
-    /// From one kill to the next.
+    /// Interval between kills.
     pub(crate) every: Duration,
-    /// How long the killed stay away.
+    /// Downtime of a killed server.
     pub(crate) away: Duration,
     /// Concurrent registrations.
     pub(crate) writers: usize,
@@ -30,20 +29,20 @@ pub(crate) struct Plan {
     pub(crate) rate: f64,
 }
 
-/// One kill, as its load saw it.
+/// The effect of one kill on the load.
 struct Kill {
     killed: Instant,
     gap: Duration,
     calm_rate: f64,
 }
 
-/// Goes through the plan and prints as it goes.
+/// Runs the plan and prints progress.
 pub(crate) async fn run(servers: &Servers, plan: &Plan) -> anyhow::Result<()> {
     servers.leader().await?;
     let start = Instant::now();
     let load = Load::start(&servers.addresses, plan.writers, plan.rate, "a");
     let mut kills: Vec<Kill> = Vec::new();
-    // A first calm stretch, like those between kills.
+    // Start with an undisturbed interval, like those between kills.
     tokio::time::sleep(plan.every).await;
     for number in 1..=plan.kills {
         let leader = servers.leader().await?;
@@ -72,7 +71,7 @@ pub(crate) async fn run(servers: &Servers, plan: &Plan) -> anyhow::Result<()> {
     println!("all servers are killed at once under load");
     let load = Load::start(&servers.addresses, plan.writers, plan.rate, "b");
     let sampler = Sampler::start(servers);
-    // Long enough that a state older than five seconds would be seen as such.
+    // Long enough to detect stored state that lags by more than five seconds.
     tokio::time::sleep(plan.every * 3).await;
     let killed = Instant::now();
     servers.kill_all().await?;
@@ -109,7 +108,7 @@ fn report(kills: &[Kill], acknowledged: &load::Ids, seconds: f64) {
     );
 }
 
-/// Compares with what each server has, id by id. Answers how many are missing anywhere.
+/// Returns the number of acknowledged IDs that are missing on any server.
 async fn compare(servers: &Servers, acknowledged: &load::Ids, when: &str) -> anyhow::Result<usize> {
     let mut missing = 0;
     for (address, name) in servers.addresses.iter().zip(&servers.names) {
@@ -130,7 +129,7 @@ async fn compare(servers: &Servers, acknowledged: &load::Ids, when: &str) -> any
     Ok(missing)
 }
 
-/// What each server applied again at its last start, in entries and in seconds of log.
+/// Prints how much log each server replayed at its last start, in entries and seconds.
 async fn restarts(servers: &Servers, positions: &Positions, killed: Instant) -> anyhow::Result<()> {
     for (server, name) in servers.names.iter().enumerate() {
         let raft = servers.raft_figures(server).await?;

@@ -1,4 +1,4 @@
-//! Row 8: the leader is killed under load; how long until a write is committed again, and is anything lost.
+//! Leader failover: kills the leader under load, and measures the time until the next commit and the writes lost.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,7 +14,7 @@ use crate::statistics::{Times, ms};
 
 /// Nomad's longest time without an acknowledged write.
 const NOMAD_S: f64 = 2.9;
-/// Writers beside each kill.
+/// Concurrent writers during a kill.
 const WRITERS: usize = 8;
 /// How long the load lasts before and after a kill.
 const CALM: Duration = Duration::from_secs(3);
@@ -26,7 +26,7 @@ pub(crate) async fn run(cluster: &mut Cluster, kills: usize) -> anyhow::Result<V
     let acknowledged: Acknowledged = Arc::default();
     let mut gaps = Vec::new();
     for round in 0..kills {
-        whole(cluster).await;
+        await_caught_up(cluster).await;
         let leader = cluster.leader().await?;
         let stop = Arc::new(AtomicBool::new(false));
         let survivors: Vec<_> = (0..cluster.addresses().len())
@@ -67,8 +67,8 @@ pub(crate) async fn run(cluster: &mut Cluster, kills: usize) -> anyhow::Result<V
     ])
 }
 
-/// Waits until the server that was killed last has caught up: without it the others are no majority once a leader is gone.
-async fn whole(cluster: &Cluster) {
+/// Waits until the last killed server has caught up, because the next kill needs it for a quorum.
+async fn await_caught_up(cluster: &Cluster) {
     eventually("every server has caught up", || async {
         let health = cluster.get(cluster.leader().await?, "/v1/operator/autopilot/health").await?;
         ensure!(health["FailureTolerance"].as_u64() >= Some(1), "{health}");

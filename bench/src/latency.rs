@@ -1,4 +1,4 @@
-//! Row 2: one registration after the other, against the disk's own sync.
+//! Write latency: sequential registrations, compared with the disk's sync time.
 
 use std::time::Instant;
 
@@ -9,13 +9,13 @@ use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
 
-/// Registrations a second of Nomad, one connection to three servers.
+/// Nomad's registrations per second with one connection to three servers.
 const NOMAD: f64 = 208.0;
 
 /// Registers `count` jobs one by one.
 pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Result<Vec<Figure>> {
     let address = address.to_owned();
-    let times = tokio::task::spawn_blocking(move || alone(&address, count)).await??;
+    let times = tokio::task::spawn_blocking(move || measure_on_one_thread(&address, count)).await??;
     let p50 = times.quantile(0.5);
     let ratio = p50.as_secs_f64() / disk.p50.as_secs_f64();
     Ok(vec![
@@ -30,8 +30,8 @@ pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Res
     ])
 }
 
-/// The thread that asks is the one that hears the answer: being woken by another would be counted as the servers' work.
-fn alone(address: &str, count: usize) -> anyhow::Result<Times> {
+/// Sends and receives on one thread, so that no cross-thread wakeup counts as server time.
+fn measure_on_one_thread(address: &str, count: usize) -> anyhow::Result<Times> {
     let thread = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     thread.block_on(async {
         let mut wire = Wire::connect(address).await?;

@@ -1,4 +1,4 @@
-//! The machine's own limits: what no program on it can beat.
+//! Hardware baselines that no program on this machine can beat.
 
 use std::fmt;
 use std::path::Path;
@@ -10,11 +10,11 @@ use tests::job::unplaceable;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::placing::{enveloped, registration};
+use crate::placing::{envelope, registration};
 use crate::relay::{self, ENTRY, Log};
 use crate::statistics::{Times, ms};
 
-/// For half a second or so: from one tenth to the next, a disk's speed may change by a third.
+/// Enough for about half a second, since disk speed can vary by a third between tenths of a second.
 const SYNCS: usize = 5_000;
 const SYNCS_APART: usize = 500;
 const APART: Duration = Duration::from_millis(1);
@@ -25,10 +25,10 @@ const REGISTRATIONS: u64 = 4_000;
 pub(crate) struct Disk {
     pub(crate) p50: Duration,
     pub(crate) p99: Duration,
-    /// The same p50 where [`APART`] passes between two, as it does where one client registers: the processor has to wake up,
-    /// and some file systems write the file's new time as well.
+    /// The p50 with [`APART`] between syncs, as with a single client. It is higher because the CPU must wake up and
+    /// some file systems also write the modification time.
     pub(crate) apart: Duration,
-    /// A write that three programs sync and that do nothing else, p50.
+    /// The p50 of a minimal three-way replicated write; see `relay`.
     pub(crate) relayed: Duration,
 }
 
@@ -87,8 +87,8 @@ pub(crate) async fn loopback() -> anyhow::Result<String> {
     Ok(format!("loopback round trip p50 {}", ms(Times::new(times).quantile(0.5))))
 }
 
-/// How many registrations a second the processors can read, decode and apply for so many servers, were there nothing else to
-/// do: no connection, no log, no table, no evaluation.
+/// Registrations per second that the CPUs can parse, decode and apply for `servers` servers, excluding connections,
+/// log, tables and evaluations.
 pub(crate) fn registrations(servers: usize) -> anyhow::Result<f64> {
     let (mut leader, mut follower) = (State::new(), State::new());
     let (mut led, mut followed) = (Duration::ZERO, Duration::ZERO);
@@ -98,7 +98,7 @@ pub(crate) fn registrations(servers: usize) -> anyhow::Result<f64> {
         let request: api::jobs::RegisterRequest = api::json::from_slice(body.as_bytes())?;
         let job = request.job.context("a registration has a job")?;
         let job = job.into_model().map_err(|faults| anyhow::anyhow!("{faults}"))?;
-        let envelope = enveloped(registration(job, number).1);
+        let envelope = envelope(registration(job, number).1);
         let bytes = envelope.encode();
         leader.apply(envelope);
         led += start.elapsed();

@@ -1,4 +1,4 @@
-//! Row 18: what one page of a list costs, with few jobs and with ten times as many. Works against Nomad too.
+//! Pagination: the cost of one list page as the number of jobs grows tenfold. Also works against Nomad.
 
 use std::time::Instant;
 

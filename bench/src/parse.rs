@@ -1,4 +1,4 @@
-//! Job files: how fast the corpus is parsed in this process, and how long the command line takes to say something.
+//! Job file parsing speed in this process, and the run time of short commands.
 
 use std::hint::black_box;
 use std::path::{Path, PathBuf};
@@ -11,30 +11,29 @@ use jobspec::{Given, Options};
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
-/// How long Nomad needs to print its version, about.
+/// Nomad's approximate time to print its version.
 const NOMAD_VERSION_MS: f64 = 100.0;
-/// How often each file is parsed; its fastest time counts, since others may be busy on the core.
+/// Parses per file. The fastest counts, because other processes may share the core.
 const ROUNDS: usize = 20;
 /// How often a process is started.
 const STARTS: usize = 50;
-/// What is scanned for the machine's limit, in bytes: more than the caches near a core hold.
+/// Bytes scanned for the baseline: more than a core's caches hold.
 const SCANNED: usize = 64 * 1024 * 1024;
-/// An address where nobody is, for a command that needs no answer.
-const NOWHERE: &str = "http://127.0.0.1:1";
+/// A closed port, for commands that need no response.
+const CLOSED_PORT: &str = "http://127.0.0.1:1";
 
-/// A job file and the values that go with it.
+/// A job file and its variable values.
 struct JobFile {
     name: String,
     text: String,
     variables: Option<String>,
 }
 
-/// Parses every job file of the folder, and starts the program where one is given; `address` is an agent that
-/// `job status` may ask.
+/// Parses every job file in `dir` and times `bin`, if given. `address` is the agent for `job status`.
 pub(crate) fn run(dir: &Path, bin: Option<&Path>, address: Option<&str>) -> anyhow::Result<Vec<Figure>> {
     let mut figures = parsed(&files(dir)?)?;
     if let Some(bin) = bin {
-        let nothing = started(Path::new("true"), &[], NOWHERE)?;
+        let nothing = started(Path::new("true"), &[], CLOSED_PORT)?;
         let mut add = |words: &[&str], address: &str, note: &str| -> anyhow::Result<()> {
             let times = started(bin, words, address)?;
             let p50 = times.quantile(0.5).as_secs_f64();
@@ -50,10 +49,10 @@ pub(crate) fn run(dir: &Path, bin: Option<&Path>, address: Option<&str>) -> anyh
             figures.push(if words == ["version"] { figure.nomad(NOMAD_VERSION_MS) } else { figure });
             Ok(())
         };
-        add(&["version"], NOWHERE, "")?;
+        add(&["version"], CLOSED_PORT, "")?;
         match address {
             Some(address) => add(&["job", "status"], address, "")?,
-            None => add(&["job", "status"], NOWHERE, " (nobody answers)")?,
+            None => add(&["job", "status"], CLOSED_PORT, " (no agent)")?,
         }
     }
     Ok(figures)
@@ -76,7 +75,7 @@ fn files(dir: &Path) -> anyhow::Result<Vec<JobFile>> {
     Ok(files)
 }
 
-/// What the whole corpus came to.
+/// Measures the whole corpus.
 fn parsed(files: &[JobFile]) -> anyhow::Result<Vec<Figure>> {
     let bytes: usize = files.iter().map(|file| file.text.len()).sum();
     let (mut times, mut worst, mut good) = (Vec::with_capacity(files.len()), (Duration::ZERO, ""), 0);
@@ -100,7 +99,7 @@ fn parsed(files: &[JobFile]) -> anyhow::Result<Vec<Figure>> {
     ])
 }
 
-/// The fastest of several times, and whether it is a good file.
+/// Returns the fastest parse time and whether the file is valid.
 fn parse(file: &JobFile) -> (Duration, bool) {
     let (mut best, mut good) = (Duration::MAX, false);
     for _ in 0..ROUNDS {
@@ -116,7 +115,7 @@ fn parse(file: &JobFile) -> (Duration, bool) {
     (best, good)
 }
 
-/// The machine's own limit in MB/s: the same text again and again, looked at only for being text.
+/// The baseline in MB/s: UTF-8 validation of the same text.
 fn scan(files: &[JobFile]) -> anyhow::Result<f64> {
     let all: Vec<u8> = files.iter().flat_map(|file| file.text.bytes()).collect();
     let long: Vec<u8> = all.iter().copied().cycle().take(SCANNED - SCANNED % all.len()).collect();
@@ -129,7 +128,7 @@ fn scan(files: &[JobFile]) -> anyhow::Result<f64> {
     Ok(long.len() as f64 / best.as_secs_f64() / 1e6)
 }
 
-/// From the start of a process to its end.
+/// Measures a process from start to exit.
 fn started(program: &Path, words: &[&str], address: &str) -> anyhow::Result<Times> {
     let mut times = Vec::with_capacity(STARTS);
     for _ in 0..STARTS {
@@ -140,7 +139,7 @@ fn started(program: &Path, words: &[&str], address: &str) -> anyhow::Result<Time
         let status = command.status().with_context(|| format!("starting {}", program.display()))?;
         times.push(start.elapsed());
         ensure!(
-            status.success() || address == NOWHERE,
+            status.success() || address == CLOSED_PORT,
             "{} {} ended with {status}",
             program.display(),
             words.join(" ")

@@ -22,7 +22,7 @@ pub(crate) fn bars(title: &str, bars: &[(String, f64)]) -> String {
     );
     for tick in [0.1, 1.0, 10.0, 100.0, 1_000.0] {
         let x = place(tick);
-        // Writing to a text cannot fail.
+        // Writing to a string cannot fail.
         let _ = writeln!(
             svg,
             "<line x1=\"{x:.0}\" y1=\"{:.0}\" x2=\"{x:.0}\" y2=\"{height:.0}\" stroke=\"#{}\"/><text x=\"{x:.0}\" y=\"{:.0}\" text-anchor=\"middle\" fill=\"#666\">{}</text>",

@@ -1,6 +1,6 @@
-//! Rows 3a, 3b and 3c: how many places the scheduler finds in a second of one core's time, in this process and in memory,
-//! with its metrics. Nodes are of 32 classes and half full; every job has constraints, one in ten has ports. Each plan is applied
-//! afterwards, which checks it node by node, and the cluster is put back as it was.
+//! Placement rate: placements per second of CPU time, in memory and with metrics on. Nodes have 32 classes and are half
+//! full. Every job has constraints, and one in ten has ports. Each plan is applied, which checks it node by node, and
+//! then discarded.
 
 mod load;
 mod packing;
@@ -19,23 +19,23 @@ use uuid::Uuid;
 
 use crate::report::Figure;
 
-/// What Nomad does with a sample of the nodes: 300 allocations of one job, without a spread.
+/// Nomad's rate when it samples nodes, for one job of 300 allocations without a spread.
 const PEER_SAMPLE: f64 = 2_800.0;
-/// Nodes that the table speaks of.
+/// The cluster size to which the targets apply.
 const MUST_AT: usize = 10_000;
-/// Measured for at least so long.
+/// Minimum measuring time.
 const AT_LEAST: Duration = Duration::from_secs(2);
 
 pub(crate) use packing::run as pack;
 
-/// Row, name, floor, and what makes a job one of that kind.
+/// A job kind: its row, name, target, and the function that adapts the job.
 type Kind<'a> = (&'static str, &'a str, f64, &'a dyn Fn(&mut Job));
 
-/// What a kind of job came to.
+/// The results for one job kind.
 struct Rates {
-    /// Places found each second.
+    /// Placements per second.
     placed: f64,
-    /// Places each second with the plan applied.
+    /// Placements per second, including applying the plan.
     applied: f64,
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn run(nodes: &[usize], allocs: usize) -> anyhow::Result<Vec<Figure>>
         for (row, kind, must, change) in kinds {
             for count in [300, 1_200, 10_000] {
                 let rates = measure(&state, count, change)?;
-                let what = format!("{nodes} nodes, {kind}, {count} a job: places found");
+                let what = format!("{nodes} nodes, {kind}, {count} a job: placements");
                 let figure = Figure::rate(row, what, rates.placed, "/s")
                     .beside(format!("{:.0}/s with the plan applied", rates.applied))
                     .beside(loaded.clone());
@@ -59,7 +59,7 @@ pub(crate) fn run(nodes: &[usize], allocs: usize) -> anyhow::Result<Vec<Figure>>
             }
         }
         let rates = measure(&state, 300, &|job| job.task_groups[0].networks.clear())?;
-        let what = format!("{nodes} nodes, the best of all for each of 300: places found");
+        let what = format!("{nodes} nodes, the best of all for each of 300: placements");
         figures.push(Figure::rate("3c", what, rates.placed, "/s").must(PEER_SAMPLE).nomad(PEER_SAMPLE));
     }
     Ok(figures)
@@ -80,9 +80,9 @@ fn prefer(job: &mut Job) {
 fn measure(state: &State, count: i64, change: &dyn Fn(&mut Job)) -> anyhow::Result<Rates> {
     let (mut placed, mut finding, mut applying) = (0, Duration::ZERO, Duration::ZERO);
     let mut number: u64 = 0;
-    // Whole tens, as one in ten has ports.
+    // Run multiples of ten jobs, because one in ten has ports.
     while number < 10 || !number.is_multiple_of(10) || finding < AT_LEAST && number < 200 {
-        // A clone shares everything and is dropped: each job meets the same cluster.
+        // Work on a cheap clone, so that every job sees the same cluster.
         let mut state = state.clone();
         let mut job = load::job(&format!("measured-{number}"), count, number.is_multiple_of(10));
         change(&mut job);
@@ -109,7 +109,7 @@ fn measure(state: &State, count: i64, change: &dyn Fn(&mut Job)) -> anyhow::Resu
     Ok(Rates { placed: rate(finding), applied: rate(finding + applying) })
 }
 
-/// What this thread has had of a core: others may be busy on it too.
+/// This thread's CPU time, which excludes other processes on the core.
 fn core_time() -> anyhow::Result<Duration> {
     let usage = getrusage(UsageWho::RUSAGE_THREAD)?;
     let micros = usage.user_time().num_microseconds() + usage.system_time().num_microseconds();
@@ -122,7 +122,7 @@ fn register(state: &mut State, job: &Job, number: u64) -> Evaluation {
     eval
 }
 
-/// What registers a job, with the evaluation that places it.
+/// The command that registers a job, and its evaluation.
 pub(crate) fn registration(job: Job, number: u64) -> (Evaluation, Command) {
     let eval = Evaluation {
         id: model::EvalId(Uuid::from_u64_pair(6, number)),
@@ -142,10 +142,10 @@ pub(crate) fn registration(job: Job, number: u64) -> (Evaluation, Command) {
 }
 
 fn apply(state: &mut State, command: Command) -> Outcome {
-    state.apply(enveloped(command)).outcome
+    state.apply(envelope(command)).outcome
 }
 
-/// As a leader would propose it.
-pub(crate) fn enveloped(command: Command) -> Envelope {
+/// Wraps a command as a leader would.
+pub(crate) fn envelope(command: Command) -> Envelope {
     Envelope { trace: String::new(), now_ns: 1, command }
 }

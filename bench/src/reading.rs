@@ -1,4 +1,4 @@
-//! Row 13: how fast servers answer reads, and how fast one write wakes everybody who waits for it.
+//! Reads: throughput, and the time for one write to wake all blocking queries.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,16 +15,15 @@ use crate::wire::Wire;
 
 /// Connections that register the jobs that are read.
 const WRITERS: usize = 64;
-/// What Nomad needed for 500 of them.
+/// Nomad's time to wake 500 queries.
 const NOMAD_WAKE_MS: f64 = 25.0;
-/// Longest a waiter is given to wake, seconds.
+/// Timeout for a query to wake.
 const WAKE_LIMIT: Duration = Duration::from_secs(30);
 
-/// How long schedulers may take, and how often they are looked at.
+/// Timeout and polling interval for pending evaluations.
 const SETTLE_LIMIT: Duration = Duration::from_secs(300);
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How much is read.
 pub(crate) struct Plan {
     /// Jobs in the list.
     pub(crate) jobs: usize,
@@ -67,7 +66,7 @@ pub(crate) async fn run(address: &str, plan: &Plan) -> anyhow::Result<Vec<Figure
     Ok(figures)
 }
 
-/// Waits until every job has been looked at by a scheduler: reads are to be measured, and not what else is done.
+/// Waits until all evaluations are processed, so that scheduling does not disturb the measurement.
 pub(crate) async fn settle(address: &str) -> anyhow::Result<()> {
     let mut wire = Wire::connect(address).await?;
     let since = Instant::now();
@@ -78,7 +77,7 @@ pub(crate) async fn settle(address: &str) -> anyhow::Result<()> {
             return Ok(());
         }
         ensure!(since.elapsed() < SETTLE_LIMIT, "evaluations are still pending after {SETTLE_LIMIT:?}");
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -104,7 +103,7 @@ pub(crate) async fn fill(address: &str, run: &str, jobs: usize) -> anyhow::Resul
     Ok(())
 }
 
-/// What reading the same thing again and again came to.
+/// The result of repeating one read.
 struct Read {
     rate: f64,
     bytes: usize,
@@ -118,7 +117,7 @@ async fn read(address: &str, path: &str, connections: usize, time: Duration) -> 
         tokio::spawn(async move {
             let mut wire = Wire::connect(&address).await?;
             let (mut times, mut bytes) = (Vec::new(), 0);
-            // One at least, however slow the machine.
+            // Take at least one sample, however slow the machine.
             while times.is_empty() || Instant::now() < until {
                 let start = Instant::now();
                 let answer = wire.get(&path).await?;
@@ -140,7 +139,7 @@ async fn read(address: &str, path: &str, connections: usize, time: Duration) -> 
     Ok(Read { rate: times.len() as f64 / start.elapsed().as_secs_f64(), bytes, times })
 }
 
-/// The machine's own limit: answers of so many bytes a second over loopback, by a server that thinks of nothing.
+/// The baseline: responses of this size per second from a trivial server on loopback.
 async fn echo(bytes: usize, connections: usize, time: Duration) -> anyhow::Result<f64> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let address = listener.local_addr()?;
@@ -195,7 +194,7 @@ async fn wake(address: &str, run: &str, waiters: usize) -> anyhow::Result<Figure
         })
     });
     let waiting: Vec<_> = waiting.collect();
-    // All of them wait by then; one that does not is answered at once and counts as woken early.
+    // Give all queries time to block. A late one returns immediately and counts as woken early.
     tokio::time::sleep(Duration::from_secs(2)).await;
     let mut body = unplaceable(&job);
     body["Job"]["Meta"] = serde_json::json!({ "woken": run });
@@ -210,7 +209,7 @@ async fn wake(address: &str, run: &str, waiters: usize) -> anyhow::Result<Figure
         }
     }
     let times = Times::new(times);
-    ensure!(times.len() > 0, "nobody was woken by the write");
+    ensure!(times.len() > 0, "the write woke no query");
     let p99 = times.quantile(0.99);
     let what = format!("{} blocking queries woken by one write, p99", times.len());
     Ok(Figure::cost("13", what, p99.as_secs_f64() * 1e3, "ms")

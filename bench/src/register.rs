@@ -1,4 +1,4 @@
-//! Row 1: how many registrations a second are committed, over many connections.
+//! Registration throughput: commits per second over many connections.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,10 +11,10 @@ use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
 
-/// What Nomad does with 256 connections to three servers.
+/// Nomad's results with 256 connections to three servers.
 const NOMAD_RATE: f64 = 941.0;
 const NOMAD_P99_MS: f64 = 412.0;
-/// What stands for a job's id in the body that is sent.
+/// Placeholder for the job ID in the request body.
 const ID: &str = "id-of-the-job";
 /// How long one registration may take.
 const LIMIT: Duration = Duration::from_secs(30);
@@ -25,11 +25,11 @@ pub(crate) async fn run(
     connections: usize,
     time: Duration,
 ) -> anyhow::Result<Vec<Figure>> {
-    // Before the load: the servers have evaluations to go through after it.
+    // Do this before the load, after which the servers are busy with evaluations.
     let servers = servers(&addresses[0]).await?;
     let limit = machine::registrations(servers)?;
     let run = std::process::id();
-    // Made once: the machine's processors are the servers'.
+    // Serialize once, to leave the CPUs to the servers.
     let template: Arc<str> = unplaceable(ID).to_string().into();
     let failed = Arc::new(AtomicU64::new(0));
     let until = Instant::now() + time;
@@ -48,7 +48,7 @@ pub(crate) async fn run(
                     times.push(start.elapsed());
                 } else {
                     failed.fetch_add(1, Ordering::Relaxed);
-                    // What was left unread would be taken for the next answer.
+                    // Reconnect, or leftover bytes would be read as the next response.
                     wire = Wire::connect(&address).await?;
                 }
                 count += 1;
@@ -80,7 +80,7 @@ pub(crate) async fn run(
     ])
 }
 
-/// How many servers each write has to reach, whichever of them are asked.
+/// The number of servers in the cluster, which may exceed the number of addresses.
 async fn servers(address: &str) -> anyhow::Result<usize> {
     let mut wire = Wire::connect(address).await?;
     let answer = wire.get("/v1/status/peers").await?;

@@ -1,5 +1,5 @@
-//! The limit of row 2: a write that one program passes on to two others, all three sync it, and the first answers once it
-//! and one of the others have. They do nothing else, over the same disk and the same loopback.
+//! The baseline for write latency: a minimal replicated write on the same disk and loopback. A leader forwards the
+//! write to two followers, all three sync it, and the leader responds after its own sync and one follower's.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -16,7 +16,7 @@ const ROUNDS: usize = 1_000;
 pub(crate) const ENTRY: usize = 1024;
 const BLOCK: usize = 4096;
 
-/// How long such a write takes, p50.
+/// The p50 latency of such a write.
 pub(crate) fn run(dir: &Path) -> anyhow::Result<Duration> {
     let (mut client, served) = connection()?;
     let (first, mut one) = connection()?;
@@ -39,7 +39,7 @@ pub(crate) fn run(dir: &Path) -> anyhow::Result<Duration> {
         }
         drop(client);
         for thread in all {
-            thread.join().map_err(|_panic| anyhow::anyhow!("a thread of the limit panicked"))??;
+            thread.join().map_err(|_panic| anyhow::anyhow!("a baseline thread panicked"))??;
         }
         Ok(Times::new(times).quantile(0.5))
     })
@@ -54,14 +54,14 @@ fn connection() -> io::Result<(TcpStream, TcpStream)> {
     Ok((near, far))
 }
 
-/// Blocks that were written before, as a log with preallocated segments has them.
+/// A log file with preallocated, previously written blocks.
 pub(crate) struct Log {
     file: File,
     offset: u64,
 }
 
 impl Log {
-    /// Room for so many entries.
+    /// Preallocates space for `entries` entries.
     pub(crate) fn create(dir: &Path, entries: usize) -> io::Result<Log> {
         let file = tempfile::tempfile_in(dir)?;
         file.write_all_at(&vec![0; BLOCK * entries], 0)?;
@@ -69,7 +69,7 @@ impl Log {
         Ok(Log { file, offset: 0 })
     }
 
-    /// On disk when this returns.
+    /// Appends an entry and syncs it.
     pub(crate) fn append(&mut self, entry: &[u8]) -> io::Result<()> {
         self.file.write_all_at(entry, self.offset)?;
         self.offset += BLOCK as u64;
@@ -100,14 +100,14 @@ fn lead(mut client: TcpStream, mut followers: [TcpStream; 2], log: &mut Log) -> 
             follower.write_all(&entry)?;
         }
         log.append(&entry)?;
-        // The slower one's answer to the entry before may come first.
+        // The slower follower's acknowledgement of the previous entry may arrive first.
         while answers.recv().map_err(io::Error::other)? < round {}
         client.write_all(&[1])?;
     }
     followers.iter().try_for_each(|follower| follower.shutdown(Shutdown::Both))
 }
 
-/// Says how many entries a follower has.
+/// Reports how many entries a follower has acknowledged.
 fn count(mut follower: TcpStream, has: &Sender<usize>) {
     let mut entries = 0;
     while follower.read_exact(&mut [0]).is_ok() {

@@ -1,4 +1,4 @@
-//! What benchmarks found: printed as they come, written as JSON, drawn.
+//! Benchmark results as text, JSON, a Markdown table and charts.
 
 use std::fmt;
 use std::path::Path;
@@ -9,7 +9,7 @@ use anyhow::Context;
 
 use crate::picture;
 
-/// Between these lines of a page stands the table.
+/// The markers around the table in a Markdown page.
 const TABLE: (&str, &str) = ("<!-- figures -->\n", "<!-- end of figures -->\n");
 
 /// One figure of a row of the table.
@@ -19,17 +19,17 @@ pub(crate) struct Figure {
     what: String,
     value: f64,
     unit: &'static str,
-    /// More of it is better.
+    /// Higher is better.
     more: bool,
     must: Option<f64>,
-    /// What Nomad does on a like machine, in the same unit.
+    /// Nomad's result on comparable hardware, in the same unit.
     nomad: Option<f64>,
-    /// Further numbers: the machine's limit among them.
+    /// Notes, such as the hardware baseline.
     beside: Vec<String>,
 }
 
 impl Figure {
-    /// A figure of which more is better.
+    /// A figure for which higher is better.
     pub(crate) fn rate(row: &'static str, what: impl Into<String>, value: f64, unit: &'static str) -> Figure {
         Figure {
             row,
@@ -43,45 +43,45 @@ impl Figure {
         }
     }
 
-    /// A figure of which less is better.
+    /// A figure for which lower is better.
     pub(crate) fn cost(row: &'static str, what: impl Into<String>, value: f64, unit: &'static str) -> Figure {
         Figure { more: false, ..Figure::rate(row, what, value, unit) }
     }
 
-    /// The floor of a rate, the ceiling of a cost.
+    /// Sets the target: a minimum rate or a maximum cost.
     pub(crate) fn must(mut self, must: f64) -> Figure {
         self.must = Some(must);
         self
     }
 
-    /// What Nomad was measured at.
+    /// Sets Nomad's result.
     pub(crate) fn nomad(mut self, nomad: f64) -> Figure {
         self.nomad = Some(nomad);
         self
     }
 
-    /// Adds a number in words.
+    /// Adds a note.
     pub(crate) fn beside(mut self, text: impl Into<String>) -> Figure {
         self.beside.push(text.into());
         self
     }
 
-    /// How many times as good as `other` it is.
+    /// The factor by which this figure is better than `other`.
     fn times(&self, other: f64) -> f64 {
         if self.more { self.value / other } else { other / self.value }
     }
 
-    /// Name and how many times as good as what Nomad does.
+    /// The label and the factor relative to Nomad.
     pub(crate) fn against_nomad(&self) -> Option<(String, f64)> {
         self.nomad.map(|nomad| (format!("{} {}", self.row, self.what), self.times(nomad)))
     }
 
-    /// Name and how many times as good as it must be.
+    /// The label and the factor relative to the target.
     pub(crate) fn against_must(&self) -> Option<(String, f64)> {
         self.must.map(|must| (format!("{} {}", self.row, self.what), self.times(must)))
     }
 
-    /// A line of the table for people.
+    /// The figure as a row of the Markdown table.
     fn line(&self) -> String {
         let with_unit = |value: f64| format!("{} {}", short(value), self.unit).replace(" /s", "/s");
         let must = self.must.map(|must| {
@@ -124,7 +124,7 @@ impl fmt::Display for Figure {
     }
 }
 
-/// Three digits or the whole number.
+/// Formats with three digits, or as an integer if it has more.
 pub(crate) fn short(value: f64) -> String {
     match value.abs() {
         0.0 => "0".to_owned(),
@@ -134,7 +134,7 @@ pub(crate) fn short(value: f64) -> String {
     }
 }
 
-/// Everything that one run found.
+/// The results of one run.
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     machine: Vec<String>,
@@ -142,14 +142,14 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Notes and prints what the machine itself can do.
+    /// Records and prints a hardware baseline.
     pub(crate) fn machine(&mut self, text: impl Into<String>) {
         let text = text.into();
         println!("machine: {text}");
         self.machine.push(text);
     }
 
-    /// Notes and prints figures.
+    /// Records and prints figures.
     pub(crate) fn add(&mut self, figures: impl IntoIterator<Item = Figure>) {
         for figure in figures {
             println!("{figure}");
@@ -160,14 +160,14 @@ impl Report {
     /// Writes everything as JSON.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub(crate) fn write(&self, path: &Path) -> anyhow::Result<()> {
         let figures: Vec<Value> = self.figures.iter().map(Figure::json).collect();
         let text = serde_json::to_string_pretty(&json!({ "machine": self.machine, "figures": figures }))?;
         Ok(std::fs::write(path, text + "\n")?)
     }
 
-    /// Everything as a table in Markdown, under what the machine itself can do.
+    /// The hardware baselines, followed by a Markdown table of all figures.
     fn table(&self) -> String {
         let mut lines = vec![format!("Measured on: {}.", self.machine.join("; ")), String::new()];
         lines.push("| Row | What | Drover | Must | Nomad (times as good) |".to_owned());
@@ -176,10 +176,10 @@ impl Report {
         lines.join("\n") + "\n"
     }
 
-    /// Puts the table into a page, in the place of the one that stands there.
+    /// Replaces the table in a Markdown page.
     ///
     /// # Errors
-    /// Whatever the file system says, and a page without a place for the table.
+    /// Fails on I/O errors, or if the page lacks the markers.
     pub(crate) fn put_table(&self, page: &Path) -> anyhow::Result<()> {
         let text = std::fs::read_to_string(page)?;
         let place = || format!("{}: no lines {:?} and {:?}", page.display(), TABLE.0.trim(), TABLE.1.trim());
@@ -188,17 +188,17 @@ impl Report {
         Ok(std::fs::write(page, [before, TABLE.0, &self.table(), TABLE.1, after].concat())?)
     }
 
-    /// Draws what can be compared into a directory.
+    /// Writes the comparison charts to a directory.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub(crate) fn draw(&self, dir: &Path) -> anyhow::Result<()> {
         std::fs::create_dir_all(dir)?;
         let bars =
             |of: fn(&Figure) -> Option<(String, f64)>| self.figures.iter().filter_map(of).collect::<Vec<_>>();
         let pictures = [
             ("nomad.svg", "Times as good as Nomad", bars(Figure::against_nomad)),
-            ("must.svg", "Times as good as it must be", bars(Figure::against_must)),
+            ("must.svg", "Times as good as the target", bars(Figure::against_must)),
         ];
         for (name, title, bars) in pictures {
             std::fs::write(dir.join(name), picture::bars(title, &bars))?;
@@ -212,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_figure_says_how_it_stands() {
+    fn a_figure_is_compared_with_its_target_and_nomad() {
         let rate = Figure::rate("1", "registrations", 2_500.0, "/s").must(5_000.0).nomad(950.0);
         assert_eq!(rate.against_must(), Some(("1 registrations".to_owned(), 0.5)));
         let text = rate.beside("none failed").to_string();

@@ -1,8 +1,7 @@
-//! Memory over time: the same load on the same objects for an hour, after which servers hold what they held before.
+//! Soak test: server memory must stay flat under an hour of constant load.
 //!
-//! Services are registered again and again in changed versions, jobs really run and end, variables change, blocking
-//! queries wait and wake, and garbage is collected every half minute, so that the state is as large at the end as it was
-//! after the first minutes.
+//! The load updates services, runs jobs to completion, changes variables and wakes blocking queries. Garbage collection
+//! every 30 seconds keeps the size of the state constant after the first minutes.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -21,23 +20,22 @@ use crate::wire::Wire;
 const SERVICES: u64 = 200;
 /// Workers that share the rate.
 const WORKERS: u64 = 8;
-/// How often garbage is collected, and memory looked at.
+/// Interval of garbage collection and memory sampling.
 const EVERY: Duration = Duration::from_secs(30);
-/// A job that runs, every so many operations of a worker.
+/// Each worker runs a real job once per this many operations.
 const RUNS: u64 = 50;
-/// What of the time counts as warming up: caches fill, the history of each job reaches its limit.
+/// The fraction of the run that is warm-up, in which caches and job histories fill.
 const WARM: f64 = 0.25;
 
-/// How long and how hard.
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
     /// The drover binary.
     #[arg(long)]
     bin: PathBuf,
-    /// Where the servers keep their data; a temporary directory below it is removed at the end.
+    /// Parent of the temporary directory for the servers' data.
     #[arg(long, default_value = ".")]
     dir: PathBuf,
-    /// How long, in minutes.
+    /// Duration in minutes.
     #[arg(long, default_value_t = 60.0)]
     minutes: f64,
     /// Operations a second over all workers.
@@ -45,7 +43,7 @@ pub(crate) struct Plan {
     rate: f64,
 }
 
-/// Loads three servers and a client agent, and prints what the largest server takes up as it goes.
+/// Puts load on three servers and a client agent, and periodically prints the largest server's memory.
 pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(&plan.bin, &plan.dir, 3, 1).await?;
     let (start, time) = (Instant::now(), Duration::from_secs_f64(plan.minutes * 60.0));
@@ -65,8 +63,8 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let minutes = start.elapsed().as_secs_f64() / 60.0;
         println!("{minutes:.1} min: {memory:.1} MiB, {done} operations, {failed} failed");
     }
-    let warm = middle(samples.iter().filter(|(part, _)| (WARM..WARM + 0.15).contains(part)));
-    let end = middle(samples.iter().filter(|(part, _)| *part > 0.85));
+    let warm = median(samples.iter().filter(|(part, _)| (WARM..WARM + 0.15).contains(part)));
+    let end = median(samples.iter().filter(|(part, _)| *part > 0.85));
     let what = format!("memory of the largest server after {:.0} minutes under load", plan.minutes);
     Ok(vec![
         Figure::cost("soak", what, end, "MiB")
@@ -76,8 +74,8 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     ])
 }
 
-/// The middle one of some samples.
-fn middle<'a>(samples: impl Iterator<Item = &'a (f64, f64)>) -> f64 {
+/// The median of the samples.
+fn median<'a>(samples: impl Iterator<Item = &'a (f64, f64)>) -> f64 {
     let mut values: Vec<f64> = samples.map(|(_, memory)| *memory).collect();
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
@@ -87,7 +85,7 @@ async fn collect(address: &str) -> anyhow::Result<()> {
     Wire::connect(address).await?.put("/v1/system/gc", &[]).await?.success()
 }
 
-/// One worker; what fails is counted, and its connection made anew.
+/// Runs one worker. It counts failures and reconnects after each.
 async fn work(address: String, number: u64, pause: Duration, counts: Arc<(AtomicU64, AtomicU64)>) {
     let mut ticks = tokio::time::interval(pause);
     let mut wire = None;

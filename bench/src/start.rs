@@ -1,4 +1,4 @@
-//! Row 12: from the start of the process to a leader that is ready to work.
+//! Startup time: from process start to a ready leader.
 
 use std::path::Path;
 use std::time::Instant;

@@ -15,7 +15,7 @@ impl Times {
         self.0.len()
     }
 
-    /// The time that a share of all stays below; zero without any.
+    /// The quantile for `share`; zero without samples.
     pub(crate) fn quantile(&self, share: f64) -> Duration {
         let at = ((self.0.len() as f64 * share) as usize).min(self.0.len().saturating_sub(1));
         self.0.get(at).copied().unwrap_or_default()

@@ -1,4 +1,4 @@
-//! One run through the table.
+//! Runs the full suite.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -10,30 +10,29 @@ use crate::report::{Figure, Report};
 use crate::swarm::Load;
 use crate::{failover, latency, machine, parse, placing, reading, register, start, swarm};
 
-/// How much of everything.
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
     /// The drover binary.
     #[arg(long)]
     bin: PathBuf,
-    /// Where the servers keep their data; a temporary directory below it is removed at the end.
+    /// Parent of the temporary directory for the servers' data.
     #[arg(long, default_value = ".")]
     dir: PathBuf,
     /// How long each load lasts, in seconds.
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// How often the leader is killed for row 8, and an agent for row 9.
+    /// Number of kills in the leader failover and node loss benchmarks.
     #[arg(long, default_value_t = 5)]
     kills: usize,
-    /// Agents of rows 6 and 7, and of the larger cluster of row 9.
+    /// Number of agents in the idle agent and fan-out benchmarks, and in the larger node loss cluster.
     #[arg(long, default_value_t = 1_000)]
     agents: usize,
-    /// Allocations that are there while rows 3 are measured; a million takes about 4 GB.
+    /// Existing allocations in the placement benchmark; a million takes about 4 GB.
     #[arg(long, default_value_t = 1_000_000)]
     allocs: usize,
 }
 
-/// Goes through the rows; prints each figure as soon as it is known.
+/// Runs the benchmarks and prints each figure as soon as it is measured.
 pub(crate) async fn run(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     servers(plan, report).await?;
     agents(plan, report).await?;
@@ -72,7 +71,7 @@ async fn agents(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     for agents in [10, plan.agents] {
         report.add(swarm::lost(bin, dir, agents, plan.kills).await?);
     }
-    // What Nomad was measured with.
+    // The load with which Nomad was measured.
     report.add(swarm::many(bin, dir, 1, &Load { agents: 100, jobs: 20, count: 250 }).await?);
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! Rows that need client agents: thousands of simulated ones in this process, over real gRPC, on servers that run as
-//! processes of their own. Nothing is executed; everything else is as it would be.
+//! Benchmarks with thousands of simulated client agents, which connect to server processes over real gRPC. The agents
+//! run no tasks.
 
 mod fleet;
 mod lost;
@@ -16,7 +16,7 @@ use std::path::Path;
 
 use crate::report::Figure;
 
-/// Rows 4, 10, 11 and 12: many allocations on many agents.
+/// Large cluster: many allocations on many agents.
 pub(crate) async fn many(bin: &Path, dir: &Path, servers: usize, load: &Load) -> anyhow::Result<Vec<Figure>> {
     let mut fleet = Fleet::start(bin, dir, servers, load.agents).await?;
     let mut figures = many::run(&fleet, load).await?;
@@ -24,18 +24,18 @@ pub(crate) async fn many(bin: &Path, dir: &Path, servers: usize, load: &Load) ->
     Ok(figures)
 }
 
-/// Row 5: from the submission of one task to its end, on a quiet cluster.
+/// Scheduling latency: one task at a time on an idle cluster.
 pub(crate) async fn single(bin: &Path, dir: &Path, count: usize) -> anyhow::Result<Vec<Figure>> {
     let fleet = Fleet::start(bin, dir, 3, 10).await?;
     single::run(&fleet, count).await
 }
 
-/// Rows 6 and 7: agents that watch and do nothing, then one allocation for each of them.
+/// Idle agents and fan-out: the cost of idle sessions, then one allocation for each agent.
 pub(crate) async fn watchers(bin: &Path, dir: &Path, agents: usize) -> anyhow::Result<Vec<Figure>> {
     watchers::run(bin, dir, agents).await
 }
 
-/// Row 9: a node falls silent; how long until its allocations run elsewhere.
+/// Node loss: the time until a silent node's allocations run elsewhere.
 pub(crate) async fn lost(
     bin: &Path,
     dir: &Path,

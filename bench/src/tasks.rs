@@ -1,4 +1,4 @@
-//! Row 17: what a task costs on its node, beside what the Docker engine takes for the same container by itself.
+//! Task overhead: the cost of a task on its node, compared with the same container in plain Docker.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,31 +17,31 @@ use crate::report::Figure;
 const PAIRS: usize = 15;
 /// Processes of one job.
 const PROCESSES: u64 = 200;
-/// How long any number of tasks may take to act.
-const PATIENCE: Duration = Duration::from_secs(300);
+/// Timeout for all tasks to start.
+const TIMEOUT: Duration = Duration::from_secs(300);
 /// How long idle containers are watched.
 const IDLE: Duration = Duration::from_secs(20);
-/// For what a start leaves behind in the engine to settle.
+/// Time for the Docker engine to settle after starting containers.
 const REST: Duration = Duration::from_secs(10);
 
-/// One server, one client agent, and a directory in which every task leaves a file as its first act.
+/// One server, one client agent, and a directory in which each task creates a file when it starts.
 struct Bench {
     cluster: Cluster,
     acts: PathBuf,
 }
 
-/// What the whole machine uses.
+/// Resource usage of the whole machine.
 struct Usage {
     memory_mb: f64,
     busy_seconds: f64,
 }
 
-/// Measures processes, and containers where an engine answers; `containers` of one job.
+/// Measures processes and, if Docker is available, a job with `containers` containers.
 pub(crate) async fn run(bin: &Path, dir: &Path, containers: usize) -> anyhow::Result<Vec<Figure>> {
     let mut cluster = Cluster::start(bin, dir, 1, 0).await?;
     let acts = cluster.dir().canonicalize()?.join("acts");
     fs::create_dir(&acts)?;
-    // The tasks hardly compute: what they ask for must not keep them off a small machine.
+    // The tasks are nearly idle, so their reservations must not keep them off a small machine.
     let settings = format!(
         "  cpu_total_compute = 100000\n  host_volume \"acts\" {{\n    path = \"{}\"\n  }}\n",
         acts.display()
@@ -51,7 +51,7 @@ pub(crate) async fn run(bin: &Path, dir: &Path, containers: usize) -> anyhow::Re
     let bench = Bench { cluster, acts };
     let mut figures = vec![bench.processes().await?];
     if image::made() {
-        figures.push(bench.first_act().await?);
+        figures.push(bench.container_start().await?);
         figures.extend(bench.many(containers).await?);
     } else {
         println!("row 17: containers are left out: no Docker engine answers, or there is no static busybox");
@@ -60,29 +60,29 @@ pub(crate) async fn run(bin: &Path, dir: &Path, containers: usize) -> anyhow::Re
 }
 
 impl Bench {
-    /// From the registration of one job until all of its processes have acted.
+    /// The time from registering a job until all its processes have started.
     async fn processes(&self) -> anyhow::Result<Figure> {
         let script = format!("echo > {}/process.$NOMAD_ALLOC_INDEX; exec sleep 900", self.acts.display());
         let start = SystemTime::now();
         let job = raw_exec("process", "service", PROCESSES, "/bin/sh", &["-c", &script]);
         self.cluster.put(0, "/v1/jobs", &job).await?;
-        let took = self.acted("process.", PROCESSES as usize, start).await?;
+        let took = self.time_until_started("process.", PROCESSES as usize, start).await?;
         self.end("process").await?;
-        let what = format!("{PROCESSES} processes of one job: until all have acted");
+        let what = format!("{PROCESSES} processes of one job: until all have started");
         Ok(Figure::cost("17", what, took.as_secs_f64(), "s").must(1.0).nomad(38.0))
     }
 
-    /// From the command to a container's first act, in alternating pairs with the engine's own command.
-    async fn first_act(&self) -> anyhow::Result<Figure> {
+    /// The time until a container starts, measured in alternation with `docker run`.
+    async fn container_start(&self) -> anyhow::Result<Figure> {
         let (mut own, mut bare, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
         for pair in 0..PAIRS {
             let name = format!("one{pair}");
             let start = SystemTime::now();
             self.register(&name, 1).await?;
-            let ours = self.acted(&format!("{name}."), 1, start).await?.as_secs_f64();
+            let ours = self.time_until_started(&format!("{name}."), 1, start).await?.as_secs_f64();
             let start = SystemTime::now();
             let container = self.bare(&format!("bare{pair}"))?;
-            let theirs = self.acted(&format!("bare{pair}"), 1, start).await?.as_secs_f64();
+            let theirs = self.time_until_started(&format!("bare{pair}"), 1, start).await?.as_secs_f64();
             self.end(&name).await?;
             remove(&[container])?;
             own.push(ours);
@@ -90,26 +90,26 @@ impl Bench {
             ratios.push(ours / theirs);
         }
         let (own, bare) = (median(&mut own) * 1e3, median(&mut bare) * 1e3);
-        let what = "a container's first act / that of a bare docker run, median of pairs";
+        let what = "container start time / that of a bare docker run, median of pairs";
         Ok(Figure::cost("17", what, median(&mut ratios), "x")
             .must(1.2)
             .nomad(1.38)
             .beside(format!("{own:.0} ms, bare {bare:.0} ms")))
     }
 
-    /// Containers of one job, against as many bare ones, one after another.
+    /// Compares a job's containers with the same number started sequentially by Docker.
     async fn many(&self, count: usize) -> anyhow::Result<Vec<Figure>> {
         let before = idle().await?;
         let start = SystemTime::now();
         let containers: Vec<String> =
             (0..count).map(|number| self.bare(&format!("many{number}"))).collect::<Result<_, _>>()?;
-        let bare = self.acted("many", count, start).await?.as_secs_f64();
+        let bare = self.time_until_started("many", count, start).await?.as_secs_f64();
         let with_bare = idle().await?;
         remove(&containers)?;
         let emptied = idle().await?;
         let start = SystemTime::now();
         self.register("flock", count).await?;
-        let own = self.acted("flock.", count, start).await?.as_secs_f64();
+        let own = self.time_until_started("flock.", count, start).await?.as_secs_f64();
         let with_own = idle().await?;
         self.end("flock").await?;
         let each = |with: &Usage, without: &Usage| {
@@ -150,7 +150,7 @@ impl Bench {
         Ok(())
     }
 
-    /// Starts the same container without Drover; answers its id.
+    /// Starts the same container without Drover and returns its ID.
     fn bare(&self, name: &str) -> anyhow::Result<String> {
         let script = format!("echo > /acts/{name}; exec sleep 900");
         let volume = format!("{}:/acts", self.acts.display());
@@ -161,9 +161,14 @@ impl Bench {
         Ok(String::from_utf8(output.stdout)?.trim().to_owned())
     }
 
-    /// The time from `start` until the last of so many tasks has acted.
-    async fn acted(&self, prefix: &str, count: usize, start: SystemTime) -> anyhow::Result<Duration> {
-        let deadline = Instant::now() + PATIENCE;
+    /// The time from `start` until `count` tasks have created their file.
+    async fn time_until_started(
+        &self,
+        prefix: &str,
+        count: usize,
+        start: SystemTime,
+    ) -> anyhow::Result<Duration> {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let files = fs::read_dir(&self.acts)?.flatten();
             let own = files.filter(|file| file.file_name().to_string_lossy().starts_with(prefix));
@@ -174,7 +179,7 @@ impl Bench {
                 return Ok(last.duration_since(start)?);
             }
             if Instant::now() >= deadline {
-                bail!("{} of {count} tasks {prefix:?} have acted within {PATIENCE:?}", times.len());
+                bail!("{} of {count} tasks {prefix:?} have started within {TIMEOUT:?}", times.len());
             }
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
@@ -183,7 +188,7 @@ impl Bench {
     /// Stops a job and waits until its tasks have ended.
     async fn end(&self, name: &str) -> anyhow::Result<()> {
         self.cluster.delete(0, &format!("/v1/job/{name}")).await?;
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
             let all = self.cluster.get(0, &format!("/v1/job/{name}/allocations")).await?;
             let ended =
@@ -193,7 +198,7 @@ impl Bench {
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        bail!("the tasks of {name} did not end within {PATIENCE:?}")
+        bail!("the tasks of {name} did not end within {TIMEOUT:?}")
     }
 }
 
@@ -208,7 +213,7 @@ fn median(values: &mut [f64]) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
-/// Memory after a rest, and the processor's time during [`IDLE`].
+/// Memory after settling, and CPU time during [`IDLE`].
 async fn idle() -> anyhow::Result<Usage> {
     tokio::time::sleep(REST).await;
     let before = usage()?;

@@ -1,14 +1,13 @@
-//! One connection that asks and reads, and does nothing else: the load generator shares the machine with what it
-//! measures, so whatever it computes is missing there.
+//! A minimal HTTP client. The load generator shares the machine with the servers, so it must use little CPU.
 
 use anyhow::{Context, bail, ensure};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// Headers that an answer may have.
+/// Maximum number of response headers.
 const HEADERS: usize = 64;
-/// Room for an answer before it has to grow.
-const ROOM: usize = 16 << 10;
+/// Initial size of the response buffer.
+const BUFFER_BYTES: usize = 16 << 10;
 
 /// A kept-alive HTTP/1.1 connection.
 pub(crate) struct Wire {
@@ -18,7 +17,6 @@ pub(crate) struct Wire {
     answer: Vec<u8>,
 }
 
-/// What was answered.
 pub(crate) struct Answer<'a> {
     pub(crate) status: u16,
     pub(crate) body: &'a [u8],
@@ -30,15 +28,15 @@ impl Wire {
         let host = address.strip_prefix("http://").unwrap_or(address).trim_end_matches('/').to_owned();
         let stream = TcpStream::connect(&host).await.with_context(|| format!("connecting to {host}"))?;
         stream.set_nodelay(true)?;
-        Ok(Wire { stream, host, request: Vec::new(), answer: Vec::with_capacity(ROOM) })
+        Ok(Wire { stream, host, request: Vec::new(), answer: Vec::with_capacity(BUFFER_BYTES) })
     }
 
-    /// Asks for `path` and reads the whole answer.
+    /// Sends a GET and reads the whole response.
     pub(crate) async fn get(&mut self, path: &str) -> anyhow::Result<Answer<'_>> {
         self.send("GET", path, &[]).await
     }
 
-    /// Puts `body`, a JSON text, to `path` and reads the whole answer.
+    /// Sends a PUT with a JSON body and reads the whole response.
     pub(crate) async fn put(&mut self, path: &str, body: &[u8]) -> anyhow::Result<Answer<'_>> {
         self.send("PUT", path, body).await
     }
@@ -69,7 +67,7 @@ impl Wire {
 }
 
 impl Answer<'_> {
-    /// An error with the text unless it was 200.
+    /// Fails with the body unless the status is 200.
     pub(crate) fn success(&self) -> anyhow::Result<()> {
         ensure!(self.status == 200, "{}: {}", self.status, String::from_utf8_lossy(self.body));
         Ok(())
@@ -78,12 +76,12 @@ impl Answer<'_> {
 
 struct Head {
     status: u16,
-    /// Bytes of the head itself, and of the body behind it.
+    /// Lengths of the head and of the body, in bytes.
     length: usize,
     body: usize,
 }
 
-/// The head, once all of it is there.
+/// Parses the response head. `None` while it is incomplete.
 fn head_of(bytes: &[u8]) -> anyhow::Result<Option<Head>> {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS];
     let mut response = httparse::Response::new(&mut headers);

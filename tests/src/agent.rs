@@ -1,4 +1,4 @@
-//! One agent as a process, as the recordings were made with: a server alone, or everything in one.
+//! A single agent process, configured as for the recordings: server only, or development mode.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use std::fs;
@@ -12,13 +12,13 @@ use std::io::{Read, Write};
 
 use tempfile::TempDir;
 
-/// How long it may take to be ready.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Startup timeout.
+const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(100);
 /// Lines of its log that a failed test shows.
 const LOG_TAIL: usize = 40;
 
-/// The process and its directory; both end with this.
+/// The process and its directory, both cleaned up on drop.
 pub struct Agent {
     dir: TempDir,
     http: u16,
@@ -53,8 +53,8 @@ impl Agent {
         let errors = log.try_clone().unwrap();
         let child = command.stdin(Stdio::null()).stdout(log).stderr(errors).spawn().unwrap();
         let agent = Agent { dir, http, child };
-        let deadline = Instant::now() + PATIENCE;
-        // The first root key takes a moment to be made, and until then allocations name none.
+        let deadline = Instant::now() + TIMEOUT;
+        // Generating the first root key takes a moment. Until then, allocations have no signing key.
         for (probe, ready) in [(probe, ready), ("/v1/operator/keyring/keys", "\"active\"")] {
             while !agent.get(probe).is_some_and(|answer| answer.contains(ready)) {
                 assert!(Instant::now() < deadline, "the agent is not ready in time\n{}", agent.log());
@@ -64,23 +64,22 @@ impl Agent {
         agent
     }
 
-    /// The body of an answer with status 200; `None` while nobody listens.
+    /// The body of a 200 response. `None` while the agent is not listening.
     pub fn get(&self, path: &str) -> Option<String> {
         let (status, body) = ask(self.http, "GET", path, "")?;
         (status == 200).then_some(body)
     }
 
-    /// The port that it listens on.
     pub fn port(&self) -> u16 {
         self.http
     }
 
-    /// Where it listens, as a URL.
+    /// The URL of the HTTP API.
     pub fn address(&self) -> String {
         format!("http://127.0.0.1:{}", self.http)
     }
 
-    /// The end of what it has logged.
+    /// The tail of the log.
     pub fn log(&self) -> String {
         let log = fs::read_to_string(self.dir.path().join("log")).unwrap_or_default();
         let lines: Vec<_> = log.lines().collect();
@@ -90,17 +89,17 @@ impl Agent {
 
 impl Drop for Agent {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
         drover::detach_below(self.dir.path());
     }
 }
 
-/// Status and body of an answer; `None` when there is none.
+/// Sends a request and returns status and body. `None` without a response.
 pub fn ask(port: u16, method: &str, path: &str, body: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
-    stream.set_read_timeout(Some(PATIENCE)).ok()?;
+    stream.set_read_timeout(Some(TIMEOUT)).ok()?;
     let length = body.len();
     let head = format!(
         "{method} {path} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n"

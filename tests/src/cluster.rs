@@ -1,4 +1,4 @@
-//! Servers and client agents as processes on loopback, with real directories, killed when this ends.
+//! A test cluster: servers and client agents as processes on loopback, killed on drop.
 
 mod machine;
 mod setup;
@@ -20,15 +20,15 @@ use setup::server_block;
 pub use setup::{Host, Setup, Times};
 
 /// How long servers may take to find a leader.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// How long a process may take to end when it is asked to.
-const STOP_PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout of a graceful shutdown.
+const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// Lines of each log that a failed test shows.
 const LOG_TAIL: usize = 40;
 
 /// Processes of one cluster.
 pub struct Cluster {
-    /// What agents run unless they have a program of their own.
+    /// The default binary of all agents.
     bin: PathBuf,
     dir: TempDir,
     agents: Vec<Agent>,
@@ -39,12 +39,12 @@ struct Agent {
     name: String,
     http_port: u16,
     rpc_port: u16,
-    /// Where its RPC is reached.
+    /// The advertised RPC address.
     reached_at: SocketAddr,
     host: Host,
     server: bool,
     child: Option<Child>,
-    /// Its own program, where it is not the cluster's.
+    /// Overrides the cluster's binary.
     bin: Option<PathBuf>,
 }
 
@@ -52,15 +52,15 @@ impl Cluster {
     /// Writes the configuration of `servers` servers and starts none of them.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn prepare(bin: &Path, dir: &Path, servers: usize) -> anyhow::Result<Cluster> {
         Cluster::prepare_with(bin, dir, servers, &Setup::default())
     }
 
-    /// The same for servers that are told more.
+    /// Like `prepare`, with additional settings.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn prepare_with(bin: &Path, dir: &Path, servers: usize, setup: &Setup) -> anyhow::Result<Cluster> {
         let dir = tempfile::Builder::new().prefix("drover-cluster-").tempdir_in(dir)?;
         let http = reqwest::Client::builder().timeout(Duration::from_secs(20)).build()?;
@@ -97,15 +97,15 @@ impl Cluster {
     /// Starts `servers` servers and `clients` client agents, and waits for a leader and ready nodes.
     ///
     /// # Errors
-    /// When that does not come to pass in time; the logs' directory is named.
+    /// If the cluster is not ready in time. The error names the log directory.
     pub async fn start(bin: &Path, dir: &Path, servers: usize, clients: usize) -> anyhow::Result<Cluster> {
         Cluster::start_with(bin, dir, servers, clients, &Setup::default()).await
     }
 
-    /// The same for servers that are told more.
+    /// Like `start`, with additional settings.
     ///
     /// # Errors
-    /// When that does not come to pass in time; the logs' directory is named.
+    /// If the cluster is not ready in time. The error names the log directory.
     pub async fn start_with(
         bin: &Path,
         dir: &Path,
@@ -125,18 +125,18 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Adds a client agent with further lines in its `client` block, and starts it. Answers its number.
+    /// Starts a new client agent with extra lines in its `client` block. Returns its number.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn add_client(&mut self, lines: &str) -> anyhow::Result<usize> {
         self.add_client_with(lines, &[])
     }
 
-    /// The same, with further environment.
+    /// Like `add_client`, with extra environment variables.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn add_client_with(&mut self, lines: &str, env: &[(&str, String)]) -> anyhow::Result<usize> {
         let number = self.agents.len();
         let ports = free_ports(3)?;
@@ -163,10 +163,10 @@ impl Cluster {
         Ok(number)
     }
 
-    /// Adds a server that joins those that are there, and starts it. Answers its number.
+    /// Starts a new server that joins the existing ones. Returns its number.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn add_server(&mut self) -> anyhow::Result<usize> {
         let number = self.agents.len();
         let ports = free_ports(3)?;
@@ -185,7 +185,7 @@ impl Cluster {
         Ok(number)
     }
 
-    /// Has an agent run another program from its next start on.
+    /// Changes an agent's binary, effective at its next start.
     pub fn set_program(&mut self, number: usize, bin: &Path) {
         self.agents[number].bin = Some(bin.to_owned());
     }
@@ -213,7 +213,7 @@ impl Cluster {
         self.dir.path().join(format!("{name}.hcl"))
     }
 
-    /// Where configuration, data and logs are.
+    /// The directory with configuration, data and logs.
     pub fn dir(&self) -> &Path {
         self.dir.path()
     }
@@ -226,7 +226,7 @@ impl Cluster {
         self.spawn_with(number, &[])
     }
 
-    /// The same, with further environment.
+    /// Like `spawn`, with extra environment variables.
     ///
     /// # Errors
     /// When the program cannot be started.
@@ -250,7 +250,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// The program, in the agent's own network where it has one. `ip` becomes the program: one process, not two.
+    /// The agent's command, in its network namespace if it has one. `ip` execs the program, so there is only one
+    /// process.
     fn program(&self, number: usize) -> Command {
         let agent = &self.agents[number];
         let bin = agent.bin.as_ref().unwrap_or(&self.bin);
@@ -272,18 +273,18 @@ impl Cluster {
         Ok(())
     }
 
-    /// Asks an agent to end, as `kill` does, and waits until it has.
+    /// Sends SIGTERM to an agent and waits for it to exit.
     ///
     /// # Errors
     /// When it cannot be signalled, or does not end in time: it is killed then.
     pub async fn stop(&mut self, number: usize) -> anyhow::Result<()> {
         let Some(child) = &mut self.agents[number].child else { return Ok(()) };
         process::send(child.id(), Signal::Terminate)?;
-        let deadline = Instant::now() + STOP_PATIENCE;
+        let deadline = Instant::now() + STOP_TIMEOUT;
         while child.try_wait()?.is_none() {
             if Instant::now() >= deadline {
                 self.kill(number)?;
-                bail!("agent {number} did not end within {STOP_PATIENCE:?}");
+                bail!("agent {number} did not end within {STOP_TIMEOUT:?}");
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
@@ -291,7 +292,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// How an agent ended by itself, if it did. It counts as not running then.
+    /// The exit status of an agent that exited on its own. Marks the agent as not running.
     pub fn ended(&mut self, number: usize) -> Option<ExitStatus> {
         let status = self.agents[number].child.as_mut()?.try_wait().ok()??;
         self.agents[number].child = None;
@@ -303,13 +304,13 @@ impl Cluster {
         self.agents[number].child.as_ref().map(Child::id)
     }
 
-    /// Where the servers' RPC is reached.
+    /// The servers' advertised RPC addresses.
     pub fn reached_at(&self) -> Vec<String> {
         let servers = self.agents.iter().filter(|agent| agent.server);
         servers.map(|agent| agent.reached_at.to_string()).collect()
     }
 
-    /// Where a server listens for RPC itself.
+    /// The address to which a server's RPC listener is bound.
     pub fn rpc_listens(&self, number: usize) -> SocketAddr {
         SocketAddr::new(self.agents[number].host.ip, self.agents[number].rpc_port)
     }
@@ -320,12 +321,12 @@ impl Cluster {
         host.data.clone().unwrap_or_else(|| self.dir.path().join(name))
     }
 
-    /// Removes what an agent has kept: a wiped machine under the same name.
+    /// Deletes an agent's data but keeps its name.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn wipe(&self, number: usize) -> anyhow::Result<()> {
-        // Not the directory itself: a disk may be mounted there.
+        // Keep the directory itself, because it may be a mount point.
         for entry in fs::read_dir(self.data_dir(number))? {
             let path = entry?.path();
             if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }
@@ -333,7 +334,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// What an agent has logged so far.
+    /// An agent's log so far.
     pub fn log(&self, number: usize) -> String {
         fs::read_to_string(self.dir.path().join(format!("{}.log", self.agents[number].name)))
             .unwrap_or_default()
@@ -356,10 +357,10 @@ impl Cluster {
         servers.map(|server| self.address(server)).collect()
     }
 
-    /// GET as JSON; anything but 200 is an error with the text.
+    /// Sends a GET and returns the JSON response.
     ///
     /// # Errors
-    /// When there is no answer, or another than 200.
+    /// If the request fails or the status is not 200. The error includes the body.
     pub async fn get(&self, number: usize, path: &str) -> anyhow::Result<Value> {
         let answer = self.http.get(format!("{}{path}", self.address(number))).send().await?;
         let (status, text) = (answer.status(), answer.text().await?);
@@ -367,10 +368,10 @@ impl Cluster {
         Ok(serde_json::from_str(&text)?)
     }
 
-    /// PUT of JSON; anything but 200 is an error with the text.
+    /// Sends a PUT with a JSON body.
     ///
     /// # Errors
-    /// When there is no answer, or another than 200.
+    /// If the request fails or the status is not 200. The error includes the body.
     pub async fn put(&self, number: usize, path: &str, body: &Value) -> anyhow::Result<Value> {
         let answer = self.http.put(format!("{}{path}", self.address(number))).json(body).send().await?;
         let (status, text) = (answer.status(), answer.text().await?);
@@ -378,10 +379,10 @@ impl Cluster {
         Ok(serde_json::from_str(&text)?)
     }
 
-    /// DELETE; anything but 200 is an error with the text.
+    /// Sends a DELETE.
     ///
     /// # Errors
-    /// When there is no answer, or another than 200.
+    /// If the request fails or the status is not 200. The error includes the body.
     pub async fn delete(&self, number: usize, path: &str) -> anyhow::Result<Value> {
         let answer = self.http.delete(format!("{}{path}", self.address(number))).send().await?;
         let (status, text) = (answer.status(), answer.text().await?);
@@ -389,12 +390,12 @@ impl Cluster {
         Ok(serde_json::from_str(&text)?)
     }
 
-    /// The server that leads, as soon as there is one that is ready to work.
+    /// Waits for a ready leader and returns its number.
     ///
     /// # Errors
-    /// When none is found in time.
+    /// On timeout.
     pub async fn leader(&self) -> anyhow::Result<usize> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
             for server in self.running_servers() {
                 let own = self.get(server, "/v1/agent/self").await;
@@ -404,15 +405,15 @@ impl Cluster {
             }
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        bail!("no leader within {PATIENCE:?}; logs are in {}", self.dir.path().display())
+        bail!("no leader within {TIMEOUT:?}; logs are in {}", self.dir.path().display())
     }
 
-    /// Waits until so many nodes are ready.
+    /// Waits until `count` nodes are ready.
     ///
     /// # Errors
-    /// When they are not in time.
+    /// On timeout.
     pub async fn await_ready_nodes(&self, count: usize) -> anyhow::Result<()> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let asked = self.running_servers().first().copied().unwrap_or(0);
         while Instant::now() < deadline {
             let nodes = self.get(asked, "/v1/nodes").await.unwrap_or_default();
@@ -423,7 +424,7 @@ impl Cluster {
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        bail!("{count} nodes were not ready within {PATIENCE:?}")
+        bail!("{count} nodes were not ready within {TIMEOUT:?}")
     }
 
     /// Resident memory of the largest server, MiB.
@@ -448,10 +449,10 @@ impl Drop for Cluster {
                 eprintln!("--- the end of what {} logged\n{}", self.agents[number].name, tail.join("\n"));
             }
         }
-        // Client agents leave their tasks running; everything below their directory is ours to end.
+        // Client agents leave their tasks running, so kill every process under the cluster's directory too.
         for agent in &mut self.agents {
             if let Some(mut child) = agent.child.take() {
-                // One that has ended already is as good as killed.
+                // The process may have exited already.
                 let _ = child.kill();
                 let _ = child.wait();
             }

@@ -5,20 +5,20 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 /// How long anything may take on a loaded machine.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Asks until the answer is `Ok`; panics with the last answer when [`PATIENCE`] runs out.
+/// Polls until the result is `Ok`. Panics with the last error after [`TIMEOUT`].
 pub async fn eventually<T, E: Debug, F: Future<Output = Result<T, E>>>(
     what: &str,
     mut ask: impl FnMut() -> F,
 ) -> T {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         match ask().await {
             Ok(answer) => return answer,
             Err(last) if Instant::now() >= deadline => {
-                panic!("{what} did not happen within {PATIENCE:?}: {last:?}")
+                panic!("{what} did not happen within {TIMEOUT:?}: {last:?}")
             }
             Err(_) => tokio::time::sleep(PAUSE).await,
         }

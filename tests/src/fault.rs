@@ -1,4 +1,4 @@
-//! Faults: links that are cut, processes that are stopped, disks that hang, fail or lie.
+//! Fault injection for links, processes, disks and clocks.
 
 pub mod damage;
 pub mod host;

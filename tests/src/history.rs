@@ -1,82 +1,75 @@
-//! What clients did and what they were told, and whether one register could have answered so.
+//! Histories of client operations, and their linearizability check.
 //!
 //! # Why the check is right
 //!
-//! A key is a register: `absent` at index 0, then whatever its writes made of it. Every write that happened has an
-//! index of its own, given by the state machine, and every answer names the index of the write that it shows. So the
-//! order in which the writes took effect is told, not searched for; what is left is to see whether that order can be
-//! an order of real time too.
+//! Each key is a register that is absent at index 0. The state machine gives every write a unique index, and every
+//! response includes the index of the write that it shows. The order of writes is therefore known, and the check only
+//! has to verify that it agrees with real time.
 //!
-//! Give every operation a place: a write its own index, a read the index that it saw, a refused check-and-set the index
-//! that refused it. Sort by place, the write of a place before its reads, reads of one place by their start. A history
-//! is linearizable exactly if
+//! Each operation gets a position: a write its own index, a read the index that it saw, and a refused check-and-set the
+//! index that caused the refusal. Sort by position, with the write before its reads and those reads by start time. The
+//! history is linearizable if and only if
 //!
-//! 1. no two writes have one index, and what a read saw was written by the write of that index;
-//! 2. a check-and-set that was taken names the index of the write right before it, and one that was refused another
-//!    index than the one it was refused at;
-//! 3. nothing that had ended before something else began is sorted after it: of X ended before Y began, X's place is at
-//!    most Y's, and less than it where Y is a write.
+//! 1. no two writes share an index, and each read returns the value written at its index;
+//! 2. a successful check-and-set expected the index of the preceding write, and a refused one expected an index other
+//!    than the one it found;
+//! 3. if X ended before Y began, X's position is at most Y's, and strictly less if Y is a write.
 //!
-//! *Enough:* by 3 the sorted order respects real time (reads of one place began in that order, so none of them ended
-//! before an earlier one began), and by 1 and 2 every answer in it is what a register would have said. *Needed:* in any
-//! linearization writes stand in the order of their indexes, because the state machine counts them one by one, and a
-//! read stands behind the write that it saw and before the next; that is the sorted order but for reads of one place,
-//! whose order among themselves changes no answer.
+//! *Sufficient:* by rule 3 the order respects real time (reads at one position are sorted by start, so none ended
+//! before an earlier one began), and by rules 1 and 2 every response is that of a register. *Necessary:* any
+//! linearization orders writes by index and puts each read between the write that it saw and the next. That equals the
+//! sorted order, except among reads at one position, whose order affects no response.
 //!
-//! Operations whose outcome nobody knows (the server died, the answer was lost) are kept as such. A value is written
-//! once in a history, so an answer that shows it proves that the write happened, and names its index; it may have
-//! taken effect at any time after it was sent, so it never counts as ended. One that no answer shows is left out, and
-//! that is no loss of strength: nobody's answer depends on it, and by 2 no check-and-set that was taken can stand right
-//! behind it, since its author would have had to see its index. One that surely did not happen must be seen by nobody.
+//! Some writes have an unknown outcome, because the server died or the response was lost. Values are unique, so a read
+//! of such a value proves that the write happened and gives its index. It may have taken effect at any time after it
+//! was sent, so it never counts as ended. An unobserved write is left out without weakening the check: no response
+//! depends on it, and by rule 2 no successful check-and-set can directly follow it without having seen its index. A
+//! write that certainly failed must never be observed.
 //!
-//! The sweep takes `n log n`, so there is no history that is too long to be checked.
+//! The check takes `n log n` time, so long histories are no problem.
 
 pub mod check;
 
 pub use check::{Checked, check};
 
-/// What was asked of a key.
+/// A request on a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Call {
-    /// Writes a value that nobody else writes; with `expected`, only if the key is still at that index.
+    /// Writes a unique value, conditionally if `expected` is set.
     Write {
-        /// The value.
         value: String,
-        /// The index that it is to have before; 0 for absent.
+        /// The required current index; 0 for absent.
         expected: Option<u64>,
     },
     /// Reads, linearizably.
     Read,
 }
 
-/// What came of it.
+/// The result of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// It was written at that index.
+    /// The write succeeded at this index.
     Written(u64),
-    /// It read so: index 0 and `None` for absent.
+    /// The index and value read: 0 and `None` if the key is absent.
     Read(u64, Option<String>),
     /// A check-and-set was refused, because the key was at that index.
     Refused(u64),
-    /// Nobody knows.
+    /// The write may or may not have happened.
     Unknown,
-    /// It never reached a server, or was turned away at the door.
+    /// The request never reached a server or was rejected without effect.
     NotDone,
 }
 
 /// One operation, as its client saw it. Times are of one clock for the whole history, µs.
 #[derive(Debug, Clone)]
 pub struct Operation {
-    /// What it was done to.
     pub key: String,
-    /// Who did it, for people.
+    /// The client's name, for messages.
     pub client: String,
-    /// When it was sent.
+    /// The time of the request.
     pub start: u64,
-    /// When its answer came. Of no account where the outcome is unknown.
+    /// The time of the response. Ignored if the outcome is unknown.
     pub end: u64,
-    /// What was asked.
     pub call: Call,
-    /// What was answered.
     pub outcome: Outcome,
 }

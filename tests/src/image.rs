@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Its name. The image stays, so that the next run finds it.
+/// The image is kept for later runs.
 pub const NAME: &str = "drover-conformance:1";
 
-/// Makes the image unless it is there; false where that cannot be done.
+/// Builds the image if it is missing. Returns `false` if that fails.
 pub fn made() -> bool {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/busybox-image");
     let made = Command::new(script).arg(NAME).stdout(Stdio::null()).stderr(Stdio::null()).status();

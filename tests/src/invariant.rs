@@ -1,4 +1,4 @@
-//! The promises P1 to P10 of the reliability page: one file for each, and what came of checking them.
+//! The checks of the reliability promises, and their results.
 
 pub mod acknowledged;
 pub mod fits;
@@ -17,22 +17,20 @@ pub use promise::Promise;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Violations of one promise that are told in full; more are only counted.
-const TOLD_MAX: usize = 8;
+/// Maximum number of violation messages kept per promise. Further violations are only counted.
+const MESSAGES_MAX: usize = 8;
 
-/// How often each promise was checked, and what was found broken. Clones share it.
+/// Checks and violations by promise. Clones share the data.
 #[derive(Debug, Clone, Default)]
 pub struct Verdict(Arc<Mutex<BTreeMap<Promise, Found>>>);
 
-/// What was found of one promise.
+/// The results for one promise.
 #[derive(Debug, Clone, Default)]
 pub struct Found {
-    /// How often it was checked.
     pub checks: u64,
-    /// How often it was broken.
     pub broken: u64,
-    /// The first of those, in words.
-    pub told: Vec<String>,
+    /// Messages of the first violations.
+    pub messages: Vec<String>,
 }
 
 impl Verdict {
@@ -40,22 +38,22 @@ impl Verdict {
         change(self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(promise).or_default());
     }
 
-    /// It was looked at so many times.
+    /// Counts checks.
     pub fn checked(&self, promise: Promise, times: u64) {
         self.change(promise, |found| found.checks += times);
     }
 
-    /// It was broken, and so.
+    /// Records a violation.
     pub fn broken(&self, promise: Promise, how: impl Into<String>) {
         self.change(promise, |found| {
             found.broken += 1;
-            if found.told.len() < TOLD_MAX {
-                found.told.push(how.into());
+            if found.messages.len() < MESSAGES_MAX {
+                found.messages.push(how.into());
             }
         });
     }
 
-    /// One check, with its result.
+    /// Counts one check and records a violation unless `holds`.
     pub fn expect(&self, promise: Promise, holds: bool, otherwise: impl FnOnce() -> String) {
         self.checked(promise, 1);
         if !holds {
@@ -63,25 +61,24 @@ impl Verdict {
         }
     }
 
-    /// What was found of one promise.
     pub fn of(&self, promise: Promise) -> Found {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&promise).cloned().unwrap_or_default()
     }
 
-    /// How often anything was broken.
+    /// The total number of violations.
     pub fn violations(&self) -> u64 {
         Promise::ALL.into_iter().map(|promise| self.of(promise).broken).sum()
     }
 
-    /// Adds what another one found.
+    /// Merges another verdict into this one.
     pub fn add(&self, other: &Verdict) {
         for promise in Promise::ALL {
             let theirs = other.of(promise);
             self.change(promise, |found| {
                 found.checks += theirs.checks;
                 found.broken += theirs.broken;
-                found.told.extend(theirs.told);
-                found.told.truncate(TOLD_MAX);
+                found.messages.extend(theirs.messages);
+                found.messages.truncate(MESSAGES_MAX);
             });
         }
     }

@@ -20,7 +20,7 @@ pub fn raw_exec(id: &str, kind: &str, count: u64, command: &str, args: &[&str]) 
     }})
 }
 
-/// A service of one tiny task in a datacenter that has no node: what it costs is the write, not the placement.
+/// A tiny service in a datacenter without nodes, which costs a write but no placement.
 pub fn unplaceable(id: &str) -> Value {
     let mut body = raw_exec(id, "service", 1, "/bin/true", &[]);
     body["Job"]["Datacenters"] = json!(["nowhere"]);

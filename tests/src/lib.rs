@@ -1,5 +1,5 @@
-//! What the suites share: real processes on loopback, waiting for conditions instead of times, and what the fault
-//! suites need: load, faults, simulated client agents, histories and the promises that are checked of them.
+//! Shared test support: clusters of real processes, polling, and for the fault suites workloads, faults, simulated
+//! client agents, histories and promise checks.
 
 pub mod agent;
 pub mod chaos;

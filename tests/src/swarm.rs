@@ -1,11 +1,11 @@
-//! Simulated client agents: thousands in one process, over real gRPC. They register a node, hold a session with
-//! heartbeats, and say of every allocation that it runs; nothing runs.
+//! Simulated client agents, thousands per process, over real gRPC. They register a node, send heartbeats and report
+//! every allocation as running without running anything.
 //!
-//! What an agent knows is its memory, as a real one's is its disk: [`Swarm::stop`] ends the agent, [`Swarm::start`]
-//! brings it back with what it knew. [`Books`] hold what all of them have seen.
+//! An agent's memory stands in for a real agent's disk and survives [`Swarm::stop`] and [`Swarm::start`]. [`Observations`]
+//! records what all agents have seen.
 
-mod books;
 mod memory;
+mod observations;
 mod session;
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,17 +16,15 @@ use runtime::{Clock, Mint};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::transport::Channel;
 
-pub use books::{Books, Counters, Sighting};
 use memory::Memory;
+pub use observations::{Counters, Observations, ObservedAlloc};
 
-/// What the agents are like.
 #[derive(Debug, Clone)]
 pub struct Options {
     /// `ip:port` of the servers' RPC.
     pub servers: Vec<String>,
-    /// How many there are.
     pub agents: usize,
-    /// Names of nodes begin so.
+    /// Prefix of the node names.
     pub prefix: String,
     /// CPU of each node, MHz.
     pub cpu: i64,
@@ -36,7 +34,6 @@ pub struct Options {
     pub batch_ms: u64,
     /// Sessions that share a connection; 1 is what real agents do.
     pub per_connection: usize,
-    /// What ids and choices are drawn from.
     pub seed: u64,
 }
 
@@ -55,13 +52,13 @@ impl Default for Options {
     }
 }
 
-/// What all agents share.
+/// State shared by all agents.
 struct Shared {
     options: Options,
     mint: Mint,
     clock: Clock,
-    books: Arc<Books>,
-    /// By group of agents and server, where connections are shared.
+    observations: Arc<Observations>,
+    /// Shared connections, by agent group and server.
     channels: Mutex<std::collections::BTreeMap<(usize, String), Channel>>,
 }
 
@@ -70,14 +67,14 @@ struct Agent {
     running: Option<AbortOnDropHandle<()>>,
 }
 
-/// Simulated client agents; all end with this.
+/// Simulated client agents, stopped on drop.
 pub struct Swarm {
     shared: Arc<Shared>,
     agents: Vec<Agent>,
 }
 
 impl Swarm {
-    /// Starts all of them. They register as soon as a server takes them.
+    /// Starts all agents. They register as soon as a server accepts them.
     pub fn begin(options: Options) -> Swarm {
         let mint = Mint::seeded(options.seed);
         let agent = |number: usize| {
@@ -88,7 +85,7 @@ impl Swarm {
         let shared = Shared {
             mint,
             clock: Clock::system(),
-            books: Arc::default(),
+            observations: Arc::default(),
             channels: Mutex::default(),
             options,
         };
@@ -97,7 +94,7 @@ impl Swarm {
         swarm
     }
 
-    /// Starts an agent that is stopped, with what it knew.
+    /// Restarts a stopped agent with its previous state.
     pub fn start(&mut self, number: usize) {
         let agent = &mut self.agents[number];
         if agent.running.is_none() {
@@ -106,12 +103,12 @@ impl Swarm {
         }
     }
 
-    /// Ends an agent, as a kill does: its allocations go on running.
+    /// Stops an agent as if it were killed. Its allocations keep running.
     pub fn stop(&mut self, number: usize) {
         self.agents[number].running = None;
     }
 
-    /// Has an agent send nothing while its connection stays, as when its host is gone; or talk again.
+    /// Sets whether an agent sends nothing but keeps its connection, as if its host had vanished.
     pub fn set_silent(&self, number: usize, silent: bool) {
         self.agents[number].memory.lock().unwrap_or_else(PoisonError::into_inner).silent = silent;
     }
@@ -121,7 +118,6 @@ impl Swarm {
         self.agents.len()
     }
 
-    /// Whether there are none.
     pub fn is_empty(&self) -> bool {
         self.agents.is_empty()
     }
@@ -131,9 +127,9 @@ impl Swarm {
         self.agents[number].memory.lock().unwrap_or_else(PoisonError::into_inner).node.id
     }
 
-    /// What all agents have seen.
-    pub fn books(&self) -> Arc<Books> {
-        self.shared.books.clone()
+    /// The record of what all agents have seen.
+    pub fn observations(&self) -> Arc<Observations> {
+        self.shared.observations.clone()
     }
 }
 

@@ -1,9 +1,7 @@
-//! Load for fault runs: several workers that register, change with check-and-set, stop and read, and remember exactly
-//! what they were told.
+//! The workload of fault runs. Workers register, update, stop and read, and record every response.
 //!
-//! Three kinds. [`registers`] writes and reads a few variables and jobs from all sides, for the histories. [`once`]
-//! registers jobs under names that are used once, and stops some: what was acknowledged has to be there. [`services`]
-//! has jobs placed, counts changed and jobs stopped, so that there is something to settle.
+//! [`registers`] contends for a few variables and jobs to produce histories. [`once`] registers jobs with unique names
+//! and stops some, to detect lost writes. [`services`] places, scales and stops jobs, to exercise the scheduler.
 
 pub mod http;
 pub mod once;
@@ -22,49 +20,43 @@ use tokio::time::sleep_until;
 use crate::history::Operation;
 use http::Http;
 
-/// What workers could not keep up with is made up for this far; what a fault held up for longer is left out, or a burst
-/// would follow every fault.
+/// Maximum backlog that workers catch up on. Older operations are skipped, or a burst would follow every fault.
 const BEHIND_MAX: Duration = Duration::from_millis(500);
 
-/// Who does how much.
 #[derive(Debug, Clone)]
 pub struct Options {
     /// HTTP addresses of the servers.
     pub addresses: Vec<String>,
-    /// Workers on variables and jobs that all of them share.
+    /// Number of workers on the shared variables and jobs.
     pub registers: usize,
-    /// How many of those variables and jobs there are, each.
+    /// Number of shared variables, and of shared jobs.
     pub keys: usize,
-    /// Workers that register names which are used once.
+    /// Number of workers that register unique names.
     pub once: usize,
-    /// Workers that have services placed.
+    /// Number of workers that manage services.
     pub services: usize,
-    /// Operations that fall due each second, whichever worker is free. Slow answers do not make them fewer, as long as
-    /// there are enough workers.
+    /// Operations per second across all workers. Slow responses do not lower the rate while workers are free.
     pub rate: f64,
-    /// What is drawn from.
     pub seed: u64,
 }
 
-/// What somebody wants a job to be, as far as he knows.
+/// A job's expected state, according to its worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wanted {
-    /// So many copies.
+    /// Running with this count.
     Running(u64),
-    /// Stopped.
     Stopped,
     /// The outcome of the last change is not known.
     Unknown,
 }
 
-/// What workers remember.
+/// The workers' records.
 #[derive(Debug, Default)]
 pub struct Record {
     /// Histories of the shared variables and jobs.
     pub operations: Vec<Operation>,
-    /// Names that were used once.
+    /// The jobs with unique names.
     pub once: BTreeMap<String, Wanted>,
-    /// Services.
     pub services: BTreeMap<String, Wanted>,
     /// Acknowledged writes that a consistent read did not show: key and what was seen instead.
     pub missing: Vec<String>,
@@ -72,8 +64,8 @@ pub struct Record {
     pub read_back: u64,
 }
 
-/// What every worker has at hand.
-pub(crate) struct Desk {
+/// State shared by all workers.
+pub(crate) struct WorkerContext {
     pub(crate) http: Http,
     pub(crate) options: Options,
     pub(crate) mint: Mint,
@@ -81,12 +73,12 @@ pub(crate) struct Desk {
     stop: AtomicBool,
     /// Operations with a definite answer.
     answered: AtomicU64,
-    /// When the last operation that somebody has taken on falls due.
+    /// The due time of the last claimed operation.
     due: Mutex<Instant>,
     record: Mutex<Record>,
 }
 
-impl Desk {
+impl WorkerContext {
     /// µs since the load began.
     pub(crate) fn now(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX)
@@ -100,13 +92,13 @@ impl Desk {
         self.answered.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Any of the servers.
-    pub(crate) fn anybody(&self) -> &str {
+    /// A random server's address.
+    pub(crate) fn any_server(&self) -> &str {
         let choice = self.mint.below(self.options.addresses.len() as u64);
         &self.options.addresses[usize::try_from(choice).unwrap_or(0)]
     }
 
-    /// Takes on the next operation and waits until it is due; false when the load is over.
+    /// Claims the next operation and waits until it is due. Returns `false` once the workload has stopped.
     pub(crate) async fn turn(&self) -> bool {
         sleep_until(self.next_due().into()).await;
         !self.stop.load(Ordering::Relaxed)
@@ -122,19 +114,19 @@ impl Desk {
     }
 }
 
-/// Workers at work.
+/// A running workload.
 pub struct Workload {
-    desk: Arc<Desk>,
+    context: Arc<WorkerContext>,
     workers: Vec<JoinHandle<()>>,
 }
 
 impl Workload {
-    /// Starts them.
+    /// Starts the workers.
     ///
     /// # Errors
     /// When no HTTP client can be made.
     pub fn start(options: Options) -> anyhow::Result<Workload> {
-        let desk = Arc::new(Desk {
+        let context = Arc::new(WorkerContext {
             http: Http::new()?,
             mint: Mint::seeded(options.seed),
             began: Instant::now(),
@@ -145,32 +137,32 @@ impl Workload {
             options,
         });
         let mut workers = Vec::new();
-        for number in 0..desk.options.registers {
-            workers.push(tokio::spawn(registers::work(desk.clone(), number)));
+        for number in 0..context.options.registers {
+            workers.push(tokio::spawn(registers::work(context.clone(), number)));
         }
-        for number in 0..desk.options.once {
-            workers.push(tokio::spawn(once::work(desk.clone(), number)));
+        for number in 0..context.options.once {
+            workers.push(tokio::spawn(once::work(context.clone(), number)));
         }
-        for number in 0..desk.options.services {
-            workers.push(tokio::spawn(services::work(desk.clone(), number)));
+        for number in 0..context.options.services {
+            workers.push(tokio::spawn(services::work(context.clone(), number)));
         }
-        Ok(Workload { desk, workers })
+        Ok(Workload { context, workers })
     }
 
     /// Operations that were answered so far.
     pub fn answered(&self) -> u64 {
-        self.desk.answered.load(Ordering::Relaxed)
+        self.context.answered.load(Ordering::Relaxed)
     }
 
-    /// The same for each second since the beginning.
+    /// Answered operations per second since the start.
     pub fn rate(&self) -> f64 {
-        self.answered() as f64 / self.desk.began.elapsed().as_secs_f64()
+        self.answered() as f64 / self.context.began.elapsed().as_secs_f64()
     }
 
-    /// Ends the workers and answers what they remember.
+    /// Stops the workers and returns their records.
     pub async fn stop(self) -> Record {
-        self.desk.stop.store(true, Ordering::Relaxed);
+        self.context.stop.store(true, Ordering::Relaxed);
         futures::future::join_all(self.workers).await;
-        std::mem::take(&mut *self.desk.record())
+        std::mem::take(&mut *self.context.record())
     }
 }

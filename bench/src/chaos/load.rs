@@ -1,6 +1,6 @@
-//! Writers that register without pause and remember what was acknowledged, and when.
+//! Writers that register jobs continuously and record each acknowledgement with its time.
 //!
-//! Only a clear yes counts. Whatever else comes back may or may not have happened, and its id is never used again.
+//! Only a success response counts. Any other outcome is unknown, and its ID is never reused.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,10 +15,10 @@ pub(crate) type Ids = BTreeSet<String>;
 
 /// How long a registration may take: longer than any election.
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// After a refusal, so that a server that is away is not asked in a tight loop.
+/// Pause after an error, so that a dead server is not retried in a tight loop.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// What all ids of this process begin with.
+/// The prefix of this process's job IDs.
 pub(crate) fn prefix() -> String {
     format!("chaos-{}-", std::process::id())
 }
@@ -34,7 +34,7 @@ impl Acknowledged {
         all.push((Instant::now(), id));
     }
 
-    /// Answers a second in the time before.
+    /// Acknowledgements per second during the `time` before `until`.
     pub(crate) fn rate_before(&self, until: Instant, time: Duration) -> f64 {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let recent = all.iter().rev().skip_while(|(at, _)| *at > until);
@@ -52,16 +52,14 @@ impl Acknowledged {
     }
 }
 
-/// Writers at work.
 pub(crate) struct Load {
-    /// What they have achieved so far.
     pub(crate) acknowledged: Arc<Acknowledged>,
     stop: Arc<AtomicBool>,
     writers: Vec<JoinHandle<()>>,
 }
 
 impl Load {
-    /// Starts writers that go round all addresses, together no faster than `rate` a second.
+    /// Starts writers that cycle through the addresses, limited to a total of `rate` per second.
     pub(crate) fn start(addresses: &[String], writers: usize, rate: f64, name: &str) -> Load {
         let (acknowledged, stop) = (Arc::<Acknowledged>::default(), Arc::<AtomicBool>::default());
         let pace = Duration::from_secs_f64(writers as f64 / rate);
@@ -89,7 +87,7 @@ impl Load {
         Load { writers: writers.collect(), acknowledged, stop }
     }
 
-    /// Ends the writers and answers what was acknowledged.
+    /// Stops the writers and returns the acknowledged IDs.
     pub(crate) async fn stop(self) -> Ids {
         self.stop.store(true, Ordering::Relaxed);
         futures::future::join_all(self.writers).await;

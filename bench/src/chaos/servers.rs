@@ -1,4 +1,4 @@
-//! Three servers behind addresses, and the commands that kill and start them.
+//! The addresses of three servers, and the commands that kill and start them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use serde_json::Value;
 use tokio::process::Command;
 use tokio::task::JoinHandle;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(20);
-/// How often positions in the log are noted.
+/// Sampling interval for log positions.
 const SAMPLE: Duration = Duration::from_millis(200);
 
 /// Addresses and names in the same order; `{}` in a command stands for the name.
@@ -25,30 +25,29 @@ pub(crate) struct Servers {
 }
 
 impl Servers {
-    /// Kills one as `kill -9` does.
+    /// Kills a server with SIGKILL.
     pub(crate) async fn kill(&self, server: usize) -> anyhow::Result<()> {
         shell(&self.kill_command, &self.names[server]).await
     }
 
-    /// Starts one again.
     pub(crate) async fn start(&self, server: usize) -> anyhow::Result<()> {
         shell(&self.start_command, &self.names[server]).await
     }
 
-    /// Kills all with one command, whose `{}` are all names.
+    /// Kills all servers with one command, in which `{}` expands to all names.
     pub(crate) async fn kill_all(&self) -> anyhow::Result<()> {
         shell(&self.kill_command, &self.names.join(" ")).await
     }
 
-    /// Starts all, the last first: no address of a container needs to be what it was.
+    /// Starts all servers in reverse order, so that containers may get different addresses.
     pub(crate) async fn start_all(&self) -> anyhow::Result<()> {
         let names: Vec<_> = self.names.iter().rev().map(String::as_str).collect();
         shell(&self.start_command, &names.join(" ")).await
     }
 
-    /// The server that leads and is ready to work, as soon as there is one.
+    /// Waits for a ready leader.
     pub(crate) async fn leader(&self) -> anyhow::Result<usize> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
             for server in 0..self.addresses.len() {
                 let own = self.own(server).await;
@@ -58,10 +57,10 @@ impl Servers {
             }
             tokio::time::sleep(PAUSE).await;
         }
-        bail!("no leader within {PATIENCE:?}")
+        bail!("no leader within {TIMEOUT:?}")
     }
 
-    /// What raft says of itself on one server.
+    /// A server's Raft statistics.
     pub(crate) async fn raft_figures(&self, server: usize) -> anyhow::Result<Value> {
         Ok(self.own(server).await?["stats"]["raft"].take())
     }
@@ -80,13 +79,13 @@ async fn shell(command: &str, name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// When each server had written how much log.
+/// Timestamped log positions by server.
 pub(crate) struct Positions(BTreeMap<usize, Vec<(Instant, u64)>>);
 
 impl Positions {
     /// How long before `killed` a server wrote the first of its last `replayed` entries. `None` without samples.
     ///
-    /// Whatever was written after the last sample makes the answer larger than the truth, never smaller.
+    /// Writes after the last sample can only make this an overestimate.
     pub(crate) fn seconds_of_log(&self, server: usize, replayed: u64, killed: Instant) -> Option<f64> {
         let samples = self.0.get(&server)?;
         let from = samples.last()?.1.saturating_sub(replayed);
@@ -96,14 +95,13 @@ impl Positions {
     }
 }
 
-/// Notes positions in the background.
+/// Samples log positions in the background.
 pub(crate) struct Sampler {
     stop: Arc<AtomicBool>,
     noting: JoinHandle<Positions>,
 }
 
 impl Sampler {
-    /// Begins to note.
     pub(crate) fn start(servers: &Servers) -> Sampler {
         let (servers, stop) = (servers.clone(), Arc::<AtomicBool>::default());
         let stopped = stop.clone();
@@ -125,7 +123,7 @@ impl Sampler {
         Sampler { stop, noting }
     }
 
-    /// Ends it and answers what was noted.
+    /// Stops sampling and returns the samples.
     pub(crate) async fn stop(self) -> Positions {
         self.stop.store(true, Ordering::Relaxed);
         self.noting.await.unwrap_or_else(|_| Positions(BTreeMap::new()))

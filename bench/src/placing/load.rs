@@ -1,4 +1,4 @@
-//! A cluster that has work already.
+//! Builds a cluster with existing allocations.
 
 use anyhow::ensure;
 use model::id::{AllocId, NodeId, Seed};
@@ -13,9 +13,9 @@ use uuid::Uuid;
 use super::{apply, register};
 
 const CLASSES: usize = 32;
-/// Nodes that one job of the load is on.
+/// Nodes per background job.
 const NODES_A_JOB: usize = 50;
-/// Each allocation of the load takes so much.
+/// CPU (MHz) and memory (MiB) of each background allocation.
 const LOAD: (i64, i64) = (10, 16);
 
 /// Nodes of 32 classes, each between a third and two thirds full.
@@ -54,7 +54,7 @@ pub(super) fn cluster(nodes: usize, allocs: usize) -> anyhow::Result<State> {
     Ok(state)
 }
 
-/// One in ten holds a port.
+/// The resources of a background allocation. One in ten has a port.
 fn given(index: usize, turn: usize) -> Given {
     let port = || AllocatedPort {
         label: "http".into(),
@@ -65,19 +65,19 @@ fn given(index: usize, turn: usize) -> Given {
     Given { ports: index.is_multiple_of(10).then(port).into_iter().collect(), ..Given::default() }
 }
 
-/// Ids are as scattered as random ones.
+/// Scrambles a number, so that IDs are distributed like random ones.
 pub(super) fn mixed(number: u64) -> u64 {
     number.wrapping_add(1).wrapping_mul(0x9E37_79B9_7F4A_7C15)
 }
 
 fn add(state: &mut State, number: usize, each: usize) -> NodeId {
-    // What the load takes is a third to two thirds of it; the rest suffices for the largest job measured.
+    // The background load uses one to two thirds of the node. The rest fits the largest measured job.
     let share = 1.5 + 1.5 * (mixed(number as u64) >> 11) as f64 / (1u64 << 53) as f64;
     let of = |load: i64, least: i64| ((each as i64 * load) as f64 * share) as i64 + least;
     add_node(state, number, of(LOAD.0, 24_000), of(LOAD.1, 48_000))
 }
 
-/// A node of one of the classes, with so much CPU (MHz) and memory (MiB).
+/// Adds a node with the given CPU (MHz) and memory (MiB).
 pub(super) fn add_node(state: &mut State, number: usize, cpu: i64, memory_mb: i64) -> NodeId {
     let id = NodeId(Uuid::from_u64_pair(mixed(number as u64), 1));
     let class = number % CLASSES;

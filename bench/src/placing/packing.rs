@@ -1,9 +1,8 @@
-//! Row 16: how well a stream of jobs is packed. Each job is placed when it comes, never moved, by the same scheduler that
-//! serves a cluster; the bound is what a perfect division of CPU and memory over nodes would come to.
+//! Packing quality. The production scheduler places each job on arrival and never moves it. The lower bound is a
+//! perfect division of CPU and memory among nodes.
 //!
-//! No recorded trace is at hand. The sizes are drawn from the shape that public traces of virtual machines have: most
-//! are small, a few are very large, and memory per core varies eightfold, so that the two dimensions never run out
-//! together by themselves.
+//! The sizes are synthetic and follow the shape of public VM traces: most are small, a few are very large, and memory
+//! per core varies eightfold, so CPU and memory do not run out together.
 
 use anyhow::ensure;
 use model::id::Seed;
@@ -18,9 +17,9 @@ use crate::report::Figure;
 
 /// A node: 64 cores of 2,600 MHz, 256 GiB.
 const NODE: (i64, i64) = (64 * 2_600, 256 * 1_024);
-/// Cores of a job, and how many of a hundred have so many.
+/// Cores per job, with the percentage of jobs.
 const CORES: [(i64, u64); 5] = [(1, 45), (2, 27), (4, 17), (8, 8), (16, 3)];
-/// MiB for each core, and how many of a hundred have so much.
+/// MiB per core, with the percentage of jobs.
 const MEMORY_MB: [(i64, u64); 4] = [(1_792, 40), (3_584, 35), (7_168, 20), (14_336, 5)];
 
 /// The figure for arrivals in the order of the stream.
@@ -49,7 +48,7 @@ fn size(number: u64) -> (i64, i64) {
     (cores * 2_600, cores * draw(&MEMORY_MB, lot & 0xFFFF_FFFF))
 }
 
-/// Nodes that were used, and the fewest that the sums would fit on.
+/// Returns the nodes used and the lower bound.
 fn pack(sizes: &[(i64, i64)]) -> anyhow::Result<(usize, f64)> {
     let all = sizes.iter().fold((0, 0), |sum, size| (sum.0 + size.0, sum.1 + size.1));
     let bound = (all.0 as f64 / NODE.0 as f64).max(all.1 as f64 / NODE.1 as f64).ceil();

@@ -11,10 +11,10 @@ use tests::swarm::{Options, Swarm};
 /// Sessions that share a connection: thousands of agents in one process would run out of descriptors.
 const PER_CONNECTION: usize = 50;
 /// How long anything may take before the benchmark gives up.
-const PATIENCE: Duration = Duration::from_secs(600);
-/// The shortest times that servers are meant to be told, so that what is measured is the rest.
+const TIMEOUT: Duration = Duration::from_secs(600);
+/// The shortest supported heartbeat timeouts, so that they do not dominate the measurement.
 const AWAY: Times = Times { silent_ms: 3_000, away_ms: 2_000 };
-const LOOK_EVERY: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Clock ticks of `/proc/PID/stat` in a second: fixed in Linux.
 const TICKS: f64 = 100.0;
 
@@ -50,7 +50,7 @@ impl Fleet {
         };
         let fleet = Fleet { swarm: Swarm::begin(options), cluster, servers };
         until("sessions of all agents", || {
-            fleet.swarm.books().counters.sessions.load(Ordering::Relaxed) >= agents as u64
+            fleet.swarm.observations().counters.sessions.load(Ordering::Relaxed) >= agents as u64
         })
         .await?;
         fleet.cluster.await_ready_nodes(agents).await?;
@@ -63,19 +63,19 @@ impl Fleet {
     }
 }
 
-/// Waits until `done`, as long as it takes within reason.
+/// Polls until `done` or the timeout.
 pub(crate) async fn until(what: &str, mut done: impl FnMut() -> bool) -> anyhow::Result<()> {
     let start = Instant::now();
     while !done() {
-        ensure!(start.elapsed() < PATIENCE, "{what} did not come about within {PATIENCE:?}");
-        tokio::time::sleep(LOOK_EVERY).await;
+        ensure!(start.elapsed() < TIMEOUT, "{what} timed out after {TIMEOUT:?}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
 
 fn cpu_of(pid: u32) -> Option<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name may hold blanks; the fields behind it do not.
+    // The process name may contain spaces; the fields after it do not.
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();
     Some((ticks(11)? + ticks(12)?) / TICKS)

@@ -1,4 +1,4 @@
-//! Row 9: a node falls silent.
+//! Node loss: a node stops sending heartbeats.
 
 use std::time::Instant;
 
@@ -10,16 +10,16 @@ use super::fleet::{Fleet, until};
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
-/// The shortest silence that servers are meant to be configured with. The default is 10 s.
+/// The shortest supported heartbeat timeout. The default is 10 s.
 pub(super) const SHORT: tests::cluster::Times = tests::cluster::Times { silent_ms: 2_000, away_ms: 30_000 };
 
-/// Silences the agent that has the allocation of a service, again and again.
+/// Repeatedly silences the agent that runs a service's allocation.
 pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figure> {
     let leader = fleet.cluster.leader().await?;
     fleet.cluster.put(leader, "/v1/jobs", &raw_exec("moving", "service", 1, "/bin/true", &[])).await?;
-    let books = fleet.swarm.books();
+    let observations = fleet.swarm.observations();
     let at = |gone: Option<NodeId>| {
-        let copies = books.copies();
+        let copies = observations.copies();
         let mut nodes = copies.get("moving.g[0]").into_iter().flatten().map(|(_, node)| *node);
         nodes.find(|node| Some(*node) != gone)
     };
@@ -36,7 +36,7 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
         times.push(start.elapsed());
         fleet.swarm.set_silent(number, false);
         until("the old copy ended", || {
-            books.copies().get("moving.g[0]").is_some_and(|copies| copies.len() == 1)
+            observations.copies().get("moving.g[0]").is_some_and(|copies| copies.len() == 1)
         })
         .await?;
     }

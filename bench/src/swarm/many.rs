@@ -1,4 +1,4 @@
-//! Rows 4, 10, 11 and 12: many allocations placed, kept, saved and read again.
+//! Large cluster: placement time, memory, snapshot and restart with many allocations.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -13,14 +13,14 @@ use crate::wire::Wire;
 /// Connections that register the jobs.
 const WRITERS: usize = 16;
 
-/// How much is placed.
+/// The size of the load.
 #[derive(Debug, Clone)]
 pub(crate) struct Load {
     /// Simulated client agents.
     pub(crate) agents: usize,
     /// Services.
     pub(crate) jobs: usize,
-    /// Allocations of each.
+    /// Allocations per service.
     pub(crate) count: usize,
 }
 
@@ -36,7 +36,7 @@ impl Load {
 
 /// Registers the jobs and waits until every allocation runs.
 pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure>> {
-    let books = fleet.swarm.books();
+    let observations = fleet.swarm.observations();
     let addresses = fleet.cluster.addresses();
     let cpu = fleet.server_cpu();
     let start = Instant::now();
@@ -58,10 +58,11 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
     });
     futures::future::try_join_all(writers).await?;
     let registered = start.elapsed();
-    until("every allocation at its agent", || books.count() >= load.allocs()).await?;
+    until("every allocation at its agent", || observations.count() >= load.allocs()).await?;
     let placed = start.elapsed();
     let counted = |counter: &std::sync::atomic::AtomicU64| counter.load(Ordering::Relaxed) as usize;
-    until("every allocation running", || counted(&books.counters.acknowledged) >= load.allocs()).await?;
+    until("every allocation running", || counted(&observations.counters.acknowledged) >= load.allocs())
+        .await?;
     let running = start.elapsed();
     let cpu = (fleet.server_cpu() - cpu) * 1e3 / load.allocs() as f64;
     let figure = |what: &str, time: Duration| {
@@ -70,10 +71,11 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
     };
     let like_nomad = load.jobs == 20 && load.count == 250 && load.agents == 100;
     let compared = |figure: Figure, nomad: f64| if like_nomad { figure.nomad(nomad) } else { figure };
-    let whole = |figure: Figure| if load.allocs() >= 1_000_000 { figure.must(60.0) } else { figure };
+    let await_caught_up =
+        |figure: Figure| if load.allocs() >= 1_000_000 { figure.must(60.0) } else { figure };
     let rate = load.allocs() as f64 / placed.as_secs_f64();
     Ok(vec![
-        whole(compared(figure("placed, durable and at the agents", placed), 25.6))
+        await_caught_up(compared(figure("placed, durable and at the agents", placed), 25.6))
             .beside(format!("registered after {} s", short(registered.as_secs_f64())))
             .beside(format!("{} allocations/s", short(rate))),
         compared(figure("running, and the servers know", running), 28.5)
@@ -82,7 +84,7 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
     ])
 }
 
-/// What so much state costs: memory, a snapshot, a restart.
+/// Measures memory, snapshot time and restart time for this state.
 pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<Figure>> {
     let memory = fleet.cluster.largest_memory_mib() * 1024.0 / load.allocs() as f64;
     let leader = fleet.cluster.leader().await?;
@@ -113,7 +115,7 @@ pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<F
             Figure::cost("10", format!("memory of a server for each of {allocs} allocations"), memory, "KiB"),
             1.0,
         )
-        .beside("everything else in the process counted in"),
+        .beside("everything else in the process included"),
         must(
             Figure::cost(
                 "11",

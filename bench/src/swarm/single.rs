@@ -1,4 +1,4 @@
-//! Row 5: one task at a time on a quiet cluster.
+//! Scheduling latency: one task at a time on an idle cluster.
 
 use std::time::{Duration, Instant};
 
@@ -12,10 +12,10 @@ use crate::wire::Wire;
 
 /// Submits services one after the other.
 pub(crate) async fn run(fleet: &Fleet, count: usize) -> anyhow::Result<Vec<Figure>> {
-    let books = fleet.swarm.books();
+    let observations = fleet.swarm.observations();
     let leader = fleet.cluster.leader().await?;
     let mut wire = Wire::connect(&fleet.cluster.address(leader)).await?;
-    let (mut told, mut running) = (Vec::new(), Vec::new());
+    let (mut delivery, mut running) = (Vec::new(), Vec::new());
     for number in 0..count {
         let id = format!("single-{number}");
         let body = raw_exec(&id, "service", 1, "/bin/true", &[]).to_string();
@@ -34,10 +34,11 @@ pub(crate) async fn run(fleet: &Fleet, count: usize) -> anyhow::Result<Vec<Figur
         }
         running.push(start.elapsed());
         let name = format!("{id}.g[0]");
-        until("the allocation at its agent", || books.copies().contains_key(&name)).await?;
-        let sightings = books.sightings();
-        let seen = sightings.values().find(|sighting| sighting.name == name);
-        told.push(seen.context("an allocation that runs was seen")?.seen.saturating_duration_since(start));
+        until("the allocation at its agent", || observations.copies().contains_key(&name)).await?;
+        let observed_allocs = observations.observed_allocs();
+        let seen = observed_allocs.values().find(|sighting| sighting.name == name);
+        delivery
+            .push(seen.context("an allocation that runs was seen")?.seen.saturating_duration_since(start));
     }
     let figure = |what: &str, times: Vec<Duration>, must: f64, nomad: Option<f64>| {
         let times = Times::new(times);
@@ -47,7 +48,7 @@ pub(crate) async fn run(fleet: &Fleet, count: usize) -> anyhow::Result<Vec<Figur
         figure.beside(format!("p99 {}", ms(times.quantile(0.99))))
     };
     Ok(vec![
-        figure("submit -> allocation at the agent, p50", told, 10.0, None),
+        figure("submit -> allocation at the agent, p50", delivery, 10.0, None),
         figure("submit -> running seen over HTTP, p50", running, 25.0, Some(1_054.0)),
     ])
 }

@@ -1,5 +1,5 @@
-//! The load that a release build is made for: allocations that come and run, registrations one by one and many at once, and
-//! reads, all on one cluster. Its servers end by themselves, as one that is killed leaves no profile (`bench/profile`).
+//! The training load for profile-guided optimization (`bench/profile`): placements, sequential and concurrent
+//! registrations, and reads. The servers stop gracefully, because a killed process writes no profile.
 
 use std::path::Path;
 use std::time::Duration;

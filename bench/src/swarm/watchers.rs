@@ -1,4 +1,4 @@
-//! Rows 6 and 7: agents that hold a session, and what they cost; then news for all of them at once.
+//! Idle agents and fan-out: the cost of idle sessions, then an update for all agents at once.
 
 use std::path::Path;
 use std::sync::atomic::Ordering;
@@ -12,10 +12,10 @@ use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
 
-/// How long the idle cluster is looked at.
+/// Duration of the idle measurement.
 const IDLE: Duration = Duration::from_secs(10);
 
-/// Starts the agents on one server, lets them be, and then gives each an allocation.
+/// Connects the agents to one server, measures them idle, then gives each an allocation.
 pub(crate) async fn run(bin: &Path, dir: &Path, agents: usize) -> anyhow::Result<Vec<Figure>> {
     let cluster = Cluster::start(bin, dir, 1, 0).await?;
     let empty = cluster.largest_memory_mib();
@@ -31,22 +31,25 @@ pub(crate) async fn run(bin: &Path, dir: &Path, agents: usize) -> anyhow::Result
     let mut wire = Wire::connect(&fleet.cluster.address(0)).await?;
     let start = Instant::now();
     wire.put("/v1/jobs", body.as_bytes()).await?.success()?;
-    let books = fleet.swarm.books();
-    until("an allocation at each agent", || books.count() >= agents).await?;
-    let told = books.sightings().into_values().map(|sighting| sighting.seen.saturating_duration_since(start));
-    let told = Times::new(told.collect());
+    let observations = fleet.swarm.observations();
+    until("an allocation at each agent", || observations.count() >= agents).await?;
+    let delivery = observations
+        .observed_allocs()
+        .into_values()
+        .map(|sighting| sighting.seen.saturating_duration_since(start));
+    let delivery = Times::new(delivery.collect());
     until("an allocation running on each agent", || {
-        books.counters.acknowledged.load(Ordering::Relaxed) >= agents as u64
+        observations.counters.acknowledged.load(Ordering::Relaxed) >= agents as u64
     })
     .await?;
-    let p99 = told.quantile(0.99).as_secs_f64() * 1e3;
+    let p99 = delivery.quantile(0.99).as_secs_f64() * 1e3;
     Ok(vec![
         Figure::cost("6", format!("memory for each of {agents} watching agents"), memory, "KiB")
             .must(16.0)
-            .beside("a node's own rows counted in"),
+            .beside("a node's own rows included"),
         Figure::cost("6", format!("submit -> one allocation at each of {agents} agents, p99"), p99, "ms")
-            .beside(format!("p50 {}", ms(told.quantile(0.5))))
-            .beside("placing all of them counted in (must 250 ms for the delivery alone)"),
+            .beside(format!("p50 {}", ms(delivery.quantile(0.5))))
+            .beside("placing all of them included (must 250 ms for the delivery alone)"),
         Figure::cost(
             "7",
             format!("{agents} agents, a heartbeat each third of a second: processor"),

@@ -15,19 +15,19 @@ use state::{Command, Outcome, State};
 use crate::promise::Promise;
 use crate::world::{CLIENTS, SERVERS, World, lock};
 
-/// Between two looks at what is wanted, ms.
+/// Reconciliation interval.
 const PERIOD_MS: u64 = 350;
 
-/// What runs on the nodes, whatever becomes of their agents.
+/// The processes on the nodes, which survive their agents.
 #[derive(Debug, Default)]
 pub(crate) struct Machines {
-    /// Allocations that run, by node: their names.
+    /// Names of the running allocations, by node.
     pub(crate) running: BTreeMap<(usize, AllocId), String>,
-    /// How often each was started.
+    /// Number of starts per allocation.
     started: BTreeMap<(usize, AllocId), u64>,
 }
 
-/// What an agent has on disk.
+/// An agent's durable state.
 #[derive(Debug, Default)]
 struct Store {
     allocs: BTreeMap<AllocId, Known>,
@@ -38,7 +38,7 @@ struct Store {
 #[derive(Debug)]
 struct Known {
     modify_index: u64,
-    /// A start was intended; whether it happened, only the machine knows.
+    /// The intent to start is recorded. Only the machine knows whether the start happened.
     intended: bool,
     /// The start is known to have happened.
     handle: bool,
@@ -46,7 +46,7 @@ struct Known {
     reported: Option<ClientStatus>,
 }
 
-/// A complete set, as a server sent it.
+/// A complete desired set from a server.
 #[derive(Debug, Clone)]
 struct Set {
     index: u64,
@@ -54,7 +54,7 @@ struct Set {
     names: BTreeMap<AllocId, String>,
 }
 
-/// The agent died here; what it had not written down is gone.
+/// The agent crashed at this step and lost its unsaved state.
 struct Died;
 
 struct Agent {
@@ -63,9 +63,9 @@ struct Agent {
     id: NodeId,
     draws: Draws,
     store: Store,
-    /// The server that it talks to; another one has to answer from a read point first.
+    /// The connected server. A new server must first pass a read barrier.
     session: Option<usize>,
-    /// A set that is still on its way.
+    /// A delayed desired set.
     late: Option<Set>,
 }
 
@@ -123,7 +123,7 @@ impl Agent {
         usize::try_from(self.draws.below(SERVERS as u64)).unwrap_or(0)
     }
 
-    /// A point at which the agent may die while there is trouble.
+    /// A point at which the agent may crash during the fault phase.
     fn may_die(&mut self) -> Result<(), Died> {
         let calm = self.world.calm.load(std::sync::atomic::Ordering::Acquire);
         if !calm && self.draws.below(150) == 0 { Err(Died) } else { Ok(()) }
@@ -140,7 +140,7 @@ impl Agent {
             return Ok(());
         };
         self.may_die()?;
-        // What an earlier session had sent may come after what a later one sends.
+        // A set from an earlier session may arrive after one from a later session.
         let late = self.late.take_if(|_| self.draws.below(3) == 0);
         if self.draws.below(6) == 0 {
             self.late = Some(set.clone());
@@ -151,7 +151,7 @@ impl Agent {
         self.report().await
     }
 
-    /// The node's complete set from a server; the first of a session is at a read point.
+    /// Fetches the node's desired set. The first of a session is a consistent read.
     async fn fetch(&mut self) -> Option<Set> {
         let (server, fresh) = match self.session.filter(|_| self.draws.below(12) > 0) {
             Some(server) => (server, false),
@@ -164,7 +164,7 @@ impl Agent {
         };
         self.session = Some(server);
         self.world.turn(CLIENTS + self.number).await;
-        self.sign_of_life(server).await;
+        self.send_heartbeat(server).await;
         Some(self.set_of(&state))
     }
 
@@ -182,8 +182,8 @@ impl Agent {
         set
     }
 
-    /// The server that holds the session tells the leader that the node is alive.
-    async fn sign_of_life(&self, server: usize) {
+    /// The session's server forwards the heartbeat to the leader.
+    async fn send_heartbeat(&self, server: usize) {
         let Some(up) = self.world.up(server) else { return };
         let leader = up.raft.leadership().borrow().leader.clone();
         let Some(leader) = leader.and_then(|leader| self.world.server_at(&leader.rpc_addr)) else { return };
@@ -194,10 +194,10 @@ impl Agent {
                 return;
             }
         }
-        lock(&self.world.seats[leader].heard).insert(self.id);
+        lock(&self.world.slots[leader].heard).insert(self.id);
     }
 
-    /// Does what a set asks for.
+    /// Reconciles the node with a desired set.
     fn act(&mut self, set: &Set) -> Result<(), Died> {
         if !reconcile::acceptable(set.index, self.store.last_index) {
             self.world.fault(|faults| faults.older_sets += 1);
@@ -219,7 +219,7 @@ impl Agent {
         Ok(())
     }
 
-    /// The body is here: a new allocation is started, once.
+    /// Handles an allocation's body: starts a new allocation exactly once.
     fn want(&mut self, id: AllocId, set: &Set) -> Result<(), Died> {
         let wanted = set.desired[&id];
         let new = Known { modify_index: 0, intended: false, handle: false, stopping: false, reported: None };
@@ -270,7 +270,7 @@ impl Agent {
         }
     }
 
-    /// P6: after a restart what ran still runs, and an intent that came to nothing is carried out.
+    /// Checks `TaskSurvival`: after a restart, running tasks still run and unfinished starts are completed.
     fn check_machine(&mut self) {
         let running = &lock(&self.world.machines).running;
         for (id, known) in &mut self.store.allocs {
@@ -280,14 +280,14 @@ impl Agent {
                 self.world.break_promise(Promise::TaskSurvival, how);
             }
             if known.intended && !known.handle && !known.stopping {
-                // Asked for again, so that the start is finished, or found to have happened.
+                // Request the allocation again, to finish or confirm its start.
                 known.modify_index = 0;
             }
         }
         self.world.checked(Promise::TaskSurvival, 1);
     }
 
-    /// Says what changed until a server has taken it.
+    /// Sends status updates until a server accepts them.
     async fn report(&mut self) -> Result<(), Died> {
         let now_ns = self.world.wall_ns(0);
         let status = |known: &Known| match (known.handle, known.stopping) {

@@ -10,19 +10,19 @@ use model::{EvalId, EvalStatus, Evaluation, Job, JobType, Task, TaskGroup, Trigg
 use raft::simulation::Draws;
 use state::{Answer, Command, Operation, Outcome, Refusal};
 
-use crate::history::{self, STOPPED, What};
+use crate::history::{self, OperationKind, STOPPED};
 use crate::promise::Promise;
-use crate::server::Miss;
+use crate::server::NoOutcome;
 use crate::world::{SERVERS, Up, World, lock};
 
-/// Jobs that clients fight over.
+/// Number of jobs that clients contend for.
 pub(crate) const JOBS: u64 = 3;
 const VARIABLES: u64 = 2;
 const OPERATIONS: u64 = 26;
 /// The longest pause between two operations, ms.
 const PAUSE_MS: u64 = 600;
 /// How long a client waits for a change before it reads.
-const NEWS: Duration = Duration::from_millis(500);
+const CHANGE_WAIT: Duration = Duration::from_millis(500);
 /// How long a blocking query waits, and how late it may be, ms.
 const BLOCKING_MS: u64 = 2_000;
 const LATE_MS: u64 = 1_000;
@@ -36,12 +36,12 @@ struct Client {
     world: Arc<World>,
     number: usize,
     draws: Draws,
-    /// Indexes of the last changes that it knows of, by register.
+    /// The last known modify index of each register.
     known: BTreeMap<String, u64>,
     written: u64,
 }
 
-/// Does what a client does until the faults are nearly over.
+/// Runs a client until shortly before the fault phase ends.
 pub(crate) async fn run(world: Arc<World>, number: usize) {
     let draws = Draws::new(world.draw());
     let mut client = Client { world, number, draws, known: BTreeMap::new(), written: 0 };
@@ -57,7 +57,7 @@ pub(crate) async fn run(world: Arc<World>, number: usize) {
 }
 
 impl World {
-    /// Waits for a time that is nobody else's: whoever was woken together goes on in the same order again.
+    /// Waits for this client's own time slot, so that clients woken together resume in a deterministic order.
     pub(crate) async fn turn(&self, slot: usize) {
         let slots = 8;
         let now = self.now_ms() % slots;
@@ -67,8 +67,8 @@ impl World {
 
     /// A consistent read at a server: waits for the barrier and gives the state there.
     pub(crate) async fn read_at(&self, server: usize, up: &Up) -> Option<Arc<state::State>> {
-        // One at a time: tokio wakes several waiters of one channel in an order of its own.
-        let _alone = self.seats[server].reading.lock().await;
+        // One waiter at a time, because tokio wakes a channel's waiters in no fixed order.
+        let _alone = self.slots[server].reading.lock().await;
         let raft = up.raft.clone();
         self.at(up, async move { raft.read_barrier().await.ok().map(|_index| raft.state()) }).await?
     }
@@ -85,7 +85,7 @@ impl Client {
             13..=15 => self.read_twice(server).await,
             16..=17 => self.read(server, true).await,
             18 => self.read_stale(server),
-            _ => self.wait_for_news(server).await,
+            _ => self.blocking_query(server).await,
         }
     }
 
@@ -94,7 +94,7 @@ impl Client {
         self.number as u64 * 1_000 + self.written
     }
 
-    /// Sometimes the register has to be as this client knows it.
+    /// Randomly makes a write conditional on the index that this client last saw.
     fn condition(&mut self, key: &str) -> Option<u64> {
         let known = self.known.get(key).copied().unwrap_or(0);
         (self.draws.below(3) > 0).then_some(known)
@@ -116,20 +116,20 @@ impl Client {
             submission: None,
         };
         let called = self.tick();
-        let alone = self.world.network.alone_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, SERVERS);
         let answer = self.world.propose(server, command).await;
         let what = match answer {
-            Ok((index, Outcome::Job { .. })) => Some(What::Wrote { value, index, expected }),
+            Ok((index, Outcome::Job { .. })) => Some(OperationKind::Wrote { value, index, expected }),
             Ok((index, Outcome::Refused(refusal))) => {
                 let actual = match refusal {
                     Refusal::JobMissing { .. } => Some(0),
                     Refusal::JobChanged { actual, .. } => Some(actual),
                     _ => None,
                 };
-                expected.map(|expected| What::Refused { index, expected, actual })
+                expected.map(|expected| OperationKind::Refused { index, expected, actual })
             }
-            Ok(_) | Err(Miss::Nothing) => None,
-            Err(Miss::Unknown) => Some(What::MayHaveWritten { value }),
+            Ok(_) | Err(NoOutcome::Nothing) => None,
+            Err(NoOutcome::Unknown) => Some(OperationKind::MayHaveWritten { value }),
         };
         self.end(server, (register, called, alone), what).await;
     }
@@ -139,11 +139,11 @@ impl Client {
         let eval = self.eval(&key, Trigger::JobDeregister);
         let command = Command::DeregisterJob { job: key.clone(), purge: false, eval: Box::new(eval) };
         let called = self.tick();
-        let alone = self.world.network.alone_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, SERVERS);
         let what = match self.world.propose(server, command).await {
-            Ok((index, Outcome::Job { .. })) => Some(What::Stopped { index }),
-            Err(Miss::Unknown) => Some(What::MayHaveWritten { value: STOPPED }),
-            Ok(_) | Err(Miss::Nothing) => None,
+            Ok((index, Outcome::Job { .. })) => Some(OperationKind::Stopped { index }),
+            Err(NoOutcome::Unknown) => Some(OperationKind::MayHaveWritten { value: STOPPED }),
+            Ok(_) | Err(NoOutcome::Nothing) => None,
         };
         self.end(server, (key.to_string(), called, alone), what).await;
     }
@@ -160,16 +160,15 @@ impl Client {
         };
         let operation = Operation::PutVariable { variable: Box::new(variable), cas, acquire: false };
         let called = self.tick();
-        let alone = self.world.network.alone_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, SERVERS);
         let what = match self.world.propose(server, Command::Operate { operation }).await {
             Ok((index, Outcome::Operated(Answer::Variable(_)))) => {
-                Some(What::Wrote { value, index, expected: cas })
+                Some(OperationKind::Wrote { value, index, expected: cas })
             }
-            Ok((index, Outcome::Operated(Answer::Conflict(found)))) => {
-                cas.map(|expected| What::Refused { index, expected, actual: Some(found.modify_index) })
-            }
-            Ok(_) | Err(Miss::Nothing) => None,
-            Err(Miss::Unknown) => Some(What::MayHaveWritten { value }),
+            Ok((index, Outcome::Operated(Answer::Conflict(found)))) => cas
+                .map(|expected| OperationKind::Refused { index, expected, actual: Some(found.modify_index) }),
+            Ok(_) | Err(NoOutcome::Nothing) => None,
+            Err(NoOutcome::Unknown) => Some(OperationKind::MayHaveWritten { value }),
         };
         self.end(server, (path, called, alone), what).await;
     }
@@ -183,15 +182,16 @@ impl Client {
         self.read_register(server, register).await;
     }
 
-    /// Waits for a change at a server and reads what changed there, then at once where the leader is: it may be behind,
-    /// and has to show no less.
+    /// Waits for a change at a server, reads it there, then immediately reads at the leader. The leader may lag in
+    /// applying but must not return older data.
     async fn read_twice(&mut self, server: usize) {
         let Some(up) = self.world.up(server) else { return };
-        let Ok(alone) = self.world.seats[server].waiting.try_lock() else { return };
+        let Ok(alone) = self.world.slots[server].waiting.try_lock() else { return };
         let mut states = up.raft.watch_state();
         let index = up.raft.state().index();
         let changed = self.world.at(&up, async move {
-            let news = tokio::time::timeout(NEWS, states.wait_for(|state| state.index() > index)).await;
+            let news =
+                tokio::time::timeout(CHANGE_WAIT, states.wait_for(|state| state.index() > index)).await;
             news.is_ok_and(|state| state.is_ok())
         });
         let changed = changed.await == Some(true);
@@ -210,26 +210,26 @@ impl Client {
     async fn read_register(&mut self, server: usize, register: String) {
         let Some(up) = self.world.up(server) else { return };
         let called = self.tick();
-        let alone = self.world.network.alone_since(server, SERVERS);
+        let alone = self.world.network.isolated_since(server, SERVERS);
         let state = self.world.read_at(server, &up).await;
         let what = state.map(|state| {
-            let (modified, value) = look(&state, &register);
-            What::Read { modified, value }
+            let (modified, value) = register_value(&state, &register);
+            OperationKind::Read { modified, value }
         });
         self.end(server, (register, called, alone), what).await;
     }
 
-    /// P9 in its other half: a stale read is always answered, and its index says how old it is.
+    /// The other half of `MinorityRefusal`: a stale read always succeeds, and its index shows its age.
     fn read_stale(&mut self, server: usize) {
         let Some(up) = self.world.up(server) else { return };
         self.world.serves(server, up.raft.state().index());
         self.world.note(|| format!("client {} read s{server} as it is", self.number));
     }
 
-    /// P5: a blocking query.
-    async fn wait_for_news(&mut self, server: usize) {
+    /// Checks `MonotonicIndex` with a blocking query.
+    async fn blocking_query(&mut self, server: usize) {
         let Some(up) = self.world.up(server) else { return };
-        let Ok(_alone) = self.world.seats[server].waiting.try_lock() else { return };
+        let Ok(_alone) = self.world.slots[server].waiting.try_lock() else { return };
         let mut states = up.raft.watch_state();
         let index = up.raft.state().index();
         let wait = Duration::from_millis(BLOCKING_MS);
@@ -277,20 +277,21 @@ impl Client {
         lock(&self.world.history).tick()
     }
 
-    /// Notes how an operation ended.
+    /// Records an operation's outcome.
     async fn end(
         &mut self,
         server: usize,
         (key, called, alone): (String, u64, Option<u64>),
-        what: Option<What>,
+        what: Option<OperationKind>,
     ) {
         self.world.turn(self.number).await;
-        let still_alone = alone.is_some() && alone == self.world.network.alone_since(server, SERVERS);
-        let answered = what.as_ref().is_some_and(|what| !matches!(what, What::MayHaveWritten { .. }));
+        let still_alone = alone.is_some() && alone == self.world.network.isolated_since(server, SERVERS);
+        let answered =
+            what.as_ref().is_some_and(|what| !matches!(what, OperationKind::MayHaveWritten { .. }));
         if still_alone {
             self.world.checked(Promise::MinorityRefusal, 1);
             if answered {
-                let how = format!("s{server} was alone and answered {what:?} of {key}");
+                let how = format!("s{server} was isolated but answered {what:?} of {key}");
                 self.world.break_promise(Promise::MinorityRefusal, how);
             }
         }
@@ -298,9 +299,9 @@ impl Client {
         self.world.note(|| format!("client {number} at s{server}: {key} {what:?}"));
         let Some(what) = what else { return };
         match what {
-            What::Wrote { index, .. } => self.known.insert(key.clone(), index),
-            What::Read { modified, .. } => self.known.insert(key.clone(), modified),
-            What::Refused { actual: Some(actual), .. } => self.known.insert(key.clone(), actual),
+            OperationKind::Wrote { index, .. } => self.known.insert(key.clone(), index),
+            OperationKind::Read { modified, .. } => self.known.insert(key.clone(), modified),
+            OperationKind::Refused { actual: Some(actual), .. } => self.known.insert(key.clone(), actual),
             _ => None,
         };
         let mut history = lock(&self.world.history);
@@ -309,8 +310,8 @@ impl Client {
     }
 }
 
-/// The last change of a register and its value.
-pub(crate) fn look(state: &state::State, register: &str) -> (u64, u64) {
+/// A register's modify index and value.
+pub(crate) fn register_value(state: &state::State, register: &str) -> (u64, u64) {
     if let Some(variable) = state.variable("default", register) {
         let bytes = variable.data.get(..8).and_then(|bytes| bytes.try_into().ok());
         return (variable.modify_index, bytes.map_or(0, u64::from_le_bytes));

@@ -1,6 +1,6 @@
-//! What goes wrong, drawn from the seed: crashes at any step, power losses, torn sectors, flipped bits, full disks and
-//! failing syncs, lost, repeated and overtaking messages, one-way cuts, slow leaders, slow disks, clock jumps, silent nodes and
-//! stragglers.
+//! Faults drawn from the seed: crashes at any step, power losses, torn sectors, flipped bits, full disks, failing
+//! syncs, lost, duplicated and reordered messages, one-way partitions, slow leaders, slow disks, clock jumps, silent
+//! nodes and late commands.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -16,18 +16,18 @@ use crate::world::{Damage, End, NODES, SERVERS, World, lock};
 /// The longest pause between two faults, ms.
 const PAUSE_MS: u64 = 900;
 
-/// How often what was done.
+/// How often each fault or event occurred.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct FaultCounts {
     /// Processes killed.
     pub kills: u64,
     /// Processes that lost their power.
     pub power_losses: u64,
-    /// All servers lost it at once.
+    /// Power losses of all servers at once.
     pub blackouts: u64,
-    /// Unsynced writes that a power loss met, or a sync that failed.
+    /// Unsynced writes hit by a power loss or a failed sync.
     pub unsynced_writes: u64,
-    /// Sectors that were lost of them.
+    /// Sectors lost from those writes.
     pub lost_sectors: u64,
     /// Sectors that a power loss tore.
     pub torn_sectors: u64,
@@ -37,7 +37,7 @@ pub struct FaultCounts {
     pub flipped_bits: u64,
     /// Times that a disk was full.
     pub full_disks: u64,
-    /// Writes that were refused for it.
+    /// Writes refused because the disk was full.
     pub refused_writes: u64,
     /// Syncs that failed.
     pub failed_syncs: u64,
@@ -47,9 +47,9 @@ pub struct FaultCounts {
     pub snapshots: u64,
     /// Messages between servers.
     pub messages: u64,
-    /// Those that were lost or met a cut.
+    /// Messages lost at random or to a partition.
     pub lost: u64,
-    /// Those that came twice.
+    /// Duplicated messages.
     pub twice: u64,
     /// Links cut in one direction.
     pub one_way_cuts: u64,
@@ -65,7 +65,7 @@ pub struct FaultCounts {
     pub silent_nodes: u64,
     /// Client agents that died.
     pub agents_killed: u64,
-    /// Sets that came to an agent after newer ones.
+    /// Desired sets that reached an agent after newer ones.
     pub older_sets: u64,
     /// Commands of a tenure that had ended.
     pub stragglers: u64,
@@ -78,13 +78,13 @@ pub struct FaultCounts {
 }
 
 impl FaultCounts {
-    /// Names and numbers, in the order of the list.
+    /// All counters with their labels.
     pub fn table(&self) -> [(&'static str, u64); 28] {
         [
             ("processes killed", self.kills),
             ("power losses", self.power_losses),
             ("blackouts of all servers", self.blackouts),
-            ("unsynced writes met", self.unsynced_writes),
+            ("unsynced writes affected", self.unsynced_writes),
             ("sectors lost", self.lost_sectors),
             ("sectors torn", self.torn_sectors),
             ("torn tails dropped", self.torn_tails),
@@ -100,7 +100,7 @@ impl FaultCounts {
             ("one-way cuts", self.one_way_cuts),
             ("servers cut off", self.isolations),
             ("leaders that apply slowly", self.slow_leaders),
-            ("leaders that end behind a slow disk", self.slow_disks),
+            ("leaders crashed with a slow disk", self.slow_disks),
             ("clock jumps", self.clock_jumps),
             ("nodes silent", self.silent_nodes),
             ("agents killed", self.agents_killed),
@@ -112,7 +112,7 @@ impl FaultCounts {
         ]
     }
 
-    /// Adds what another run counted.
+    /// Adds another run's counts.
     pub fn add(&mut self, other: &FaultCounts) {
         for (mine, (_, theirs)) in self.fields().into_iter().zip(other.table()) {
             *mine += theirs;
@@ -161,27 +161,27 @@ impl FaultCounts {
     }
 }
 
-struct Trouble {
+struct FaultInjector {
     world: Arc<World>,
     draws: Draws,
-    /// A disk may be damaged once: two damaged ones are more than a minority.
+    /// Only one disk may be damaged per run, because two would be a majority.
     damage_left: bool,
 }
 
-/// Makes trouble for so long, then stops; what it broke stays broken until the world is healed.
+/// Injects faults for `for_ms`. Their effects last until the world is healed.
 pub(crate) async fn run(world: Arc<World>, for_ms: u64) {
     let draws = Draws::new(world.draw());
     let until = world.now_ms() + for_ms;
     let damage_left = true;
-    let mut trouble = Trouble { world, draws, damage_left };
-    while trouble.world.now_ms() < until && !trouble.world.is_broken() {
-        let pause = 20 + trouble.draws.below(PAUSE_MS);
+    let mut injector = FaultInjector { world, draws, damage_left };
+    while injector.world.now_ms() < until && !injector.world.is_broken() {
+        let pause = 20 + injector.draws.below(PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
-        trouble.make().await;
+        injector.make().await;
     }
 }
 
-impl Trouble {
+impl FaultInjector {
     async fn make(&mut self) {
         let server = usize::try_from(self.draws.below(SERVERS as u64)).unwrap_or(0);
         match self.draws.below(26) {
@@ -191,10 +191,10 @@ impl Trouble {
             7 => self.damage(server),
             8 => self.full_disk(server).await,
             9 => self.failing_sync(server),
-            10..=11 => self.weather(),
+            10..=11 => self.degrade_network(),
             12..=13 => self.one_way_cut(server),
             14..=16 => self.isolate(server),
-            17..=18 => self.world.network.mend(),
+            17..=18 => self.world.network.heal(),
             19 => self.clock_jump(server),
             20 => self.silent_node(),
             21 => self.isolate_leader(),
@@ -211,14 +211,15 @@ impl Trouble {
         }
     }
 
-    /// Ends a server, now or some steps later.
+    /// Crashes a server now or a few steps later.
     fn end(&mut self, server: usize, end: End) {
         let down = Duration::from_millis(30 + self.draws.below(1_500));
-        let seat = &self.world.seats[server];
-        let Some(process) = lock(&seat.process).clone().filter(raft::simulation::Process::is_alive) else {
+        let server_slot = &self.world.slots[server];
+        let Some(process) = lock(&server_slot.process).clone().filter(raft::simulation::Process::is_alive)
+        else {
             return;
         };
-        *lock(&seat.end) = (end, down);
+        *lock(&server_slot.end) = (end, down);
         self.world.fault(|faults| match end {
             End::Killed => faults.kills += 1,
             End::Power(_) => faults.power_losses += 1,
@@ -226,10 +227,10 @@ impl Trouble {
         match self.draws.below(4) {
             0 => process.kill(),
             1..=2 => process.die_after(1 + self.draws.below(60)),
-            // By steps alone it would hardly ever be met there.
+            // A crash at a random step would rarely hit a sync.
             _ => process.die_in_sync(1 + self.draws.below(4)),
         }
-        self.world.note(|| format!("s{server} is to end: {end:?}"));
+        self.world.note(|| format!("s{server} will crash: {end:?}"));
     }
 
     fn end_with_power(&mut self, server: usize) {
@@ -244,41 +245,41 @@ impl Trouble {
         }
     }
 
-    /// Ends a server; while it is down, a bit of its disk rots, or its last sectors turn out to be torn in two.
+    /// Crashes a server and flips a bit on its disk or tears its last sectors.
     fn damage(&mut self, server: usize) {
         if !std::mem::take(&mut self.damage_left) {
             return;
         }
         if self.draws.below(3) == 0 {
-            // They are torn when it ends: a start that was under way until then has nothing to do with it.
+            // Sectors are torn at the crash, so a start in progress before it is unaffected.
             self.end(server, End::Power(PowerLoss::Torn));
         } else {
-            // Which bit, is drawn when it is down.
-            *lock(&self.world.seats[server].damaged) = Some(Damage::Wanted);
+            // The bit is chosen once the server is down.
+            *lock(&self.world.slots[server].damaged) = Some(Damage::Wanted);
             self.end(server, End::Killed);
         }
     }
 
-    /// A full disk has room again after a while.
+    /// Fills a disk temporarily.
     async fn full_disk(&mut self, server: usize) {
         self.world.fault(|faults| faults.full_disks += 1);
         self.world.note(|| format!("the disk of s{server} is full"));
-        self.world.seats[server].disk.set_full(true);
+        self.world.slots[server].disk.set_full(true);
         let full_ms = self.draws.below(1_500);
         tokio::time::sleep(Duration::from_millis(full_ms)).await;
-        self.world.seats[server].disk.set_full(false);
+        self.world.slots[server].disk.set_full(false);
     }
 
-    /// A server ends itself when a sync fails; the power goes with it, so that nothing unsynced is left by luck.
+    /// A server exits when a sync fails. Cut the power too, so that no unsynced data survives by luck.
     fn failing_sync(&mut self, server: usize) {
         let loss = self.loss();
-        let seat = &self.world.seats[server];
-        *lock(&seat.end) = (End::Power(loss), Duration::from_millis(400));
-        seat.disk.fail_next_sync();
+        let server_slot = &self.world.slots[server];
+        *lock(&server_slot.end) = (End::Power(loss), Duration::from_millis(400));
+        server_slot.disk.fail_next_sync();
         self.world.note(|| format!("the next sync of s{server} fails"));
     }
 
-    fn weather(&mut self) {
+    fn degrade_network(&mut self) {
         let (lost, twice, slowest) = (self.draws.below(120), self.draws.below(80), 2 + self.draws.below(40));
         self.world.network.set(lost, twice, slowest);
         self.world.note(|| format!("network: {lost} lost, {twice} twice, {slowest} ms"));
@@ -292,7 +293,7 @@ impl Trouble {
     }
 
     fn isolate(&mut self, server: usize) {
-        self.world.network.mend();
+        self.world.network.heal();
         self.world.fault(|faults| faults.isolations += 1);
         for other in (0..SERVERS).filter(|other| *other != server) {
             self.world.network.cut(server, other);
@@ -307,33 +308,33 @@ impl Trouble {
         }
     }
 
-    /// A leader that applies later than its followers: what they show, it must not deny.
+    /// Makes the leader apply later than its followers. Its reads must not be older than theirs.
     fn slow_leader(&mut self) {
         let Some((leader, _)) = self.world.leading() else { return };
         let slow_ms = 500 + self.draws.below(4_000);
-        let Some(process) = lock(&self.world.seats[leader].process).clone() else { return };
+        let Some(process) = lock(&self.world.slots[leader].process).clone() else { return };
         process.apply_slowly_for(Duration::from_millis(slow_ms));
         self.world.fault(|faults| faults.slow_leaders += 1);
         self.world.note(|| format!("s{leader} applies slowly for {slow_ms} ms"));
     }
 
-    /// A leader whose followers have what it has sent them long before its own disk, which then loses it.
+    /// Slows the leader's disk so that followers store entries first, then makes the leader lose them.
     fn slow_disk(&mut self) {
         let Some((leader, _)) = self.world.leading() else { return };
-        let Some(process) = lock(&self.world.seats[leader].process).clone() else { return };
+        let Some(process) = lock(&self.world.slots[leader].process).clone() else { return };
         process.sync_slowly_for(Duration::from_secs(5));
         let down = Duration::from_millis(30 + self.draws.below(200));
-        *lock(&self.world.seats[leader].end) = (End::Power(PowerLoss::Everything), down);
+        *lock(&self.world.slots[leader].end) = (End::Power(PowerLoss::Everything), down);
         process.die_in_sync(1 + self.draws.below(3));
         self.world.fault(|faults| faults.slow_disks += 1);
-        self.world.note(|| format!("s{leader} is to end behind a slow disk"));
+        self.world.note(|| format!("s{leader} will crash with a slow disk"));
     }
 
     fn clock_jump(&mut self, server: usize) {
         let by_ms = i64::try_from(self.draws.below(7_200_000)).unwrap_or(0) - 3_600_000;
         self.world.fault(|faults| faults.clock_jumps += 1);
         self.world.checked(Promise::DamageTolerance, 1);
-        self.world.seats[server].skew_ns.store(by_ms * 1_000_000, Ordering::Relaxed);
+        self.world.slots[server].skew_ns.store(by_ms * 1_000_000, Ordering::Relaxed);
         self.world.note(|| format!("the clock of s{server} is {by_ms} ms off"));
     }
 
@@ -345,7 +346,7 @@ impl Trouble {
         self.world.note(|| format!("node {node} is silent until {until}"));
     }
 
-    /// A command of an ended tenure arrives late. Nothing of it may happen.
+    /// Delivers a command from an ended tenure. It must have no effect.
     async fn straggler(&mut self) {
         let kept = lock(&self.world.stragglers).clone();
         let Some((server, up)) = self.world.leading() else { return };
@@ -378,11 +379,10 @@ fn tenure_of(command: &state::Command) -> Option<u64> {
 }
 
 impl World {
-    /// What is wrong with the disk of server `number` once it is down: torn sectors, or the bit that was to rot, of the
-    /// newest snapshot or of what the log has synced.
-    pub(crate) fn rot(&self, number: usize, end: End) {
-        let seat = &self.seats[number];
-        let mut damaged = lock(&seat.damaged);
+    /// Damages a stopped server's disk: torn sectors, or a flipped bit in the newest snapshot or the synced log.
+    pub(crate) fn damage_disk(&self, number: usize, end: End) {
+        let server_slot = &self.slots[number];
+        let mut damaged = lock(&server_slot.damaged);
         if end == End::Power(PowerLoss::Torn) {
             *damaged = Some(Damage::Torn);
         }
@@ -390,11 +390,11 @@ impl World {
             return;
         }
         if end != End::Killed {
-            // What the power took with it is dropped, and a bit of that proves nothing.
+            // Recovery drops data lost in the power failure, so a flipped bit there proves nothing.
             *damaged = None;
             return;
         }
-        let files = seat.disk.files();
+        let files = server_slot.disk.files();
         let kind = |suffix: &str| {
             let of_kind =
                 files.iter().filter(|(path, _)| path.extension().is_some_and(|found| found == suffix));
@@ -407,8 +407,8 @@ impl World {
             return;
         };
         let offset = usize::try_from(self.draw() % written as u64).unwrap_or(0);
-        let file = seat.disk.number_of(&path);
-        seat.disk.flip_bit(&path, offset, u8::try_from(self.draw() % 8).unwrap_or(0));
+        let file = server_slot.disk.number_of(&path);
+        server_slot.disk.flip_bit(&path, offset, u8::try_from(self.draw() % 8).unwrap_or(0));
         self.fault(|faults| faults.flipped_bits += 1);
         self.note(|| format!("a bit of {} flips at {offset}", path.display()));
         *damaged = Some(snapshot.map_or(Damage::LogBit, |_| Damage::SnapshotBit(path, file)));

@@ -1,44 +1,38 @@
-//! What clients did and heard, and whether it is linearizable.
+//! Records client operations and checks them for linearizability.
 //!
 //! # Why this checker is right
 //!
-//! A history is linearizable when every operation can be given a point between its call and its return such that the
-//! operations, taken in the order of their points, are what one register would have answered. Finding such points is
-//! hard in general. Here it is not, because the answers carry them:
+//! A history is linearizable if each operation can be assigned a point between its call and its return, such that the
+//! operations in that order behave like a single register. Finding these points is hard in general, but here the
+//! responses contain them:
 //!
-//! 1. The state machine steps its index by one for every command. A write that was acknowledged names the index `i` at
-//!    which it was applied, and a register remembers the index of its last change. So the order of the acknowledged
-//!    writes of a register is not searched for, it is read off: by index. Two writes with one index are an error.
-//! 2. A read of a register gives its value and the index `m` of the change that it shows (0 for "never written"). Its
-//!    place in the order is behind the write at `m` and before the next write that is known.
-//! 3. A write whose outcome is unknown has no index. It may have taken effect at any point after its call, or never. It
-//!    binds nobody until a read shows its value (values are unique); from then on it is a write at the index that the
-//!    read gave, and as such has to fit with everybody else.
+//! 1. Each command increments the state machine's index. An acknowledged write returns the index `i` at which it was
+//!    applied, so writes are ordered by index. Two writes with the same index are an error.
+//! 2. A read returns the value and the index `m` of the last change (0 if never written). It is ordered after the write
+//!    at `m` and before the next known write.
+//! 3. A write with unknown outcome has no index. It may take effect at any time after its call, or never. It imposes no
+//!    constraint until a read returns its unique value; it then counts as a write at that read's index.
 //!
-//! The order so fixed is a linearization if and only if it contradicts nothing that was heard:
+//! This order is a linearization if and only if these rules hold:
 //!
-//! - *One value for one index.* All who saw the change at `m` saw the same value, and it is the value of the write that
-//!   was acknowledged at `m`, if one was; otherwise it is that of a write with unknown outcome, called before the read
-//!   returned. (The register answers what was written.)
-//! - *Real time.* If A returned before B was called, then A's index is not above B's: for two writes strictly, and when
-//!   B is a read, it shows a change at least as new as the one that A made or showed. (Points lie within calls.) When B
-//!   is a write and A a read that showed `m`, B's index is above `m`.
-//! - *Stops.* A stop that was acknowledged at `i` says that the job was stopped there, perhaps since earlier. A read
-//!   called afterwards shows a change at `i` or later, or an earlier one whose value is "stopped".
-//! - *Check-and-set.* A conditional write that succeeded at `i` and had asked for `e` found the register at `e`: no
-//!   known write lies between `e` and `i`. One that was refused, applied at `i`, names the index `a` that it found:
-//!   `a` is not what it had asked for, and no known write lies between `a` and `i`.
+//! - *One value per index.* All reads of the change at `m` return the same value: that of the write acknowledged at `m`
+//!   or, if there is none, of a write with unknown outcome that was called before the read returned.
+//! - *Real time.* If A returned before B was called, A's index is at most B's, and strictly less if B is a write.
+//! - *Stops.* A stop acknowledged at `i` means that the job was stopped at `i`, perhaps already earlier. A later read
+//!   returns a change at `i` or later, or an earlier one with the value "stopped".
+//! - *Check-and-set.* If a write that expected `e` succeeded at `i`, no known write lies between `e` and `i`. If it was
+//!   refused at `i` and found index `a`, then `a` differs from `e` and no known write lies between `a` and `i`.
 //!
-//! Necessary: each rule follows from the meaning of a register, so a violation is a fault. Sufficient: with the indexes as
-//! points, rules one and three say that every operation answers what a register in that order would, and rule two that
-//! the order respects real time; reads between two writes can be ordered by their calls. Registers are independent of
-//! each other, and a history is linearizable when each of its objects is, so they are looked at one by one.
+//! The rules are necessary, because each follows from the definition of a register. They are sufficient, because with
+//! the indexes as points the real-time rule makes the order respect real time, and the others make every response that
+//! of a register. Reads between two writes can be ordered by their calls. A history is linearizable if each register's
+//! is, so registers are checked separately.
 
 use std::collections::BTreeMap;
 
 use crate::promise::Promise;
 
-/// The value of a register that is stopped: every stop writes the same.
+/// The value that every stop writes.
 pub(crate) const STOPPED: u64 = 999_999;
 
 /// A register: a job or a variable.
@@ -49,61 +43,59 @@ pub(crate) type Key = String;
 pub(crate) struct Operation {
     pub(crate) client: usize,
     pub(crate) key: Key,
-    /// Numbers of call and return in one count over all clients; an operation without an answer returns never.
+    /// Logical times of call and return, from a counter shared by all clients. An unanswered operation never returns.
     pub(crate) called: u64,
     pub(crate) returned: u64,
-    pub(crate) what: What,
+    pub(crate) what: OperationKind,
 }
 
-/// What was asked and answered.
+/// An operation's kind and result.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum What {
-    /// Written at an index, perhaps on the condition that the last change was at another.
+pub(crate) enum OperationKind {
+    /// A successful write, conditional if `expected` is set.
     Wrote { value: u64, index: u64, expected: Option<u64> },
-    /// Written or not.
+    /// A write with unknown outcome.
     MayHaveWritten { value: u64 },
-    /// Refused at an index, because the last change was not where it was expected; where it was instead, if told.
+    /// A check-and-set refused at `index`. `actual` is the modify index that it found, if reported.
     Refused { index: u64, expected: u64, actual: Option<u64> },
-    /// Seen to be stopped at an index, by a change there or an earlier one; what was last written is [`STOPPED`].
+    /// The job was stopped at or before `index`, so its value is [`STOPPED`].
     Stopped { index: u64 },
-    /// Read: the last change, and its value.
+    /// A read, with the modify index and value that it returned.
     Read { modified: u64, value: u64 },
 }
 
-/// All operations.
 #[derive(Debug, Default)]
 pub(crate) struct History {
     operations: Vec<Operation>,
     clock: u64,
 }
 
-/// What a check found.
 pub(crate) struct Verdict {
-    /// How often each promise was looked at.
+    /// Number of checks per promise.
     pub(crate) checked: Vec<(Promise, u64)>,
     /// The first contradiction.
     pub(crate) broken: Option<(Promise, String)>,
 }
 
 impl History {
-    /// The number of the next call or return.
+    /// The next logical time.
     pub(crate) fn tick(&mut self) -> u64 {
         self.clock += 1;
         self.clock
     }
 
-    /// Notes an operation that has ended, one way or the other.
+    /// Records a finished operation.
     pub(crate) fn push(&mut self, operation: Operation) {
         self.operations.push(operation);
     }
 
-    /// Operations that had an answer.
+    /// The number of operations that got a response.
     pub(crate) fn acknowledged(&self) -> u64 {
-        let open = |operation: &&Operation| matches!(operation.what, What::MayHaveWritten { .. });
+        let open = |operation: &&Operation| matches!(operation.what, OperationKind::MayHaveWritten { .. });
         (self.operations.len() - self.operations.iter().filter(open).count()) as u64
     }
 
-    /// Looks at every register.
+    /// Checks every register.
     pub(crate) fn check(&self) -> Verdict {
         let mut by_key: BTreeMap<&Key, Vec<&Operation>> = BTreeMap::new();
         for operation in &self.operations {
@@ -128,18 +120,18 @@ fn check_register(all: &[&Operation], checked: &mut Vec<(Promise, u64)>) -> Resu
     Ok(())
 }
 
-/// One value for one index.
+/// Checks the rule "one value per index".
 fn values_by_index(all: &[&Operation]) -> Result<BTreeMap<u64, u64>, Contradiction> {
     let mut writes = BTreeMap::new();
     for operation in all {
-        if let What::Wrote { value, index, .. } = operation.what
+        if let OperationKind::Wrote { value, index, .. } = operation.what
             && writes.insert(index, value).is_some()
         {
             return Err((Promise::CheckAndSet, format!("two writes were acknowledged at index {index}")));
         }
     }
     for operation in all {
-        let What::Read { modified, value } = operation.what else { continue };
+        let OperationKind::Read { modified, value } = operation.what else { continue };
         if modified == 0 {
             continue;
         }
@@ -147,8 +139,8 @@ fn values_by_index(all: &[&Operation]) -> Result<BTreeMap<u64, u64>, Contradicti
         let open = || {
             all.iter().any(|other| {
                 let may = match other.what {
-                    What::MayHaveWritten { value: written } => written == value,
-                    What::Stopped { .. } => value == STOPPED,
+                    OperationKind::MayHaveWritten { value: written } => written == value,
+                    OperationKind::Stopped { .. } => value == STOPPED,
                     _ => false,
                 };
                 may && other.called < operation.returned
@@ -156,7 +148,7 @@ fn values_by_index(all: &[&Operation]) -> Result<BTreeMap<u64, u64>, Contradicti
         };
         if known.is_some_and(|known| known != value) || known.is_none() && !open() {
             let how =
-                format!("client {} read {value} as of {modified}, which nobody wrote", operation.client);
+                format!("client {} read {value} as of {modified}, which no client wrote", operation.client);
             return Err((Promise::Durability, how));
         }
         writes.insert(modified, value);
@@ -164,22 +156,22 @@ fn values_by_index(all: &[&Operation]) -> Result<BTreeMap<u64, u64>, Contradicti
     Ok(writes)
 }
 
-/// Whatever ended before another began has no later place.
+/// Checks that an operation that returned before another was called is not ordered after it.
 fn real_time(all: &[&Operation]) -> Result<u64, Contradiction> {
     let mut pairs = 0;
     for before in all {
-        if let What::Stopped { index } = before.what {
+        if let OperationKind::Stopped { index } = before.what {
             pairs += after_stop(all, before, index)?;
         }
         let place = match before.what {
-            What::Wrote { index, .. } => index,
-            What::Read { modified, .. } => modified,
+            OperationKind::Wrote { index, .. } => index,
+            OperationKind::Read { modified, .. } => modified,
             _ => continue,
         };
         for after in all.iter().filter(|after| before.returned < after.called) {
             let (found, strictly) = match after.what {
-                What::Wrote { index, .. } => (index, true),
-                What::Read { modified, .. } => (modified, false),
+                OperationKind::Wrote { index, .. } => (index, true),
+                OperationKind::Read { modified, .. } => (modified, false),
                 _ => continue,
             };
             pairs += 1;
@@ -195,11 +187,11 @@ fn real_time(all: &[&Operation]) -> Result<u64, Contradiction> {
     Ok(pairs)
 }
 
-/// Nobody sees a job running that was stopped before, unless somebody has started it again.
+/// Checks that no read shows a stopped job as running, unless it was registered again.
 fn after_stop(all: &[&Operation], stop: &Operation, index: u64) -> Result<u64, Contradiction> {
     let mut looked_at = 0;
     for after in all.iter().filter(|after| stop.returned < after.called) {
-        let What::Read { modified, value } = after.what else { continue };
+        let OperationKind::Read { modified, value } = after.what else { continue };
         looked_at += 1;
         if modified < index && value != STOPPED {
             let how =
@@ -210,13 +202,13 @@ fn after_stop(all: &[&Operation], stop: &Operation, index: u64) -> Result<u64, C
     Ok(looked_at)
 }
 
-/// What conditional writes found.
+/// Checks the check-and-set rule.
 fn conditions(all: &[&Operation], writes: &BTreeMap<u64, u64>) -> Result<u64, Contradiction> {
     let mut looked_at = 0;
     for operation in all {
         let (index, found) = match operation.what {
-            What::Wrote { index, expected: Some(expected), .. } => (index, expected),
-            What::Refused { index, actual: Some(actual), expected } => {
+            OperationKind::Wrote { index, expected: Some(expected), .. } => (index, expected),
+            OperationKind::Refused { index, actual: Some(actual), expected } => {
                 if actual == expected {
                     let how = format!("a write was refused although the last change was at {expected}");
                     return Err((Promise::CheckAndSet, how));
@@ -241,7 +233,7 @@ fn conditions(all: &[&Operation], writes: &BTreeMap<u64, u64>) -> Result<u64, Co
 mod tests {
     use super::*;
 
-    fn history(operations: Vec<(u64, u64, What)>) -> Option<Promise> {
+    fn history(operations: Vec<(u64, u64, OperationKind)>) -> Option<Promise> {
         let mut history = History::default();
         for (called, returned, what) in operations {
             history.push(Operation { client: 0, key: "k".into(), called, returned, what });
@@ -249,12 +241,12 @@ mod tests {
         history.check().broken.map(|(promise, _)| promise)
     }
 
-    fn wrote(value: u64, index: u64, expected: Option<u64>) -> What {
-        What::Wrote { value, index, expected }
+    fn wrote(value: u64, index: u64, expected: Option<u64>) -> OperationKind {
+        OperationKind::Wrote { value, index, expected }
     }
 
-    fn read(modified: u64, value: u64) -> What {
-        What::Read { modified, value }
+    fn read(modified: u64, value: u64) -> OperationKind {
+        OperationKind::Read { modified, value }
     }
 
     #[test]
@@ -263,28 +255,28 @@ mod tests {
         // Concurrent: the read may come before the write.
         assert_eq!(history(vec![(1, 4, wrote(7, 10, None)), (2, 3, read(0, 0))]), None);
         // A write without an answer that a read shows, and one that never happens.
-        let open = What::MayHaveWritten { value: 8 };
+        let open = OperationKind::MayHaveWritten { value: 8 };
         assert_eq!(history(vec![(1, u64::MAX, open.clone()), (5, 6, read(11, 8))]), None);
         assert_eq!(history(vec![(1, u64::MAX, open), (5, 6, read(0, 0))]), None);
     }
 
     #[test]
-    fn every_rule_finds_its_fault() {
-        // A stale read, a lost write, a value from nowhere.
+    fn every_rule_detects_its_violation() {
+        // A stale read, a lost write, and a value that was never written.
         assert_eq!(history(vec![(1, 2, wrote(7, 10, None)), (3, 4, read(0, 0))]), Some(Promise::Durability));
         assert_eq!(
             history(vec![(1, 2, wrote(7, 10, None)), (3, 4, wrote(8, 12, None)), (5, 6, read(10, 7))]),
             Some(Promise::Durability)
         );
         assert_eq!(history(vec![(1, 2, read(3, 9))]), Some(Promise::Durability));
-        // Two conditional writes on the same ground, and a refusal without one.
+        // Two successful writes that expect the same index, and an unfounded refusal.
         let both = vec![
             (1, 2, wrote(7, 10, Some(0))),
             (3, 6, wrote(8, 12, Some(10))),
             (4, 7, wrote(9, 13, Some(10))),
         ];
         assert_eq!(history(both), Some(Promise::CheckAndSet));
-        let refused = What::Refused { index: 11, expected: 5, actual: Some(5) };
+        let refused = OperationKind::Refused { index: 11, expected: 5, actual: Some(5) };
         assert_eq!(history(vec![(1, 2, refused)]), Some(Promise::CheckAndSet));
     }
 }

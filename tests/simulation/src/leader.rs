@@ -1,7 +1,7 @@
-//! Stands in for the shells of `server/leader`: one tenure after the other, feeding the real controllers in order.
+//! Replaces the I/O code of `server/leader`: runs each tenure and feeds events to the real controllers in order.
 //!
-//! What a tenure has under way ends with it, as there; what it had sent by then may still arrive, and a straggler may
-//! bring it to a later leader, which is what tenures are for.
+//! As in the server, work in progress ends with its tenure. Commands already sent may still reach a later leader, which
+//! must reject them by their tenure.
 
 mod worker;
 
@@ -19,25 +19,25 @@ use state::{Command, Event, Outcome, State};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use crate::server::{Committed, Miss, propose};
+use crate::server::{Committed, NoOutcome, propose};
 use crate::world::{World, lock};
 use worker::Verdict;
 
 const TICK: Duration = Duration::from_millis(100);
 const WORKERS: usize = 2;
-/// Commands kept for stragglers.
+/// Number of commands kept for late delivery.
 const KEPT: usize = 8;
 
-/// A leader's means: what `App` is to the shells.
+/// The simulation's counterpart of the server's `App`.
 #[derive(Clone)]
-struct Desk {
+struct LeaderContext {
     world: Arc<World>,
     number: usize,
     raft: Raft,
 }
 
-impl Desk {
-    async fn propose(&self, command: Command) -> Result<Committed, Miss> {
+impl LeaderContext {
+    async fn propose(&self, command: Command) -> Result<Committed, NoOutcome> {
         propose(&self.raft, self.world.envelope(self.number, command)).await
     }
 
@@ -54,23 +54,23 @@ impl Desk {
     }
 }
 
-/// Follows the leadership of one server until that is dead.
+/// Follows a server's leadership changes until the server dies.
 pub(crate) async fn watch(world: Arc<World>, number: usize, raft: Raft) {
-    let desk = Desk { world, number, raft };
-    let mut leadership = desk.raft.leadership();
+    let leader_context = LeaderContext { world, number, raft };
+    let mut leadership = leader_context.raft.leadership();
     loop {
         let (is_leader, term) = {
             let now = leadership.borrow_and_update();
             (now.is_leader, now.term)
         };
         if is_leader {
-            desk.world.note(|| format!("s{number} leads in term {term}"));
-            desk.world.fault(|faults| faults.leaders += 1);
+            leader_context.world.note(|| format!("s{number} leads in term {term}"));
+            leader_context.world.fault(|faults| faults.leaders += 1);
             let lost = leadership.wait_for(|now| !now.is_leader || now.term != term);
             tokio::select! {
                 biased;
-                _ = lost => desk.world.note(|| format!("s{number} leads no more")),
-                () = serve_term(&desk, term) => {}
+                _ = lost => leader_context.world.note(|| format!("s{number} leads no more")),
+                () = serve_term(&leader_context, term) => {}
             }
             continue;
         }
@@ -80,18 +80,18 @@ pub(crate) async fn watch(world: Arc<World>, number: usize, raft: Raft) {
     }
 }
 
-async fn serve_term(desk: &Desk, term: u64) {
+async fn serve_term(leader_context: &LeaderContext, term: u64) {
     loop {
-        let tenure = term.max(desk.raft.state().tenure() + 1);
-        match desk.propose(Command::BeginTenure { tenure }).await {
-            Ok((_, Outcome::Done)) => Tenure::run(desk, tenure).await,
+        let tenure = term.max(leader_context.raft.state().tenure() + 1);
+        match leader_context.propose(Command::BeginTenure { tenure }).await {
+            Ok((_, Outcome::Done)) => Tenure::run(leader_context, tenure).await,
             _ => tokio::time::sleep(TICK).await,
         }
     }
 }
 
 struct Tenure<'a> {
-    desk: &'a Desk,
+    leader_context: &'a LeaderContext,
     tenure: u64,
     broker: EvalBroker,
     blocked: BlockedEvals,
@@ -102,15 +102,15 @@ struct Tenure<'a> {
 }
 
 impl<'a> Tenure<'a> {
-    /// Runs until there is a gap between raft and the controllers.
-    async fn run(desk: &'a Desk, number: u64) {
-        let mut batches = desk.raft.subscribe(16_384);
+    /// Runs until the controllers miss events from Raft.
+    async fn run(leader_context: &'a LeaderContext, number: u64) {
+        let mut batches = leader_context.raft.subscribe(16_384);
         if batches.start().tenure() != number {
             return;
         }
         let (done, mut verdicts) = mpsc::unbounded_channel();
         let start = Arc::clone(batches.start());
-        let mut tenure = Tenure::rebuilt(desk, number, &start, done);
+        let mut tenure = Tenure::rebuilt(leader_context, number, &start, done);
         let mut interval = tokio::time::interval(TICK);
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
         loop {
@@ -132,15 +132,15 @@ impl<'a> Tenure<'a> {
     }
 
     fn rebuilt(
-        desk: &'a Desk,
+        leader_context: &'a LeaderContext,
         number: u64,
         state: &State,
         done: mpsc::UnboundedSender<(Delivery, Verdict)>,
     ) -> Self {
-        lock(&desk.world.seats[desk.number].heard).clear();
+        lock(&leader_context.world.slots[leader_context.number].heard).clear();
         let ids = |down: bool| state.nodes().filter(move |node| node.silent() == down).map(|node| node.id);
         let mut tenure = Tenure {
-            desk,
+            leader_context,
             tenure: number,
             broker: EvalBroker::default(),
             blocked: BlockedEvals::new(state.room_freed(), state.index()),
@@ -149,28 +149,28 @@ impl<'a> Tenure<'a> {
                 HeartbeatTimes { ttl_ms: 1_000, grace_ms: 2_000, failover_ms: 5_000 },
                 ids(false),
                 ids(true),
-                desk.world.now_ms(),
+                leader_context.world.now_ms(),
             ),
             busy: 0,
             done,
             work: JoinSet::new(),
         };
         for eval in state.evals() {
-            tenure.broker.note(eval, desk.now_ns());
+            tenure.broker.note(eval, leader_context.now_ns());
             tenure.blocked.note(eval);
         }
         tenure
     }
 
     fn now_ms(&self) -> u64 {
-        self.desk.world.now_ms()
+        self.leader_context.world.now_ms()
     }
 
     fn on_batch(&mut self, batch: &Batch) {
         for (index, event) in &batch.events {
             match event {
                 Event::Eval(eval) => {
-                    self.broker.note(eval, self.desk.now_ns());
+                    self.broker.note(eval, self.leader_context.now_ns());
                     self.blocked.note(eval);
                 }
                 Event::Node(node) => {
@@ -200,7 +200,7 @@ impl<'a> Tenure<'a> {
         match verdict {
             Verdict::Done => self.broker.ack(delivery),
             Verdict::Again => {
-                self.desk.world.fault(|faults| faults.handed_back += 1);
+                self.leader_context.world.fault(|faults| faults.handed_back += 1);
                 self.broker.nack(delivery, self.now_ms());
             }
         }
@@ -210,14 +210,15 @@ impl<'a> Tenure<'a> {
         while self.busy < WORKERS {
             let Some(delivery) = self.broker.deliver(self.now_ms()) else { return };
             self.busy += 1;
-            let (desk, tenure, done) = (self.desk.clone(), self.tenure, self.done.clone());
+            let (leader_context, tenure, done) =
+                (self.leader_context.clone(), self.tenure, self.done.clone());
             self.spawn(async move {
                 let eval = Arc::clone(&delivery.eval);
                 let verdict = match delivery.exhausted {
-                    true => worker::fail(&desk, tenure, &eval).await,
-                    false => worker::process(&desk, tenure, &eval).await,
+                    true => worker::fail(&leader_context, tenure, &eval).await,
+                    false => worker::process(&leader_context, tenure, &eval).await,
                 };
-                // Nobody listens any more once the tenure has ended.
+                // The receiver is gone if the tenure has ended.
                 let _ = done.send((delivery, verdict));
             });
         }
@@ -225,33 +226,34 @@ impl<'a> Tenure<'a> {
 
     fn on_tick(&mut self) {
         let now_ms = self.now_ms();
-        self.broker.tick(now_ms, self.desk.now_ns());
+        self.broker.tick(now_ms, self.leader_context.now_ns());
         self.blocked.tick(now_ms);
-        let heard = std::mem::take(&mut *lock(&self.desk.world.seats[self.desk.number].heard));
+        let heard =
+            std::mem::take(&mut *lock(&self.leader_context.world.slots[self.leader_context.number].heard));
         let back: Vec<_> = heard.iter().filter_map(|node| self.heartbeats.alive(*node, now_ms)).collect();
         for effect in back.into_iter().chain(self.heartbeats.tick(now_ms)) {
             let (node_id, status) = match effect {
                 HeartbeatEffect::Down(node) => (node, NodeStatus::Down),
                 HeartbeatEffect::Back(node) => (node, NodeStatus::Ready),
             };
-            self.desk.world.note(|| format!("node {node_id} is {}", status.as_str()));
-            let (tenure, seed) = (self.tenure, self.desk.world.seed());
+            self.leader_context.world.note(|| format!("node {node_id} is {}", status.as_str()));
+            let (tenure, seed) = (self.tenure, self.leader_context.world.seed());
             let event = NodeEvent::default();
             self.spawn_command(Command::SetNodeStatus { tenure, node_id, status, event, seed });
         }
     }
 
     fn spawn_command(&mut self, command: Command) {
-        self.desk.keep_for_stragglers(&command);
-        let desk = self.desk.clone();
+        self.leader_context.keep_for_stragglers(&command);
+        let leader_context = self.leader_context.clone();
         self.spawn(async move {
-            // Whoever is not answered is named again, or a new tenure looks at everything.
-            let _ = desk.propose(command).await;
+            // On failure, the controller asks again or a new tenure rebuilds its state.
+            let _ = leader_context.propose(command).await;
         });
     }
 
     fn spawn(&mut self, work: impl Future<Output = ()> + Send + 'static) {
-        if let Some(up) = self.desk.world.up(self.desk.number) {
+        if let Some(up) = self.leader_context.world.up(self.leader_context.number) {
             self.work.spawn(up.process.live(work));
         }
     }

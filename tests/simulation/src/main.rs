@@ -10,33 +10,33 @@ use clap::Parser;
 use model::injected_faults::{plant, plant_named};
 use simulation::{FaultCounts, Promise, Report};
 
-/// How many seeds, where nobody says.
+/// Default number of seeds.
 const SEEDS: u64 = 1_000;
-/// Between two lines about how far a long run is.
-const TELL: Duration = Duration::from_secs(60);
+/// Interval between progress lines.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Parser)]
 #[command(about = "Simulates clusters from seeds and checks what Drover promises")]
 struct Arguments {
-    /// How many seeds; a thousand, where no time is given either.
+    /// Number of seeds. Default: 1000, or unlimited with --time.
     #[arg(long)]
     seeds: Option<u64>,
-    /// The first of them.
+    /// The first seed.
     #[arg(long, default_value_t = 1)]
     first: u64,
-    /// Begin no further seed after so many seconds.
+    /// Starts no new seed after this many seconds.
     #[arg(long)]
     time: Option<u64>,
     /// Replays one seed and prints every event.
     #[arg(long)]
     seed: Option<u64>,
-    /// Plants a bug, by its name in words with hyphens.
+    /// Plants the bug with this kebab-case name.
     #[arg(long)]
     planted: Option<String>,
-    /// Looks for each planted bug until it is found.
+    /// Plants each bug in turn and runs seeds until it is found.
     #[arg(long)]
     bugs: bool,
-    /// Seeds run at the same time.
+    /// Number of seeds to run in parallel.
     #[arg(long, default_value_t = 2)]
     threads: usize,
 }
@@ -58,7 +58,7 @@ fn main() -> ExitCode {
     if fine { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-/// A process that dies in the middle of a step may panic on its way out; what matters is told by the promises.
+/// Silences panics. A simulated process may panic when it crashes mid-step; real failures show as broken promises.
 fn quiet_panics() {
     std::panic::set_hook(Box::new(|_panic| {}));
 }
@@ -69,10 +69,10 @@ fn replay(seed: u64) -> bool {
         println!("{event}");
     }
     println!("seed {seed}: trace {:016x}, {} operations acknowledged", report.trace, report.acknowledged);
-    tell(&report)
+    print_violation(&report)
 }
 
-fn tell(report: &Report) -> bool {
+fn print_violation(report: &Report) -> bool {
     let Some(broken) = &report.broken else { return true };
     println!(
         "seed {}: {} broken after {} ms: {}\n  replay: cargo run --release -p simulation -- --seed {}{}",
@@ -93,15 +93,15 @@ fn tell(report: &Report) -> bool {
 #[derive(Default)]
 struct Sum {
     runs: u64,
-    /// Lines about how far it is.
-    told: u32,
+    /// Number of progress lines printed.
+    progress_lines: u32,
     broken: u64,
     acknowledged: u64,
     checked: [u64; Promise::COUNT],
     faults: FaultCounts,
 }
 
-/// Runs seeds on several threads until `enough` says so; hands each report to `each`.
+/// Runs seeds on several threads until `enough` returns true, and passes each report to `each`.
 fn on_threads(threads: usize, first: u64, enough: impl Fn(u64) -> bool + Sync, each: impl Fn(Report) + Sync) {
     let next = AtomicU64::new(0);
     std::thread::scope(|scope| {
@@ -133,11 +133,11 @@ fn many(arguments: &Arguments) -> bool {
         for (total, one) in sum.checked.iter_mut().zip(report.checked) {
             *total += one;
         }
-        if !tell(&report) {
+        if !print_violation(&report) {
             sum.broken += 1;
         }
-        if started.elapsed() >= TELL * (sum.told + 1) {
-            sum.told += 1;
+        if started.elapsed() >= PROGRESS_INTERVAL * (sum.progress_lines + 1) {
+            sum.progress_lines += 1;
             println!("{} seeds after {:.0} s", sum.runs, started.elapsed().as_secs_f64());
         }
     });
@@ -168,7 +168,7 @@ fn print(sum: &Sum, took: Duration) -> bool {
     fine
 }
 
-/// Every bug of this level, one after the other.
+/// Plants each bug in turn. Returns whether all were found.
 fn find_bugs(arguments: &Arguments) -> bool {
     let mut all = true;
     for bug in simulation::promise::BUGS {

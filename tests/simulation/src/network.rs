@@ -1,5 +1,5 @@
-//! The network between the servers: each message is delayed by itself, so that they overtake each other; some are
-//! lost, some come twice, and a link may be cut in one direction.
+//! The simulated network. Messages are delayed independently and so reordered. Some are lost or duplicated, and links
+//! can be cut in one direction.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -14,18 +14,17 @@ pub(crate) struct Network {
 struct Links {
     draws: Draws,
     cut: BTreeSet<(usize, usize)>,
-    /// Counts the changes of what is cut.
+    /// Incremented whenever the set of cut links changes.
     changes: u64,
-    /// Of a thousand messages so many are lost.
+    /// Lost messages per thousand.
     lost: u64,
-    /// Of a thousand messages so many come twice.
+    /// Duplicated messages per thousand.
     twice: u64,
-    /// The longest way, ms.
+    /// Maximum delay.
     slowest_ms: u64,
     counts: NetworkCounts,
 }
 
-/// What happened to messages.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct NetworkCounts {
     pub(crate) sent: u64,
@@ -34,12 +33,12 @@ pub(crate) struct NetworkCounts {
     pub(crate) cut: u64,
 }
 
-/// The way of one message.
+/// The delivery of one message.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Crossing {
+pub(crate) struct Transmission {
     pub(crate) delay_ms: u64,
     pub(crate) lost: bool,
-    /// It comes again so much later.
+    /// Delay of the duplicate, if any.
     pub(crate) again_ms: Option<u64>,
 }
 
@@ -61,7 +60,7 @@ impl Network {
         self.links.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// How the network is from now on.
+    /// Sets the loss rate, duplication rate and maximum delay.
     pub(crate) fn set(&self, lost: u64, twice: u64, slowest_ms: u64) {
         let mut links = self.links();
         (links.lost, links.twice, links.slowest_ms) = (lost, twice, slowest_ms);
@@ -74,8 +73,8 @@ impl Network {
         links.cut.insert((from, to));
     }
 
-    /// Mends every link.
-    pub(crate) fn mend(&self) {
+    /// Restores all links.
+    pub(crate) fn heal(&self) {
         let mut links = self.links();
         links.changes += 1;
         links.cut.clear();
@@ -85,9 +84,9 @@ impl Network {
         self.links().cut.contains(&(from, to))
     }
 
-    /// Since which change `server` neither hears nor is heard by any of the others; `None` when it is not so. The same
-    /// answer twice says that it was so all the while.
-    pub(crate) fn alone_since(&self, server: usize, servers: usize) -> Option<u64> {
+    /// The change counter if `server` is fully isolated, otherwise `None`. Two equal results prove that it stayed
+    /// isolated in between.
+    pub(crate) fn isolated_since(&self, server: usize, servers: usize) -> Option<u64> {
         let links = self.links();
         let mut others = (0..servers).filter(|other| *other != server);
         let alone =
@@ -95,8 +94,8 @@ impl Network {
         alone.then_some(links.changes)
     }
 
-    /// Draws the way of a message.
-    pub(crate) fn cross(&self, from: usize, to: usize) -> Crossing {
+    /// Draws the delay, loss and duplication of a message.
+    pub(crate) fn cross(&self, from: usize, to: usize) -> Transmission {
         let mut links = self.links();
         let links = &mut *links;
         links.counts.sent += 1;
@@ -108,7 +107,7 @@ impl Network {
         links.counts.lost += u64::from(unlucky);
         links.counts.cut += u64::from(cut);
         links.counts.twice += u64::from(twice);
-        Crossing { delay_ms, lost: unlucky || cut, again_ms }
+        Transmission { delay_ms, lost: unlucky || cut, again_ms }
     }
 
     pub(crate) fn counts(&self) -> NetworkCounts {

@@ -1,4 +1,4 @@
-//! The promises of `reliability`, how often each was checked, and the first that was broken.
+//! Violations of promises, and the planted bugs that must cause one.
 
 // Included by path, because a dependency on the `tests` crate would build the whole program.
 #[path = "../../src/invariant/promise.rs"]
@@ -10,15 +10,13 @@ use model::injected_faults::Bug;
 /// A broken promise.
 #[derive(Debug, Clone)]
 pub struct Broken {
-    /// Which.
     pub promise: Promise,
-    /// How.
     pub how: String,
-    /// When, ms of the cluster's time.
+    /// Simulated time of the violation.
     pub at_ms: u64,
 }
 
-/// The planted bugs that this level has to find. The others are those of processes, tables and HTTP: level B's.
+/// The planted bugs that the simulation must find. The processes level finds those in processes, tables and HTTP.
 pub const BUGS: [Bug; 12] = [
     Bug::AcknowledgeBeforeSync,
     Bug::CommitBeforeSync,

@@ -22,25 +22,25 @@ const CLIENT_LIMIT: Duration = Duration::from_secs(8);
 /// How long a forwarded request may take.
 const FORWARD_LIMIT: Duration = Duration::from_secs(6);
 
-/// What became of a command, and at which index.
+/// A command's index and outcome.
 pub(crate) type Committed = (u64, Outcome);
 
 /// Why a command has no outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Miss {
+pub(crate) enum NoOutcome {
     /// Nothing happened.
     Nothing,
     /// It may have happened or may still happen.
     Unknown,
 }
 
-/// Starts a server again and again, as its supervisor would.
+/// Restarts a server whenever it exits, as a service manager would.
 pub(crate) async fn run(world: Arc<World>, number: usize) {
     loop {
         let process = Process::new(world.draw());
         world.begins(number);
-        let met = world.seats[number].disk.counts();
-        *lock(&world.seats[number].process) = Some(process.clone());
+        let met = world.slots[number].disk.counts();
+        *lock(&world.slots[number].process) = Some(process.clone());
         let start = process.live(raft::start(options(&world, number, &process)));
         let started = tokio::select! {
             biased;
@@ -51,46 +51,47 @@ pub(crate) async fn run(world: Arc<World>, number: usize) {
             None => world.note(|| format!("s{number} died while it started")),
             Some(Ok(raft)) => {
                 has_started(&world, number, &raft);
-                *lock(&world.seats[number].up) = Some(Up { process: process.clone(), raft: raft.clone() });
+                *lock(&world.slots[number].up) = Some(Up { process: process.clone(), raft: raft.clone() });
                 tokio::spawn(process.live(observe(Arc::clone(&world), number, raft.clone())));
                 let leadership = raft.leadership();
                 tokio::spawn(process.live(leader::watch(Arc::clone(&world), number, raft)));
                 process.died().await;
                 let term = leadership.borrow().term;
-                world.seats[number].term.fetch_max(term, Ordering::AcqRel);
+                world.slots[number].term.fetch_max(term, Ordering::AcqRel);
             }
             Some(Err(error)) => {
                 process.kill();
                 refused(&world, number, (&error, met));
             }
         }
-        world.let_go(number);
-        let seat = &world.seats[number];
-        let (end, down) = std::mem::replace(&mut *lock(&seat.end), (End::Killed, Duration::from_millis(200)));
+        world.drop_server(number);
+        let server_slot = &world.slots[number];
+        let (end, down) =
+            std::mem::replace(&mut *lock(&server_slot.end), (End::Killed, Duration::from_millis(200)));
         match end {
-            End::Killed => seat.disk.process_ended(),
+            End::Killed => server_slot.disk.process_ended(),
             End::Power(loss) => {
                 let mut draws = raft::simulation::Draws::new(world.draw());
-                seat.disk.power_lost(loss, &mut draws);
+                server_slot.disk.power_lost(loss, &mut draws);
             }
         }
         world.note(|| format!("s{number} ended: {end:?}"));
-        world.rot(number, end);
+        world.damage_disk(number, end);
         tokio::time::sleep(down).await;
     }
 }
 
 fn options(world: &Arc<World>, number: usize, process: &Process) -> Options {
-    let seat = &world.seats[number];
+    let server_slot = &world.slots[number];
     let fatal = process.clone();
     let noted = Arc::clone(world);
     Options {
-        data_dir: PathBuf::from("/data").join(&seat.name),
-        name: seat.name.clone(),
-        rpc_advertise: seat.addr.clone(),
-        http_advertise: seat.addr.clone(),
+        data_dir: PathBuf::from("/data").join(&server_slot.name),
+        name: server_slot.name.clone(),
+        rpc_advertise: server_slot.addr.clone(),
+        http_advertise: server_slot.addr.clone(),
         bootstrap_expect: SERVERS,
-        retry_join: world.seats.iter().map(|seat| seat.addr.clone()).collect(),
+        retry_join: world.slots.iter().map(|server_slot| server_slot.addr.clone()).collect(),
         segment_bytes: 64 << 10,
         snapshot_after_entries: 40,
         keep_entries: 10,
@@ -101,12 +102,15 @@ fn options(world: &Arc<World>, number: usize, process: &Process) -> Options {
             noted.note(|| format!("s{number} ends itself: {reason}"));
             fatal.kill();
         }),
-        simulated: Some(Simulated { disk: seat.disk.clone(), carrier: carrier(Arc::clone(world), number) }),
+        simulated: Some(Simulated {
+            disk: server_slot.disk.clone(),
+            carrier: carrier(Arc::clone(world), number),
+        }),
         ..Options::default()
     }
 }
 
-/// P7 and P8: it is there again without manual work, and damage was not passed over.
+/// Checks `ServerRestart` and `DamageTolerance` after a successful start: no damage may go unnoticed.
 fn has_started(world: &World, number: usize, raft: &Raft) {
     let stats = raft.stats();
     world.checked(Promise::ServerRestart, 1);
@@ -117,22 +121,22 @@ fn has_started(world: &World, number: usize, raft: &Raft) {
         world.checked(Promise::DamageTolerance, 1);
         world.fault(|faults| faults.torn_tails += 1);
     }
-    let seat = &world.seats[number];
-    let announced = seat.term.load(Ordering::Acquire);
+    let server_slot = &world.slots[number];
+    let announced = server_slot.term.load(Ordering::Acquire);
     if stats.term < announced {
         let how =
             format!("s{number} has forgotten its vote: it was in term {announced} and is in {}", stats.term);
         world.break_promise(Promise::ServerRestart, how);
     }
-    match lock(&seat.damaged).take_if(|damage| *damage != Damage::Wanted) {
+    match lock(&server_slot.damaged).take_if(|damage| *damage != Damage::Wanted) {
         Some(Damage::LogBit) => {
             let how = format!("s{number} started over a log with a flipped bit");
             world.break_promise(Promise::DamageTolerance, how);
         }
         Some(Damage::SnapshotBit(path, file)) => {
             world.checked(Promise::DamageTolerance, 1);
-            // By its number: the start may have built another one of the same name by now.
-            if file.is_some() && seat.disk.number_of(&path) == file {
+            // Compare file numbers, because the start may have created a new file with the same name.
+            if file.is_some() && server_slot.disk.number_of(&path) == file {
                 let how = format!("s{number} started over a snapshot with a flipped bit");
                 world.break_promise(Promise::DamageTolerance, how);
             }
@@ -141,24 +145,26 @@ fn has_started(world: &World, number: usize, raft: &Raft) {
     }
 }
 
-/// P7 and P8: a refusal is an answer to damage, or to a disk that is still full or cannot write, and names a file of this
-/// server.
+/// Checks a failed start. It must be caused by damage or by a full or failing disk, and must name one of the server's
+/// files.
 fn refused(world: &World, number: usize, (error, met): (&StartError, DiskCounts)) {
-    let seat = &world.seats[number];
+    let server_slot = &world.slots[number];
     let text = error.to_string();
     world.note(|| format!("s{number} refuses to start: {text}"));
-    let named = text.contains(&format!("/data/{}", seat.name));
-    if of_the_disk(error, met, seat.disk.counts()) {
-        // Nothing is wrong with what it holds: whoever supervises it tries until the disk can write again, and by then
-        // it has to start, with whatever damage it had.
+    let named = text.contains(&format!("/data/{}", server_slot.name));
+    if is_disk_error(error, met, server_slot.disk.counts()) {
+        // The data is not at fault. The server is restarted until the disk works again, and any earlier damage is
+        // checked then.
         match named {
             true => world.checked(Promise::ServerRestart, 1),
-            false => world
-                .break_promise(Promise::ServerRestart, format!("s{number} refuses without a file: {text}")),
+            false => world.break_promise(
+                Promise::ServerRestart,
+                format!("s{number} refuses to start without naming a file: {text}"),
+            ),
         }
         return;
     }
-    let damage = lock(&seat.damaged).take_if(|damage| *damage != Damage::Wanted);
+    let damage = lock(&server_slot.damaged).take_if(|damage| *damage != Damage::Wanted);
     match damage {
         Some(damage) => {
             let placed = named && (damage != Damage::LogBit || text.contains("offset"));
@@ -168,20 +174,20 @@ fn refused(world: &World, number: usize, (error, met): (&StartError, DiskCounts)
             } else {
                 world.break_promise(
                     Promise::DamageTolerance,
-                    format!("s{number} refuses without a place: {text}"),
+                    format!("s{number} refuses to start without naming an offset: {text}"),
                 );
             }
         }
         None => world.break_promise(Promise::ServerRestart, format!("s{number} refuses to start: {text}")),
     }
-    // What an operator does then: remove the data directory, so that it joins as another.
-    seat.disk.wipe();
-    seat.term.store(0, Ordering::Release);
+    // Wipe the data directory as an operator would, so that the server rejoins as a new member.
+    server_slot.disk.wipe();
+    server_slot.term.store(0, Ordering::Release);
     world.fault(|faults| faults.wipes += 1);
 }
 
-/// Whether a start met a fault of the disk, and says so.
-fn of_the_disk(error: &StartError, before: DiskCounts, after: DiskCounts) -> bool {
+/// Whether the start hit a disk fault and its error reports that.
+fn is_disk_error(error: &StartError, before: DiskCounts, after: DiskCounts) -> bool {
     let met = after.full > before.full || after.failed_syncs > before.failed_syncs;
     let mut cause = error.source();
     while let Some(found) = cause {
@@ -193,19 +199,19 @@ fn of_the_disk(error: &StartError, before: DiskCounts, after: DiskCounts) -> boo
     false
 }
 
-/// Looks at every state that the server shows.
+/// Checks every state that the server publishes.
 async fn observe(world: Arc<World>, number: usize, raft: Raft) {
     loop {
         let mut batches = raft.subscribe(65_536);
-        world.saw(number, batches.start());
+        world.check_state(number, batches.start());
         while let Ok(batch) = batches.next().await {
-            world.saw(number, &batch.state);
+            world.check_state(number, &batch.state);
         }
         tokio::task::yield_now().await;
     }
 }
 
-/// Brings raft's messages to the others.
+/// Delivers Raft messages to the other servers.
 fn carrier(world: Arc<World>, from: usize) -> Carrier {
     Arc::new(move |addr: String, method: Method, payload: Payload| {
         let world = Arc::clone(&world);
@@ -214,7 +220,7 @@ fn carrier(world: Arc<World>, from: usize) -> Carrier {
             let way = world.network.cross(from, to);
             if let Some(again_ms) = way.again_ms {
                 let (world, payload) = (Arc::clone(&world), payload.clone());
-                // The answer to a repeated message goes nowhere.
+                // The response to a duplicate is discarded.
                 tokio::spawn(async move {
                     tokio::time::sleep(Duration::from_millis(way.delay_ms + again_ms)).await;
                     drop(hand_over(&world, from, to, (method, payload)).await);
@@ -236,31 +242,31 @@ fn carrier(world: Arc<World>, from: usize) -> Carrier {
     })
 }
 
-/// The receiver handles a message in a task of its own: it goes on when the sender has died meanwhile.
+/// The receiver handles a message in its own task, which continues if the sender dies.
 async fn hand_over(
     world: &World,
     from: usize,
     to: usize,
     (method, payload): (Method, Payload),
 ) -> Result<Payload, Status> {
-    // openraft waits with a random choice after "unreachable", so a simulation answers in other words.
-    let nobody = || Status::unknown("nobody answers");
+    // openraft makes a random choice after an "unreachable" error, so use another status to stay deterministic.
+    let no_response = || Status::unknown("no response");
     if world.network.is_cut(from, to) {
         return futures::future::pending().await;
     }
-    let up = world.up(to).ok_or_else(nobody)?;
+    let up = world.up(to).ok_or_else(no_response)?;
     let raft = up.raft.clone();
     let task = tokio::spawn(up.process.live(async move { raft.receive(method, payload).await }));
     let answer = tokio::select! {
         biased;
-        () = up.process.died() => return Err(nobody()),
-        answer = task => answer.map_err(|_panicked| nobody())?,
+        () = up.process.died() => return Err(no_response()),
+        answer = task => answer.map_err(|_panicked| no_response())?,
     };
     answer.map_err(|status| Status::unknown(status.message().to_owned()))
 }
 
 impl World {
-    /// Has server `number` do something for a client; nothing comes back when it dies or takes too long.
+    /// Runs a client's request on a server. There is no result if the server dies or times out.
     pub(crate) async fn at<T: Send + 'static>(
         &self,
         up: &Up,
@@ -279,12 +285,12 @@ impl World {
         self: &Arc<Self>,
         number: usize,
         command: Command,
-    ) -> Result<Committed, Miss> {
-        let up = self.up(number).ok_or(Miss::Nothing)?;
+    ) -> Result<Committed, NoOutcome> {
+        let up = self.up(number).ok_or(NoOutcome::Nothing)?;
         let world = Arc::clone(self);
         let here = up.raft.clone();
         let handled = self.at(&up, async move { world.handle(number, &here, command).await }).await;
-        handled.unwrap_or(Err(Miss::Unknown))
+        handled.unwrap_or(Err(NoOutcome::Unknown))
     }
 
     async fn handle(
@@ -292,25 +298,30 @@ impl World {
         number: usize,
         raft: &Raft,
         command: Command,
-    ) -> Result<Committed, Miss> {
+    ) -> Result<Committed, NoOutcome> {
         let leadership = raft.leadership().borrow().clone();
         if leadership.is_leader {
             return propose(raft, self.envelope(number, command)).await;
         }
         let leader = leadership.leader.and_then(|leader| self.server_at(&leader.rpc_addr));
-        let leader = leader.filter(|leader| *leader != number).ok_or(Miss::Nothing)?;
+        let leader = leader.filter(|leader| *leader != number).ok_or(NoOutcome::Nothing)?;
         tokio::time::timeout(FORWARD_LIMIT, self.forward(number, leader, command))
             .await
-            .unwrap_or(Err(Miss::Unknown))
+            .unwrap_or(Err(NoOutcome::Unknown))
     }
 
-    async fn forward(self: &Arc<Self>, from: usize, to: usize, command: Command) -> Result<Committed, Miss> {
+    async fn forward(
+        self: &Arc<Self>,
+        from: usize,
+        to: usize,
+        command: Command,
+    ) -> Result<Committed, NoOutcome> {
         let way = self.network.cross(from, to);
         tokio::time::sleep(Duration::from_millis(way.delay_ms)).await;
         if way.lost || self.network.is_cut(from, to) {
             return futures::future::pending().await;
         }
-        let up = self.up(to).ok_or(Miss::Nothing)?;
+        let up = self.up(to).ok_or(NoOutcome::Nothing)?;
         let envelope = self.envelope(to, command);
         let raft = up.raft.clone();
         let answer = self.at(&up, async move { propose(&raft, envelope).await }).await;
@@ -319,15 +330,15 @@ impl World {
         if back.lost {
             return futures::future::pending().await;
         }
-        answer.unwrap_or(Err(Miss::Unknown))
+        answer.unwrap_or(Err(NoOutcome::Unknown))
     }
 }
 
 /// Proposes at the leader itself.
-pub(crate) async fn propose(raft: &Raft, envelope: state::Envelope) -> Result<Committed, Miss> {
+pub(crate) async fn propose(raft: &Raft, envelope: state::Envelope) -> Result<Committed, NoOutcome> {
     match raft.propose(envelope).await {
         Ok(committed) => Ok((committed.index, committed.outcome)),
-        Err(raft::ProposeError::Unknown(_)) => Err(Miss::Unknown),
-        Err(_) => Err(Miss::Nothing),
+        Err(raft::ProposeError::Unknown(_)) => Err(NoOutcome::Unknown),
+        Err(_) => Err(NoOutcome::Nothing),
     }
 }

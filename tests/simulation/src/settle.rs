@@ -1,4 +1,4 @@
-//! The end of a world: everything is mended, the cluster has to come to rest, and every promise is looked at.
+//! The last phase: heals all faults, waits for the cluster to settle and checks the promises.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,25 +8,25 @@ use std::time::Duration;
 use model::{EvalStatus, Evaluation, NodeStatus, Trigger};
 use state::State;
 
-use crate::client::{JOBS, job_key, look};
-use crate::history::{Operation, What};
+use crate::client::{JOBS, job_key, register_value};
+use crate::history::{Operation, OperationKind};
 use crate::promise::Promise;
 use crate::world::{CLIENTS, SERVERS, World, lock};
 
-/// How long the cluster may take to come to rest, from the moment on at which it says that it goes on.
+/// Time to settle, counted from when the last delayed work is due.
 const SETTLE: Duration = Duration::from_secs(120);
-/// How long at all: an evaluation that a leader has delayed by a clock an hour ahead waits that long, and says so.
+/// Overall limit. A leader whose clock was an hour ahead can delay an evaluation by that long.
 const SETTLE_MAX: Duration = Duration::from_secs(2 * 3_600);
-const LOOK: Duration = Duration::from_millis(400);
+const POLL_INTERVAL: Duration = Duration::from_millis(400);
 
 /// Heals, waits, checks.
 pub(crate) async fn run(world: &Arc<World>) {
     heal(world);
     let (healed, healed_ns) = (tokio::time::Instant::now(), world.wall_ns(0));
     loop {
-        // Whatever waits for its time is not late before that time.
+        // Delayed work is not late before it is due.
         let deadline = healed + (delayed(world, healed_ns) + SETTLE).min(SETTLE_MAX);
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         world.turn(CLIENTS).await;
         if world.is_broken() {
             return;
@@ -58,37 +58,37 @@ pub(crate) async fn run(world: &Arc<World>) {
 
 fn heal(world: &World) {
     world.calm.store(true, Ordering::Release);
-    world.network.mend();
+    world.network.heal();
     world.network.set(0, 0, 3);
     lock(&world.muted).clear();
-    for seat in &world.seats {
-        seat.disk.mend();
-        if let Some(process) = &*lock(&seat.process) {
+    for server_slot in &world.slots {
+        server_slot.disk.mend();
+        if let Some(process) = &*lock(&server_slot.process) {
             process.spare();
         }
-        seat.skew_ns.store(0, Ordering::Relaxed);
+        server_slot.skew_ns.store(0, Ordering::Relaxed);
     }
     world.note(|| "healed".into());
 }
 
-/// Why the cluster has not come to rest, if it has not.
+/// The reason why the cluster has not settled, if any.
 fn unsettled(world: &World) -> Option<String> {
     let ups: Vec<_> = (0..SERVERS).filter_map(|server| world.up(server)).collect();
     if ups.len() < SERVERS {
         return Some("a server is down".into());
     }
-    let Some((_, leader)) = world.leading() else { return Some("nobody leads".into()) };
+    let Some((_, leader)) = world.leading() else { return Some("no leader".into()) };
     let state = leader.raft.state();
     if ups.iter().any(|up| up.raft.state().index() != state.index()) {
         return Some("servers differ in index".into());
     }
     if ups.iter().any(|up| up.raft.members().iter().filter(|member| member.voter).count() != SERVERS) {
-        return Some("somebody does not vote".into());
+        return Some("a server is not a voter".into());
     }
     if let Some(node) = state.nodes().find(|node| node.status != NodeStatus::Ready) {
         return Some(format!("node {} is {}", node.name, node.status.as_str()));
     }
-    // One that is delayed is under way only if anything is missing until then.
+    // A delayed evaluation counts as pending only if allocations are missing meanwhile.
     let now_ns = world.wall_ns(0);
     let mut due = state.evals().filter(|eval| is_pending(eval) && eval.wait_until_ns <= now_ns);
     if let Some(eval) = due.next() {
@@ -101,7 +101,7 @@ fn is_pending(eval: &Evaluation) -> bool {
     eval.status == EvalStatus::Pending
 }
 
-/// From when the faults ended, how long anything says that it waits.
+/// The longest delay of any work, counted from the end of the faults.
 fn delayed(world: &World, healed_ns: i64) -> Duration {
     let Some((_, leader)) = world.leading() else { return Duration::ZERO };
     let state = leader.raft.state();
@@ -109,7 +109,7 @@ fn delayed(world: &World, healed_ns: i64) -> Duration {
     Duration::from_nanos(u64::try_from(last.unwrap_or(0) - healed_ns).unwrap_or(0))
 }
 
-/// P2: each name runs once, and as many as are wanted or a blocked evaluation says why not.
+/// Checks `Convergence`: each name runs once, and each job has its count or a blocked evaluation.
 fn jobs_unsettled(world: &World, state: &State) -> Option<String> {
     let mut running: BTreeMap<String, u64> = BTreeMap::new();
     for name in lock(&world.machines).running.values() {
@@ -125,7 +125,7 @@ fn jobs_unsettled(world: &World, state: &State) -> Option<String> {
         let prefix = format!("{}.", key.id());
         let copies = running.keys().filter(|name| name.starts_with(&prefix)).count();
         let copies = i64::try_from(copies).unwrap_or(i64::MAX);
-        // One that was given up over conflicts says nothing of room.
+        // An evaluation blocked by plan conflicts does not show a lack of capacity.
         let waits = |eval: &Evaluation| {
             eval.status == EvalStatus::Blocked && eval.triggered_by != Trigger::MaxPlanAttempts
         };
@@ -137,7 +137,7 @@ fn jobs_unsettled(world: &World, state: &State) -> Option<String> {
     None
 }
 
-/// P1: what was acknowledged is in a consistent read of every register, at every server.
+/// Checks `Durability` with a consistent read of every register at every server.
 async fn final_reads(world: &Arc<World>) {
     let jobs = (0..JOBS).map(|number| job_key(number).to_string());
     let registers: Vec<String> = jobs.chain((0..2).map(|number| format!("v/{number}"))).collect();
@@ -147,14 +147,14 @@ async fn final_reads(world: &Arc<World>) {
         let Some(state) = world.read_at(server, &up).await else {
             return world.break_promise(
                 Promise::Durability,
-                format!("s{server} answers no read after everything is mended"),
+                format!("s{server} answers no read after all faults were healed"),
             );
         };
         for register in &registers {
-            let (modified, value) = look(&state, register);
+            let (modified, value) = register_value(&state, register);
             let mut history = lock(&world.history);
             let returned = history.tick();
-            let what = What::Read { modified, value };
+            let what = OperationKind::Read { modified, value };
             history.push(Operation { client: CLIENTS, key: register.clone(), called, returned, what });
         }
     }

@@ -1,5 +1,4 @@
-//! What all parts of a simulated world share: servers' seats, network, clock, events, and the checks that are made
-//! whenever a state is seen.
+//! The shared state of a simulation: server slots, network, clock, events, and the checks on every published state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
@@ -25,7 +24,7 @@ pub(crate) const NODES: usize = 3;
 pub(crate) const CLIENTS: usize = 3;
 /// The cluster's time begins here, ns since 1970.
 const EPOCH_NS: i64 = 1_700_000_000_000_000_000;
-/// Rows are hashed at every index that this divides.
+/// Rows are hashed at multiples of this index.
 const HASH_EVERY: u64 = 8;
 
 /// How a server ends.
@@ -33,7 +32,7 @@ const HASH_EVERY: u64 = 8;
 pub(crate) enum End {
     /// The process ends; what it wrote is in the page cache.
     Killed,
-    /// The power goes.
+    /// The machine loses power.
     Power(PowerLoss),
 }
 
@@ -44,23 +43,23 @@ pub(crate) struct Up {
     pub(crate) raft: Raft,
 }
 
-/// A server's place: its disk stays when its process ends.
-pub(crate) struct Seat {
+/// A server's machine. Its disk outlives the process.
+pub(crate) struct ServerSlot {
     pub(crate) name: String,
     pub(crate) addr: String,
     pub(crate) disk: SimulatedDisk,
     pub(crate) process: Mutex<Option<Process>>,
     pub(crate) up: Mutex<Option<Up>>,
-    /// How it ends when it ends next, and how long it is down then.
+    /// The kind and downtime of the next crash.
     pub(crate) end: Mutex<(End, Duration)>,
-    /// A bit of this file was turned around, or its last writes torn, while it was down.
+    /// Damage done to the disk while the server was down.
     pub(crate) damaged: Mutex<Option<Damage>>,
     pub(crate) skew_ns: AtomicI64,
-    /// The newest term that it has announced: its vote in it is on its disk.
+    /// The newest term that the server has announced. Its vote for that term must be on disk.
     pub(crate) term: AtomicU64,
-    /// Nodes heard of since the leader's driver looked last.
+    /// Nodes that sent a heartbeat since the leader last checked.
     pub(crate) heard: Mutex<BTreeSet<NodeId>>,
-    /// Held by whoever waits for a read point here, and by whoever waits for news.
+    /// These locks admit one waiter at a time, for read barriers and for blocking queries.
     pub(crate) reading: tokio::sync::Mutex<()>,
     pub(crate) waiting: tokio::sync::Mutex<()>,
     /// The newest index that this process has applied, and the newest that it has answered with.
@@ -68,29 +67,28 @@ pub(crate) struct Seat {
     served: AtomicU64,
 }
 
-/// What was done to a disk beyond losing what was not synced.
+/// Disk damage beyond the loss of unsynced writes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Damage {
-    /// A bit is to flip once the server is down; it may start before, if it was down already.
+    /// A bit will be flipped at the next crash. A server that is already down may start before that.
     Wanted,
-    /// A bit of the log.
+    /// A flipped bit in the log.
     LogBit,
-    /// A bit of the snapshot that had this name, and this number of a file.
+    /// A flipped bit in the snapshot with this path and file number.
     SnapshotBit(std::path::PathBuf, Option<u64>),
     /// Sectors torn in two.
     Torn,
 }
 
-/// Everything.
 pub(crate) struct World {
     pub(crate) seed: u64,
-    pub(crate) seats: Vec<Seat>,
+    pub(crate) slots: Vec<ServerSlot>,
     pub(crate) network: Network,
     pub(crate) history: Mutex<History>,
     pub(crate) faults: Mutex<FaultCounts>,
-    /// Commands that leaders made, with their tenures: a straggler may come with one later.
+    /// Leaders' commands with their tenures, kept for late delivery.
     pub(crate) stragglers: Mutex<Vec<Command>>,
-    /// Nodes whose agents are out of reach until then, ms.
+    /// The time in ms until which each node's agent is unreachable.
     pub(crate) muted: Mutex<BTreeMap<usize, u64>>,
     pub(crate) machines: Mutex<crate::agent::Machines>,
     /// The faults are over.
@@ -113,13 +111,13 @@ struct Log {
 struct Seen {
     /// Hash of the rows at an index.
     rows: BTreeMap<u64, u64>,
-    /// The newest index whose state was looked at.
+    /// The newest index whose state was checked.
     newest: u64,
-    /// When an index was first seen anywhere, by server.
+    /// The time at which each server first published an index.
     first: BTreeMap<(usize, u64), u64>,
 }
 
-/// Locks, also after a panic elsewhere.
+/// Locks a mutex, ignoring poisoning.
 pub(crate) fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -128,7 +126,7 @@ impl World {
     pub(crate) fn new(seed: u64, keep: bool) -> Arc<World> {
         let mut draws = Draws::new(seed);
         let network = Network::new(draws.next_number());
-        let seat = |number: usize| Seat {
+        let server_slot = |number: usize| ServerSlot {
             name: format!("s{number}"),
             addr: format!("10.0.0.{}:4647", number + 1),
             disk: SimulatedDisk::default(),
@@ -147,7 +145,7 @@ impl World {
         let log = Log { hash: 0xCBF2_9CE4_8422_2325, events: Vec::new(), checked: [0; 10], broken: None };
         Arc::new(World {
             seed,
-            seats: (0..SERVERS).map(seat).collect(),
+            slots: (0..SERVERS).map(server_slot).collect(),
             network,
             history: Mutex::default(),
             faults: Mutex::default(),
@@ -163,7 +161,7 @@ impl World {
         })
     }
 
-    /// A number of the world's own; each part draws one and has numbers of its own from then on.
+    /// Draws a random number. Each component seeds its own generator with one.
     pub(crate) fn draw(&self) -> u64 {
         lock(&self.draws).next_number()
     }
@@ -179,15 +177,15 @@ impl World {
         Seed(self.mint())
     }
 
-    /// Time since the world began, ms: what monotonic clocks show.
+    /// Monotonic time since the start of the simulation.
     pub(crate) fn now_ms(&self) -> u64 {
         u64::try_from(self.start.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// What the wall clock of a server shows.
+    /// A server's wall clock.
     pub(crate) fn wall_ns(&self, server: usize) -> i64 {
         let since = i64::try_from(self.start.elapsed().as_nanos()).unwrap_or(i64::MAX);
-        EPOCH_NS + since + self.seats[server].skew_ns.load(Ordering::Relaxed)
+        EPOCH_NS + since + self.slots[server].skew_ns.load(Ordering::Relaxed)
     }
 
     pub(crate) fn envelope(&self, server: usize, command: Command) -> Envelope {
@@ -195,10 +193,10 @@ impl World {
     }
 
     pub(crate) fn up(&self, server: usize) -> Option<Up> {
-        lock(&self.seats[server].up).clone().filter(|up| up.process.is_alive())
+        lock(&self.slots[server].up).clone().filter(|up| up.process.is_alive())
     }
 
-    /// The server that says it leads, if any.
+    /// The server that considers itself leader, if any.
     pub(crate) fn leading(&self) -> Option<(usize, Up)> {
         let leads = |up: &Up| up.raft.leadership().borrow().is_leader;
         (0..SERVERS).find_map(|number| self.up(number).filter(leads).map(|up| (number, up)))
@@ -215,10 +213,10 @@ impl World {
     }
 
     pub(crate) fn server_at(&self, addr: &str) -> Option<usize> {
-        self.seats.iter().position(|seat| seat.addr == addr)
+        self.slots.iter().position(|server_slot| server_slot.addr == addr)
     }
 
-    /// Notes an event: it goes into the hash, and into the list where that is kept.
+    /// Adds an event to the trace hash and, if events are kept, to the list.
     pub(crate) fn note(&self, event: impl FnOnce() -> String) {
         let text = format!("{:>7} {}", self.now_ms(), event());
         let mut log = lock(&self.log);
@@ -228,12 +226,12 @@ impl World {
         }
     }
 
-    /// A promise was looked at `times` and held.
+    /// Counts successful checks of a promise.
     pub(crate) fn checked(&self, promise: Promise, times: u64) {
         lock(&self.log).checked[promise as usize] += times;
     }
 
-    /// A promise does not hold; the first one counts.
+    /// Records a violation. Only the first is kept.
     pub(crate) fn break_promise(&self, promise: Promise, how: String) {
         self.note(|| format!("BROKEN {promise}: {how}"));
         let at_ms = self.now_ms();
@@ -244,10 +242,10 @@ impl World {
         lock(&self.log).broken.is_some()
     }
 
-    /// Looks at a state that a server has just shown.
-    pub(crate) fn saw(&self, server: usize, state: &State) {
+    /// Checks a state that a server has just published.
+    pub(crate) fn check_state(&self, server: usize, state: &State) {
         let index = state.index();
-        let before = self.seats[server].shown.swap(index, Ordering::AcqRel);
+        let before = self.slots[server].shown.swap(index, Ordering::AcqRel);
         if index < before {
             let how = format!("the index of s{server} fell from {before} to {index}");
             self.break_promise(Promise::MonotonicIndex, how);
@@ -271,9 +269,9 @@ impl World {
         self.note(|| format!("s{server} applied {index}"));
     }
 
-    /// P5: a server has answered with an index.
+    /// Checks `MonotonicIndex` for the index of a response.
     pub(crate) fn serves(&self, server: usize, index: u64) {
-        let before = self.seats[server].served.fetch_max(index, Ordering::AcqRel);
+        let before = self.slots[server].served.fetch_max(index, Ordering::AcqRel);
         self.checked(Promise::MonotonicIndex, 1);
         if index < before {
             let how = format!("s{server} answered with index {index} after {before}");
@@ -281,7 +279,7 @@ impl World {
         }
     }
 
-    /// P10: whoever shows an index shows the same rows.
+    /// Checks `ReplicaEquality`: all servers have the same rows at the same index.
     pub(crate) fn compare(&self, server: usize, state: &State) {
         let mut hash = 0xCBF2_9CE4_8422_2325;
         for (key, value) in state.rows() {
@@ -298,15 +296,15 @@ impl World {
         }
     }
 
-    /// A new process shows what it shows.
+    /// Resets a server's index tracking when a new process starts.
     pub(crate) fn begins(&self, server: usize) {
-        self.seats[server].shown.store(0, Ordering::Release);
-        self.seats[server].served.store(0, Ordering::Release);
-        // Nor was anything passed in its time: a wiped server may be asked from 0 again.
+        self.slots[server].shown.store(0, Ordering::Release);
+        self.slots[server].served.store(0, Ordering::Release);
+        // Forget publication times too, because a wiped server starts from index 0 again.
         lock(&self.seen).first.retain(|(other, _), _| *other != server);
     }
 
-    /// When a server first showed an index above `index`, ms.
+    /// The time in ms at which a server first published an index above `index`.
     pub(crate) fn shown_above(&self, server: usize, index: u64) -> Option<u64> {
         let seen = lock(&self.seen);
         seen.first.range((server, index + 1)..=(server, u64::MAX)).map(|(_, at)| *at).min()
@@ -316,16 +314,16 @@ impl World {
         count(&mut lock(&self.faults));
     }
 
-    /// Lets go of the servers: nobody runs them any more.
+    /// Drops all servers at the end of a run.
     pub(crate) fn leave(&self) {
-        for number in 0..self.seats.len() {
-            self.let_go(number);
+        for number in 0..self.slots.len() {
+            self.drop_server(number);
         }
     }
 
-    /// Lets go of a server.
-    pub(crate) fn let_go(&self, number: usize) {
-        if let Some(up) = lock(&self.seats[number].up).take() {
+    /// Drops a server's running instance.
+    pub(crate) fn drop_server(&self, number: usize) {
+        if let Some(up) = lock(&self.slots[number].up).take() {
             self.fault(|faults| faults.snapshots += up.raft.stats().installed_snapshots);
         }
     }
@@ -335,8 +333,8 @@ impl World {
         let network = self.network.counts();
         (faults.lost, faults.twice, faults.messages) =
             (network.lost + network.cut, network.twice, network.sent);
-        for seat in &self.seats {
-            faults.disk(&seat.disk.counts());
+        for server_slot in &self.slots {
+            faults.disk(&server_slot.disk.counts());
         }
         let log = lock(&self.log);
         Report {

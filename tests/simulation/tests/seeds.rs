@@ -3,7 +3,7 @@
 use simulation::{Promise, run};
 
 #[test]
-fn promises_hold_and_are_looked_at() {
+fn every_promise_is_checked_and_holds() {
     let mut checked = [0; Promise::COUNT];
     for seed in 1..=24 {
         let report = run(seed, false);

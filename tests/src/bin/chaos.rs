@@ -1,10 +1,10 @@
-//! Fault runs by seed: `chaos --level b --schedules 3 --seed 1 --time 40`. Prints what it does, and at the end how often
-//! every promise was checked. Ends with 1 when one was broken or never checked.
+//! Seeded fault runs: `chaos --level processes --schedules 3 --seed 1 --time 40`. Prints each fault and, at the end,
+//! how often each promise was checked. Exits with 1 if a promise was broken or never checked.
 //!
-//! `--level d` drives the compose cluster; `deploy/chaos/run` starts it and says where it is.
+//! `--level containers` runs against the compose cluster; `deploy/chaos/run` starts it and passes its addresses.
 //!
-//! `chaos --bugs` plants one bug after the other and ends with 1 when one of them is not found. Builds of the whole
-//! workspace hold the bugs, and those with the feature `planted`.
+//! `chaos --bugs` plants each bug in turn and exits with 1 if one is not found. It needs a build of the whole workspace
+//! or the `planted` feature.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 use clap::{Parser, ValueEnum};
-use tests::chaos::bugs::{ATTEMPTS, HUNTS, Hunt};
+use tests::chaos::bugs::{ATTEMPTS, BUG_SEARCHES, BugSearch};
 use tests::chaos::containers::{self, Containers};
 use tests::chaos::loopback::{self, Loopback};
 use tests::chaos::outcome::Outcome;
@@ -22,31 +22,31 @@ use tests::fault::namespace::{Hosts, not_permitted};
 use tests::invariant::Promise;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// What a shell says of a program that was interrupted.
+/// The shell's exit status for an interrupted program.
 const INTERRUPTED: u8 = 130;
 
 #[derive(Parser)]
-#[command(about = "Faults, load and promises")]
+#[command(about = "Injects faults into a cluster under load and checks Drover's promises")]
 struct Arguments {
-    /// Where the servers run.
+    /// Where the servers run. The letters b, c and d are aliases, in this order.
     #[arg(long, value_enum, default_value_t = Level::Processes)]
     level: Level,
     /// How many schedules, each with a cluster of its own.
     #[arg(long, default_value_t = 3)]
     schedules: u64,
-    /// The seed of the first one; each later one has the next number.
+    /// The seed of the first schedule; later ones count up.
     #[arg(long, default_value_t = 1)]
     seed: u64,
     /// How long the faults of one schedule take, in seconds.
     #[arg(long, default_value_t = 40)]
     time: u64,
-    /// A bug that is planted in every process; only in a build that holds the bugs.
+    /// A bug to plant in every process. Needs a build with planted bugs.
     #[arg(long)]
     planted: Option<String>,
     /// Plant every bug of this level, one after the other.
     #[arg(long, conflicts_with = "planted")]
     bugs: bool,
-    /// The program under test; without it the one beside this.
+    /// The program under test. Default: drover-under-test next to this executable.
     #[arg(long)]
     bin: Option<PathBuf>,
     /// Where servers keep their data.
@@ -55,19 +55,19 @@ struct Arguments {
     /// Where to write a report of one page, in Markdown.
     #[arg(long)]
     report: Option<PathBuf>,
-    /// Level D: HTTP addresses of the servers, comma-separated.
+    /// Containers level: HTTP addresses of the servers, comma-separated.
     #[arg(long, value_delimiter = ',')]
     addr: Vec<String>,
-    /// Level D: containers of the servers, in the same order.
+    /// Containers level: the servers' containers, in the same order.
     #[arg(long, value_delimiter = ',')]
     servers: Vec<String>,
-    /// Level D: containers of the client agents.
+    /// Containers level: the client agents' containers.
     #[arg(long, value_delimiter = ',')]
     clients: Vec<String>,
-    /// Level D: the network that all of them are in.
+    /// Containers level: the Docker network of the cluster.
     #[arg(long, default_value = "")]
     network: String,
-    /// Level D: removes a service with its volume and starts it anew; `{}` is the service.
+    /// Containers level: a command that recreates the service `{}` with an empty volume.
     #[arg(long, default_value = "")]
     wipe_command: String,
 }
@@ -87,7 +87,7 @@ enum Level {
 
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {
-    // Whoever is asked to end takes its processes, namespaces and disks away first.
+    // On a signal, dropping the run removes its processes, namespaces and disks.
     tokio::select! {
         ended = all_runs(Arguments::parse()) => ended,
         asked = asked_to_end() => asked.map(|()| ExitCode::from(INTERRUPTED)),
@@ -107,10 +107,10 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let planted = arguments.bugs || arguments.planted.is_some();
     ensure!(
         !planted || model::injected_faults::plant(None),
-        "this build holds no bugs: build the whole workspace, or with --features planted"
+        "this build has no planted bugs: build the whole workspace, or with --features planted"
     );
     if arguments.bugs {
-        return hunt_all(&arguments).await;
+        return find_all_bugs(&arguments).await;
     }
     if arguments.level == Level::Namespaces
         && let Err(why) = Hosts::make(1)
@@ -172,7 +172,7 @@ fn report(level: &str, all: &Outcome, failed: &[String]) -> String {
 async fn compose(arguments: &Arguments, plan: &Plan) -> anyhow::Result<Outcome> {
     ensure!(
         arguments.addr.len() == arguments.servers.len() && !arguments.servers.is_empty(),
-        "as many containers of servers as addresses; deploy/chaos/run knows them"
+        "--servers needs one container per address; use deploy/chaos/run"
     );
     let site = Containers {
         addresses: arguments.addr.clone(),
@@ -199,9 +199,14 @@ async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -
 
 async fn go<S: Site>(mut site: S, plan: &Plan) -> anyhow::Result<Outcome> {
     let outcome = run::run(&mut site, plan).await?;
-    if outcome.verdict.violations() > 0 && !plan.hunts {
+    if outcome.verdict.violations() > 0 && !plan.stop_at_violation {
         for promise in Promise::ALL {
-            outcome.verdict.of(promise).told.iter().for_each(|told| println!("  {promise} broken: {told}"));
+            outcome
+                .verdict
+                .of(promise)
+                .messages
+                .iter()
+                .for_each(|message| println!("  {promise} broken: {message}"));
         }
         println!("  {}", site.traces());
     }
@@ -215,30 +220,30 @@ async fn go<S: Site>(mut site: S, plan: &Plan) -> anyhow::Result<Outcome> {
     Ok(outcome)
 }
 
-async fn hunt_all(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+async fn find_all_bugs(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let mut table = Vec::new();
     let mut missed = 0;
-    for hunt in HUNTS {
+    for search in BUG_SEARCHES {
         let began = Instant::now();
-        let told = hunt_one(arguments, hunt).await?;
-        missed += u64::from(told.is_none());
-        let told = told.unwrap_or_else(|| "NOT FOUND".into());
-        table.push(format!("| {} | {:.0} s | {told} |", hunt.bug, began.elapsed().as_secs_f64()));
+        let message = find_bug(arguments, search).await?;
+        missed += u64::from(message.is_none());
+        let message = message.unwrap_or_else(|| "NOT FOUND".into());
+        table.push(format!("| {} | {:.0} s | {message} |", search.bug, began.elapsed().as_secs_f64()));
     }
     println!("\n| Planted bug | After | Found as |\n|---|---:|---|");
     table.iter().for_each(|line| println!("{line}"));
     Ok(if missed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// What a bug was found as; `None` when it was not.
-async fn hunt_one(arguments: &Arguments, hunt: &Hunt) -> anyhow::Result<Option<String>> {
+/// Returns the violation that exposed the bug, or `None` if it was not found.
+async fn find_bug(arguments: &Arguments, search: &BugSearch) -> anyhow::Result<Option<String>> {
     for seed in arguments.seed..arguments.seed + ATTEMPTS {
-        println!("{} planted, schedule {seed}", hunt.bug);
-        let plan = Plan { hunts: true, ..Plan::of(seed, hunt.kinds) };
-        let outcome = schedule(arguments, &plan, Some(hunt.bug.to_string())).await?;
+        println!("{} planted, schedule {seed}", search.bug);
+        let plan = Plan { stop_at_violation: true, ..Plan::of(seed, search.kinds) };
+        let outcome = schedule(arguments, &plan, Some(search.bug.to_string())).await?;
         for promise in Promise::ALL {
-            if let Some(told) = outcome.verdict.of(promise).told.first() {
-                return Ok(Some(format!("{promise}: {}", told.chars().take(160).collect::<String>())));
+            if let Some(message) = outcome.verdict.of(promise).messages.first() {
+                return Ok(Some(format!("{promise}: {}", message.chars().take(160).collect::<String>())));
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The program itself, built for the suites: `cargo test` then knows where it is.
+//! A copy of the `drover` binary in this package, so that `cargo test` knows its path.
 
 fn main() -> std::process::ExitCode {
     if let Ok(name) = std::env::var("DROVER_PLANTED")

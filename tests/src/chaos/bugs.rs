@@ -1,24 +1,23 @@
-//! The planted bugs that this suite has to find: which faults bring each of them to light.
+//! The planted bugs that this suite must find, and the faults that expose each.
 
 use model::injected_faults::Bug;
 
 use super::Kind;
 
 /// A bug, and the faults under which it shows.
-pub struct Hunt {
-    /// The bug.
+pub struct BugSearch {
     pub bug: Bug,
-    /// What is done while it is there.
+    /// The faults to inject.
     pub kinds: &'static [Kind],
 }
 
-/// Bugs of servers and client agents. Those of the pure rooms and of the log are hunted in a simulation.
-pub const HUNTS: &[Hunt] = &[
-    Hunt { bug: Bug::LostWakeUp, kinds: &[] },
-    Hunt { bug: Bug::EnforceIndexEarly, kinds: &[] },
-    Hunt { bug: Bug::ReadWithoutBarrier, kinds: &[Kind::MajorityLeads, Kind::MinorityLeads] },
-    Hunt { bug: Bug::DoubleStart, kinds: &[Kind::KillAgent] },
-    Hunt {
+/// Bugs in servers and client agents. The simulation covers those in the pure crates and the log.
+pub const BUG_SEARCHES: &[BugSearch] = &[
+    BugSearch { bug: Bug::LostWakeUp, kinds: &[] },
+    BugSearch { bug: Bug::EnforceIndexEarly, kinds: &[] },
+    BugSearch { bug: Bug::ReadWithoutBarrier, kinds: &[Kind::MajorityLeads, Kind::MinorityLeads] },
+    BugSearch { bug: Bug::DoubleStart, kinds: &[Kind::KillAgent] },
+    BugSearch {
         bug: Bug::AppliedOutsideBatch,
         kinds: &[
             Kind::KillAll,

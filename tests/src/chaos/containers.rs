@@ -1,5 +1,5 @@
-//! Level D: the shipped compose cluster. Faults are what `docker` can do to containers; the client agents are real ones
-//! with real processes, and a client's container is a machine that goes down with its tasks.
+//! The containers level: the shipped compose cluster, with faults injected through `docker`. Client agents run real
+//! tasks, and killing a client's container kills its tasks too.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -8,14 +8,14 @@ use anyhow::{Context, ensure};
 use tokio::process::Command;
 use tokio::time::{sleep, timeout};
 
-use super::site::{Scene, Site};
-use super::whole::{self, PATIENCE, PAUSE};
+use super::health::{self, PAUSE, TIMEOUT};
+use super::site::{FaultContext, Site};
 use super::{Kind, Step};
 use crate::invariant::settled::Copies;
 use crate::invariant::{Promise, restarts};
 use crate::workload::services;
 
-/// What this level does, in the order in which runs go through it.
+/// The faults of this level, in schedule order.
 pub const KINDS: &[Kind] = &[
     Kind::KillLeader,
     Kind::MinorityLeads,
@@ -31,7 +31,8 @@ pub const KINDS: &[Kind] = &[
     Kind::LoseQuorum,
 ];
 
-/// Everything but what needs a server's files (P8) or an agent without its machine (P6).
+/// All promises except `DamageTolerance`, which needs a server's files, and `TaskSurvival`, which needs to kill an
+/// agent without its tasks.
 const PROMISES: &[Promise] = &[
     Promise::Durability,
     Promise::Convergence,
@@ -43,9 +44,9 @@ const PROMISES: &[Promise] = &[
     Promise::ReplicaEquality,
 ];
 
-/// After this long a leader that is cut off knows it.
+/// Time after which a partitioned leader must have noticed.
 const LEASE: Duration = Duration::from_secs(2);
-/// How long a question from inside a container may take.
+/// Timeout of a request from inside a container.
 const INSIDE: Duration = Duration::from_secs(4);
 const JOBS: &str = "http://127.0.0.1:4646/v1/jobs?per_page=1";
 const STALE: &str = "http://127.0.0.1:4646/v1/jobs?per_page=1&stale";
@@ -59,16 +60,16 @@ pub struct Containers {
     pub servers: Vec<String>,
     /// Names of the client agents' containers.
     pub clients: Vec<String>,
-    /// The network that all of them are in.
+    /// The Docker network of the cluster.
     pub network: String,
-    /// What has compose remove a service with its volume and start it anew; `{}` is the service.
+    /// A command that recreates the service `{}` with an empty volume.
     pub wipe_command: String,
 }
 
 async fn docker(arguments: &[&str]) -> anyhow::Result<String> {
     let output = Command::new("docker").args(arguments).output().await.context("docker")?;
-    let told = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "docker {}: {told}", arguments.join(" "));
+    let message = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "docker {}: {message}", arguments.join(" "));
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
@@ -77,28 +78,28 @@ impl Containers {
         servers.iter().map(|server| self.servers[*server].as_str()).collect()
     }
 
-    async fn kill(&self, scene: &Scene, servers: &[usize], away: Duration) -> anyhow::Result<()> {
+    async fn kill(&self, context: &FaultContext, servers: &[usize], away: Duration) -> anyhow::Result<()> {
         docker(&[&["kill"][..], &self.named(servers)].concat()).await?;
         sleep(away).await;
         docker(&[&["start"][..], &self.named(servers)].concat()).await?;
         for server in servers {
-            self.answers(scene, *server).await;
+            self.answers(context, *server).await;
         }
         Ok(())
     }
 
-    /// It answers again by itself (P7).
-    async fn answers(&self, scene: &Scene, server: usize) {
-        let (deadline, address) = (Instant::now() + PATIENCE, &self.addresses[server]);
+    /// Checks `ServerRestart`: the server responds again without manual work.
+    async fn answers(&self, context: &FaultContext, server: usize) {
+        let (deadline, address) = (Instant::now() + TIMEOUT, &self.addresses[server]);
         let mut start = restarts::Start::Silent;
         while Instant::now() < deadline {
-            if scene.http.get(format!("{address}/v1/agent/self")).await.is_ok_and(|answer| answer.ok()) {
+            if context.http.get(format!("{address}/v1/agent/self")).await.is_ok_and(|answer| answer.ok()) {
                 start = restarts::Start::Answers;
                 break;
             }
             sleep(PAUSE).await;
         }
-        restarts::judge(&scene.verdict, &self.servers[server], &restarts::Files::Whole, &start);
+        restarts::judge(&context.verdict, &self.servers[server], &restarts::Files::Intact, &start);
     }
 
     async fn pause(&self, server: usize, length: Duration) -> anyhow::Result<()> {
@@ -107,13 +108,14 @@ impl Containers {
         docker(&["unpause", &self.servers[server]]).await.map(drop)
     }
 
-    /// Takes a server's network away. Its ports are gone with it, so it is asked from inside.
-    async fn cut_off(&self, scene: &Scene, server: usize, length: Duration) -> anyhow::Result<()> {
+    /// Disconnects a server from the network. That removes its published ports, so it is probed from inside its
+    /// container.
+    async fn cut_off(&self, context: &FaultContext, server: usize, length: Duration) -> anyhow::Result<()> {
         let name = &self.servers[server];
-        self.heard(name).await?;
+        self.check_probes_work(name).await?;
         docker(&["network", "disconnect", &self.network, name]).await?;
         sleep(LEASE).await;
-        self.probe(scene, name).await;
+        self.probe(context, name).await;
         sleep(length.saturating_sub(LEASE)).await;
         docker(&["network", "connect", "--alias", &self.service(server), &self.network, name]).await.map(drop)
     }
@@ -122,32 +124,34 @@ impl Containers {
         format!("server{}", server + 1)
     }
 
-    /// Asks a server that has been cut off what it must not answer. [`Containers::heard`] has seen to it that nothing but
-    /// the cut keeps it from answering.
-    async fn probe(&self, scene: &Scene, name: &str) {
+    /// Sends a partitioned server requests that it must refuse. [`Containers::check_probes_work`] has shown that they succeed
+    /// without the partition.
+    async fn probe(&self, context: &FaultContext, name: &str) {
         let (write, read, stale) =
             tokio::join!(write(name), inside(name, &[JOBS]), inside(name, &["-S", STALE]));
-        scene.verdict.expect(Promise::MinorityRefusal, write.is_none(), || {
+        context.verdict.expect(Promise::MinorityRefusal, write.is_none(), || {
             format!("{name} took a write in a minority")
         });
-        scene.verdict.expect(Promise::MinorityRefusal, read.is_none(), || {
+        context.verdict.expect(Promise::MinorityRefusal, read.is_none(), || {
             format!("{name} answered a consistent read in a minority")
         });
-        // One that does not answer in time says nothing wrong.
+        // A timeout is not a violation.
         if let Some(headers) = stale {
             let headers = headers.to_lowercase();
             let value = |header: &str| headers.split_once(header)?.1.split_whitespace().next();
             let old = value("x-nomad-lastcontact:").and_then(|ms| ms.parse::<u64>().ok());
-            let says_so = value("x-nomad-knownleader:") == Some("false") || old.is_some_and(|ms| ms > 1_000);
-            scene
-                .verdict
-                .expect(Promise::MinorityRefusal, says_so, || format!("{name}: a stale read says {headers}"));
+            let reports_lost_contact =
+                value("x-nomad-knownleader:") == Some("false") || old.is_some_and(|ms| ms > 1_000);
+            context.verdict.expect(Promise::MinorityRefusal, reports_lost_contact, || {
+                format!("{name}: a stale read says {headers}")
+            });
         }
     }
 
-    /// The questions of [`Containers::probe`] are answered while the server is whole: otherwise silence proves nothing.
-    async fn heard(&self, name: &str) -> anyhow::Result<()> {
-        let deadline = Instant::now() + PATIENCE;
+    /// Checks that the requests of [`Containers::probe`] succeed on a connected server. Otherwise their failure would
+    /// prove nothing.
+    async fn check_probes_work(&self, name: &str) -> anyhow::Result<()> {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let answers =
                 [write(name).await, inside(name, &[JOBS]).await, inside(name, &["-S", STALE]).await];
@@ -159,26 +163,26 @@ impl Containers {
         }
     }
 
-    async fn wipe(&self, scene: &Scene, server: usize) -> anyhow::Result<()> {
+    async fn wipe(&self, context: &FaultContext, server: usize) -> anyhow::Result<()> {
         let line = self.wipe_command.replace("{}", &self.service(server));
         let output = Command::new("sh").args(["-c", &line]).output().await?;
         ensure!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
-        self.answers(scene, server).await;
+        self.answers(context, server).await;
         Ok(())
     }
 
-    async fn roll(&mut self, scene: &Scene) -> anyhow::Result<()> {
+    async fn roll(&mut self, context: &FaultContext) -> anyhow::Result<()> {
         for server in 0..self.servers.len() {
             docker(&["stop", "-t", "15", &self.servers[server]]).await?;
             docker(&["start", &self.servers[server]]).await?;
-            self.answers(scene, server).await;
-            self.await_whole(scene).await?;
+            self.answers(context, server).await;
+            self.await_healthy(context).await?;
         }
         Ok(())
     }
 
-    async fn kill_client(&self, scene: &Scene, away: Duration) -> anyhow::Result<()> {
-        let client = &self.clients[scene.choose(self.clients.len())];
+    async fn kill_client(&self, context: &FaultContext, away: Duration) -> anyhow::Result<()> {
+        let client = &self.clients[context.choose(self.clients.len())];
         docker(&["kill", client]).await?;
         sleep(away).await;
         docker(&["start", client]).await.map(drop)
@@ -190,8 +194,8 @@ async fn write(name: &str) -> Option<String> {
     inside(name, &["--post-data", &job, "http://127.0.0.1:4646/v1/jobs"]).await
 }
 
-/// Asks a server from inside of its container; `None` when it does not say yes in time. `wget` has a time limit of its
-/// own, but Debian's static busybox crashes over it.
+/// Sends a request from inside a server's container. Returns `None` on error or timeout. Avoids `wget`'s own timeout,
+/// which crashes Debian's static busybox.
 async fn inside(name: &str, arguments: &[&str]) -> Option<String> {
     let mut wget = Command::new("docker");
     wget.args([
@@ -223,38 +227,40 @@ impl Site for Containers {
         self.addresses.clone()
     }
 
-    async fn inflict(&mut self, scene: &Scene, step: &Step) -> anyhow::Result<()> {
-        let (leader, followers) = whole::roles(&scene.http, &self.addresses).await?;
-        let follower = followers[scene.choose(followers.len())];
+    async fn inject(&mut self, context: &FaultContext, step: &Step) -> anyhow::Result<()> {
+        let (leader, followers) = health::roles(&context.http, &self.addresses).await?;
+        let follower = followers[context.choose(followers.len())];
         let length = step.length;
         match step.kind {
-            Kind::KillLeader => self.kill(scene, &[leader], length).await,
-            Kind::KillFollower => self.kill(scene, &[follower], length * 2).await,
+            Kind::KillLeader => self.kill(context, &[leader], length).await,
+            Kind::KillFollower => self.kill(context, &[follower], length * 2).await,
             Kind::KillAll => {
                 let all: Vec<usize> = (0..self.servers.len()).collect();
-                self.kill(scene, &all, length / 4).await
+                self.kill(context, &all, length / 4).await
             }
-            Kind::LoseQuorum => self.kill(scene, &followers, Duration::from_secs(25)).await,
+            Kind::LoseQuorum => self.kill(context, &followers, Duration::from_secs(25)).await,
             Kind::PauseLeader => self.pause(leader, length).await,
             Kind::PauseFollower => self.pause(follower, length).await,
-            Kind::MinorityLeads => self.cut_off(scene, leader, length).await,
-            Kind::MajorityLeads => self.cut_off(scene, follower, length).await,
-            Kind::Rolling => self.roll(scene).await,
-            Kind::Wipe => self.wipe(scene, follower).await,
+            Kind::MinorityLeads => self.cut_off(context, leader, length).await,
+            Kind::MajorityLeads => self.cut_off(context, follower, length).await,
+            Kind::Rolling => self.roll(context).await,
+            Kind::Wipe => self.wipe(context, follower).await,
             Kind::Transfer => {
-                whole::transfer(&scene.http, &self.addresses[leader], &self.service(follower)).await;
+                health::transfer(&context.http, &self.addresses[leader], &self.service(follower)).await;
                 Ok(())
             }
-            Kind::KillAgent => self.kill_client(scene, length).await,
-            other => anyhow::bail!("{other} is of another level"),
+            Kind::KillAgent => self.kill_client(context, length).await,
+            other => anyhow::bail!("{other} is not supported at this level"),
         }
     }
 
-    async fn await_whole(&mut self, scene: &Scene) -> anyhow::Result<()> {
-        let deadline = Instant::now() + PATIENCE;
-        while let Some(why) = whole::unwhole(&scene.http, &self.addresses).await {
+    async fn await_healthy(&mut self, context: &FaultContext) -> anyhow::Result<()> {
+        let deadline = Instant::now() + TIMEOUT;
+        while let Some(why) = health::unhealthy_reason(&context.http, &self.addresses).await {
             if Instant::now() >= deadline {
-                scene.verdict.broken(Promise::ServerRestart, format!("not whole after {PATIENCE:?}: {why}"));
+                context
+                    .verdict
+                    .broken(Promise::ServerRestart, format!("not healthy after {TIMEOUT:?}: {why}"));
                 break;
             }
             sleep(PAUSE).await;
@@ -276,7 +282,7 @@ impl Site for Containers {
         copies
     }
 
-    async fn check_tasks(&mut self, _scene: &Scene) {}
+    async fn check_tasks(&mut self, _scene: &FaultContext) {}
 
     fn traces(&self) -> String {
         format!("the containers {} have their logs", self.servers.join(", "))

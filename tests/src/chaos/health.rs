@@ -1,4 +1,4 @@
-//! Whether a cluster is whole, asked over HTTP: all servers answer, agree on the members, and have caught up.
+//! Cluster health checks over HTTP: all servers respond, agree on the members and have caught up.
 
 use std::time::{Duration, Instant};
 
@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::workload::http::Http;
 
-/// How long servers may take to find a leader, and a cluster to be whole.
-pub(super) const PATIENCE: Duration = Duration::from_secs(45);
+/// Timeout for electing a leader and for becoming healthy.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(45);
 pub(super) const PAUSE: Duration = Duration::from_millis(50);
 
 async fn read(http: &Http, url: String) -> Result<Value, String> {
@@ -16,8 +16,8 @@ async fn read(http: &Http, url: String) -> Result<Value, String> {
     if answer.ok() { Ok(answer.body) } else { Err(format!("{url}: {} {}", answer.status, answer.body)) }
 }
 
-/// What keeps the cluster from being whole; `None` when nothing does.
-pub(super) async fn unwhole(http: &Http, addresses: &[String]) -> Option<String> {
+/// The reason why the cluster is unhealthy, if any.
+pub(super) async fn unhealthy_reason(http: &Http, addresses: &[String]) -> Option<String> {
     let mut voters: Option<Vec<String>> = None;
     for address in addresses {
         let known = read(http, format!("{address}/v1/operator/raft/configuration?stale")).await;
@@ -34,7 +34,7 @@ pub(super) async fn unwhole(http: &Http, addresses: &[String]) -> Option<String>
             return Some(format!("{address} has the voters {ids:?}"));
         }
         voters = Some(ids);
-        // A consistent read: it has caught up with what was committed.
+        // A successful consistent read proves that the server has caught up.
         if let Err(error) = read(http, format!("{address}/v1/jobs?per_page=1")).await {
             return Some(error);
         }
@@ -42,15 +42,15 @@ pub(super) async fn unwhole(http: &Http, addresses: &[String]) -> Option<String>
     None
 }
 
-/// Whether a server says of itself that it leads; `None` when it does not answer.
+/// Whether a server considers itself leader. `None` if it does not respond.
 pub(super) async fn leads(http: &Http, address: &str) -> Option<bool> {
     let own = read(http, format!("{address}/v1/agent/self")).await.ok()?;
     Some(own["stats"]["nomad"]["leader"] == "true")
 }
 
-/// The server that leads and is ready to work, and the others.
+/// Waits for a ready leader. Returns it and the followers.
 pub(super) async fn roles(http: &Http, addresses: &[String]) -> anyhow::Result<(usize, Vec<usize>)> {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while Instant::now() < deadline {
         for (server, address) in addresses.iter().enumerate() {
             if leads(http, address).await == Some(true) {
@@ -59,17 +59,17 @@ pub(super) async fn roles(http: &Http, addresses: &[String]) -> anyhow::Result<(
         }
         tokio::time::sleep(PAUSE).await;
     }
-    bail!("no leader within {PATIENCE:?}")
+    bail!("no leader within {TIMEOUT:?}")
 }
 
-/// The id of a server by its name, as one of them knows the members.
+/// Looks up a server's ID in a Raft configuration.
 pub(super) fn id_of(configuration: &Value, name: &str) -> Option<String> {
     let named =
         |member: &&Value| member["Node"].as_str().is_some_and(|node| node.starts_with(&format!("{name}.")));
     Some(configuration["Servers"].as_array()?.iter().find(named)?["ID"].as_str()?.to_owned())
 }
 
-/// Hands the leadership to a server. It may not come off under load; it is somewhere in any case.
+/// Requests a leadership transfer. Under load it may fail, which is acceptable.
 pub(super) async fn transfer(http: &Http, address: &str, to: &str) {
     let Ok(known) = read(http, format!("{address}/v1/operator/raft/configuration")).await else { return };
     let Some(id) = id_of(&known, to) else { return };

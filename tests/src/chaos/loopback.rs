@@ -1,6 +1,8 @@
-//! Level B: real servers as processes on loopback with real log files, every word between them through a proxy of this
-//! process, simulated client agents, and one real one with real tasks. Level C: the same in network namespaces, where
-//! the kernel drops packets, and each server on a small disk of its own.
+//! The processes and namespaces levels. Both run real servers, simulated client agents, and one real client agent with
+//! real tasks.
+//!
+//! At the processes level, servers talk through a proxy on loopback. At the namespaces level, each has its own network
+//! namespace and a small disk, and the kernel drops packets.
 
 mod absence;
 mod faults;
@@ -12,8 +14,8 @@ use std::time::Instant;
 use anyhow::Context;
 use tokio::net::TcpListener;
 
-use super::site::{Scene, Site};
-use super::whole::{self, PATIENCE, PAUSE};
+use super::health::{self, PAUSE, TIMEOUT};
+use super::site::{FaultContext, Site};
 use super::{Kind, Step};
 use crate::cluster::{Cluster, Setup, Times};
 use crate::fault::host::BadHosts;
@@ -27,7 +29,7 @@ use crate::swarm::{self, Swarm};
 use crate::workload::http::Http;
 use net::Net;
 
-/// What this level does, in the order in which runs go through it.
+/// The faults of the processes level, in schedule order.
 pub const KINDS: &[Kind] = &[
     Kind::KillLeader,
     Kind::MinorityLeads,
@@ -59,7 +61,7 @@ pub const KINDS: &[Kind] = &[
     Kind::Restore,
 ];
 
-/// The same for level C, whose kernel neither delays nor resets.
+/// The faults of the namespaces level, which cannot delay or reset connections.
 pub const HOST_KINDS: &[Kind] = &[
     Kind::MinorityLeads,
     Kind::FullDisk,
@@ -88,21 +90,18 @@ pub const HOST_KINDS: &[Kind] = &[
     Kind::Restore,
 ];
 
-/// Snapshots are taken this often and this little log is kept behind them, so that runs of seconds see them installed.
+/// Frequent snapshots and a short log, so that even short runs install snapshots.
 const SERVER_LINES: &str = "  raft_snapshot_threshold = 400\n  raft_trailing_logs = 50\n";
 /// An agent pauses for up to five seconds between its attempts to connect.
 const TIMES: Times = Times { silent_ms: 3_000, away_ms: 15_000 };
-/// Lines of a log that tell why a server ended.
+/// Number of log lines to show when a server exits.
 const TAIL: usize = 15;
 
-/// What a cluster is made of.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// The program.
     pub bin: PathBuf,
-    /// Where its data is.
+    /// The parent directory for the cluster's data.
     pub dir: PathBuf,
-    /// How many servers.
     pub servers: usize,
     /// How many simulated client agents.
     pub clients: usize,
@@ -110,7 +109,6 @@ pub struct Options {
     pub namespaces: bool,
     /// The bug that is planted in every process.
     pub planted: Option<String>,
-    /// What is drawn from.
     pub seed: u64,
 }
 
@@ -125,17 +123,17 @@ pub struct Loopback {
     planted: Option<String>,
     seed: u64,
     keep: PathBuf,
-    /// After the processes: their disks are taken away with it.
+    /// Declared last, so that the disks are removed after the processes have been killed.
     net: Net,
 }
 
 impl Loopback {
-    /// Starts everything and waits until it works.
+    /// Starts the cluster and waits until it is ready.
     ///
     /// # Errors
-    /// When that does not come to pass in time.
+    /// If the cluster is not ready in time.
     pub async fn start(options: &Options) -> anyhow::Result<Loopback> {
-        // In this order: should the start fail, processes end before their disks are taken away.
+        // The order matters: if the start fails, the processes are killed before their disks are removed.
         let (net, mut cluster) = match options.namespaces {
             true => in_namespaces(options)?,
             false => behind_proxies(options).await?,
@@ -143,7 +141,7 @@ impl Loopback {
         let hosts = match BadHosts::build(cluster.dir()) {
             Ok(hosts) => Some(hosts),
             Err(why) => {
-                println!("  disks and clocks stay good: {why:#}");
+                println!("  disk and clock faults are skipped: {why:#}");
                 None
             }
         };
@@ -153,7 +151,7 @@ impl Loopback {
         }
         let agent = cluster
             .add_client_with(&format!("  node_pool = \"{}\"\n", tasks::POOL), &environment.of(None))?;
-        net.belongs(process(&cluster, agent)?, End::Clients);
+        net.assign(process(&cluster, agent)?, End::Clients);
         cluster.leader().await?;
         let swarm = Swarm::begin(swarm::Options {
             servers: cluster.reached_at(),
@@ -177,7 +175,7 @@ impl Loopback {
             return environment.spawn(&mut self.cluster, &self.net, number);
         }
         self.cluster.spawn_with(number, &pairs(&environment.of(None)))?;
-        self.net.belongs(process(&self.cluster, number)?, End::Clients);
+        self.net.assign(process(&self.cluster, number)?, End::Clients);
         Ok(())
     }
 
@@ -187,7 +185,7 @@ impl Loopback {
 
     /// Waits until a server answers, or has ended.
     async fn started(&mut self, server: usize) -> Start {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
             if let Some(status) = self.cluster.ended(server) {
                 return Start::Ended(status, self.tail(server));
@@ -200,12 +198,18 @@ impl Loopback {
         Start::Silent
     }
 
-    /// Starts a server on what it has, and judges what it makes of it. One that refuses is wiped and started anew.
-    async fn start_again(&mut self, scene: &Scene, server: usize, files: &Files) -> anyhow::Result<()> {
+    /// Restarts a server on its existing data and checks the result. A server that refuses to start is wiped and
+    /// started again.
+    async fn start_again(
+        &mut self,
+        context: &FaultContext,
+        server: usize,
+        files: &Files,
+    ) -> anyhow::Result<()> {
         self.spawn(server)?;
         let start = self.started(server).await;
-        let runs = restarts::judge(&scene.verdict, &Self::name(server), files, &start);
-        // One that is only slow keeps what it has.
+        let runs = restarts::judge(&context.verdict, &Self::name(server), files, &start);
+        // A server that is merely slow keeps its data.
         if runs || matches!(start, Start::Silent) {
             return Ok(());
         }
@@ -213,7 +217,7 @@ impl Loopback {
         self.cluster.wipe(server)?;
         self.spawn(server)?;
         let fresh = self.started(server).await;
-        restarts::judge(&scene.verdict, &Self::name(server), &Files::Whole, &fresh);
+        restarts::judge(&context.verdict, &Self::name(server), &Files::Intact, &fresh);
         Ok(())
     }
 
@@ -255,7 +259,7 @@ fn in_namespaces(options: &Options) -> anyhow::Result<(Net, Cluster)> {
     Ok((Net::Kernel(hosts), cluster))
 }
 
-/// What processes are started with.
+/// The environment variables of the agent processes.
 struct Environment<'a> {
     hosts: &'a Option<BadHosts>,
     planted: Option<&'a str>,
@@ -279,7 +283,7 @@ impl Environment<'_> {
 
     fn spawn(&self, cluster: &mut Cluster, net: &Net, server: usize) -> anyhow::Result<()> {
         cluster.spawn_with(server, &pairs(&self.of(Some(server))))?;
-        net.belongs(process(cluster, server)?, End::Server(server));
+        net.assign(process(cluster, server)?, End::Server(server));
         Ok(())
     }
 }
@@ -297,25 +301,27 @@ impl Site for Loopback {
         self.cluster.addresses()
     }
 
-    async fn inflict(&mut self, scene: &Scene, step: &Step) -> anyhow::Result<()> {
-        self.fault(scene, step).await
+    async fn inject(&mut self, context: &FaultContext, step: &Step) -> anyhow::Result<()> {
+        self.fault(context, step).await
     }
 
-    async fn await_whole(&mut self, scene: &Scene) -> anyhow::Result<()> {
-        let deadline = Instant::now() + PATIENCE;
+    async fn await_healthy(&mut self, context: &FaultContext) -> anyhow::Result<()> {
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             for server in 0..self.servers {
                 if let Some(status) = self.cluster.ended(server) {
                     let start = Start::Ended(status, self.tail(server));
-                    restarts::judge(&scene.verdict, &Self::name(server), &Files::Whole, &start);
+                    restarts::judge(&context.verdict, &Self::name(server), &Files::Intact, &start);
                     self.spawn(server)?;
                 }
             }
-            let Some(why) = whole::unwhole(&scene.http, &self.cluster.addresses()).await else {
+            let Some(why) = health::unhealthy_reason(&context.http, &self.cluster.addresses()).await else {
                 return Ok(());
             };
             if Instant::now() >= deadline {
-                scene.verdict.broken(Promise::ServerRestart, format!("not whole after {PATIENCE:?}: {why}"));
+                context
+                    .verdict
+                    .broken(Promise::ServerRestart, format!("not healthy after {TIMEOUT:?}: {why}"));
                 return Ok(());
             }
             tokio::time::sleep(PAUSE).await;
@@ -323,13 +329,14 @@ impl Site for Loopback {
     }
 
     async fn copies(&self) -> Copies {
-        let copies = self.swarm.books().copies().into_iter();
-        let told = |copies: Vec<_>| copies.into_iter().map(|(id, node)| format!("{id} on {node}")).collect();
-        copies.map(|(name, copies)| (name, told(copies))).collect()
+        let copies = self.swarm.observations().copies().into_iter();
+        let describe =
+            |copies: Vec<_>| copies.into_iter().map(|(id, node)| format!("{id} on {node}")).collect();
+        copies.map(|(name, copies)| (name, describe(copies))).collect()
     }
 
-    async fn check_tasks(&mut self, scene: &Scene) {
-        self.tasks.check(&scene.verdict).await;
+    async fn check_tasks(&mut self, context: &FaultContext) {
+        self.tasks.check(&context.verdict).await;
     }
 
     fn traces(&self) -> String {
@@ -343,10 +350,10 @@ impl Site for Loopback {
     }
 }
 
-/// Where the program under test lies: beside this one.
+/// Finds the program under test next to this executable.
 ///
 /// # Errors
-/// When it is not there.
+/// If it has not been built.
 pub fn program() -> anyhow::Result<PathBuf> {
     let own = std::env::current_exe()?;
     let beside = |dir: Option<&Path>| dir.map(|dir| dir.join("drover-under-test"));

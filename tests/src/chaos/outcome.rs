@@ -1,4 +1,4 @@
-//! What runs amount to, and the table that says so.
+//! The results of fault runs, and their report.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,27 +7,25 @@ use std::time::Duration;
 use super::Kind;
 use crate::invariant::{Promise, Verdict};
 
-/// Fewer operations a second before the first fault prove nothing.
+/// Minimum operations per second before the first fault for a run to count.
 pub const RATE_MIN: f64 = 100.0;
 
-/// One run or several.
+/// The results of one or more runs.
 #[derive(Debug, Clone, Default)]
 pub struct Outcome {
-    /// How many runs.
     pub runs: u64,
     /// Operations with a definite answer.
     pub operations: u64,
-    /// Operations whose outcome nobody knows.
+    /// Operations with unknown outcome.
     pub unknown: u64,
     /// The lowest rate before a first fault, operations a second.
     pub slowest: Option<f64>,
     /// Faults by kind.
     pub faults: BTreeMap<Kind, u64>,
-    /// What can be checked where it ran.
+    /// The promises that this level can check.
     pub promises: &'static [Promise],
     /// Checks and violations.
     pub verdict: Verdict,
-    /// How long it took.
     pub took: Duration,
 }
 
@@ -46,7 +44,7 @@ impl Outcome {
         self.took += other.took;
     }
 
-    /// Why this is no success; empty when it is one.
+    /// The reasons why the runs failed; empty on success.
     pub fn faults_found(&self) -> Vec<String> {
         let mut found = Vec::new();
         for promise in Promise::ALL {
@@ -89,8 +87,8 @@ impl fmt::Display for Outcome {
             writeln!(f, "| {promise}: {} | {checks} | {} |", promise.meaning(), of.broken)?;
         }
         for promise in Promise::ALL {
-            for told in self.verdict.of(promise).told {
-                writeln!(f, "\n{promise} broken: {told}")?;
+            for message in self.verdict.of(promise).messages {
+                writeln!(f, "\n{promise} broken: {message}")?;
             }
         }
         Ok(())

@@ -6,7 +6,7 @@ use anyhow::Context;
 use runtime::Mint;
 
 use super::outcome::Outcome;
-use super::site::{Scene, Site};
+use super::site::{FaultContext, Site};
 use super::{Kind, Plan, Step};
 use crate::history::Outcome as Answered;
 use crate::invariant::indexes::{self, Watchers};
@@ -15,47 +15,48 @@ use crate::invariant::{Verdict, acknowledged, fits, registers, replicas, settled
 use crate::workload::http::Http;
 use crate::workload::{self, Record, Workload};
 
-/// Load before the first fault.
+/// Duration of the load before the first fault.
 const WARM: Duration = Duration::from_secs(3);
-/// Load after the last one.
+/// Duration of the load after the last fault.
 const AFTER: Duration = Duration::from_secs(1);
-/// How long a healed cluster may take to settle once nothing is left that says when it goes on.
+/// Time for a healed cluster to settle once no evaluation is pending or delayed.
 const SETTLE: Duration = Duration::from_secs(60);
-/// How long at all. What failed three times is put off for a minute, and that may happen twice.
+/// Overall limit. An evaluation that fails three times is delayed by a minute, which may happen twice.
 const SETTLE_MAX: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_millis(500);
-/// Blocking queries on each server in calm.
+/// Number of blocking query checks per server without faults.
 const WAKES: usize = 4;
 
-/// How much load there is.
+/// The workload of a run.
 fn load(addresses: Vec<String>, seed: u64) -> workload::Options {
     workload::Options { addresses, registers: 20, keys: 6, once: 14, services: 2, rate: 400.0, seed }
 }
 
-/// Goes through a plan.
+/// Runs a plan.
 ///
 /// # Errors
-/// When the site itself fails; what servers do wrong is in the outcome.
+/// If the test environment fails. Server misbehaviour is reported in the outcome.
 pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> {
     let began = Instant::now();
-    let scene = Scene { mint: Mint::seeded(plan.seed ^ 1), verdict: Verdict::default(), http: Http::new()? };
-    let (promises, verdict) = (site.promises(), scene.verdict.clone());
+    let context =
+        FaultContext { mint: Mint::seeded(plan.seed ^ 1), verdict: Verdict::default(), http: Http::new()? };
+    let (promises, verdict) = (site.promises(), context.verdict.clone());
     let mut outcome = Outcome { runs: 1, promises, verdict, ..Outcome::default() };
     let addresses = site.addresses();
     let workload = Workload::start(load(addresses.clone(), plan.seed))?;
-    let watchers = Watchers::start(&scene.verdict, &scene.http, &addresses);
+    let watchers = Watchers::start(&context.verdict, &context.http, &addresses);
     tokio::time::sleep(WARM).await;
     outcome.slowest = Some(workload.rate());
-    let caught = || plan.hunts && scene.verdict.violations() > 0;
+    let caught = || plan.stop_at_violation && context.verdict.violations() > 0;
     let (after_load, under_load): (Vec<&Step>, _) =
         plan.steps.iter().partition(|step| step.kind == Kind::Restore);
     for step in under_load {
         tokio::time::sleep(step.pause).await;
-        look(&scene, &addresses).await;
+        check_under_load(&context, &addresses).await;
         if caught() {
             break;
         }
-        fault(site, &scene, step).await?;
+        fault(site, &context, step).await?;
         *outcome.faults.entry(step.kind).or_default() += 1;
     }
     tokio::time::sleep(AFTER).await;
@@ -64,10 +65,10 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     watchers.stop().await;
     outcome.unknown = record.operations.iter().filter(|one| one.outcome == Answered::Unknown).count() as u64;
     if !caught() {
-        site.await_whole(&scene).await?;
-        judge(site, &scene, &addresses, &record, plan.hunts).await?;
+        site.await_healthy(&context).await?;
+        judge(site, &context, &addresses, &record, plan.stop_at_violation).await?;
         for step in after_load {
-            fault(site, &scene, step).await?;
+            fault(site, &context, step).await?;
             *outcome.faults.entry(step.kind).or_default() += 1;
         }
     }
@@ -75,16 +76,16 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     Ok(outcome)
 }
 
-async fn fault<S: Site>(site: &mut S, scene: &Scene, step: &Step) -> anyhow::Result<()> {
+async fn fault<S: Site>(site: &mut S, context: &FaultContext, step: &Step) -> anyhow::Result<()> {
     let began = Instant::now();
-    site.inflict(scene, step).await.with_context(|| format!("{step:?}"))?;
-    site.await_whole(scene).await.with_context(|| format!("after {step:?}"))?;
-    println!("  {} for {:?}: whole again after {:.1?}", step.kind, step.length, began.elapsed());
+    site.inject(context, step).await.with_context(|| format!("{step:?}"))?;
+    site.await_healthy(context).await.with_context(|| format!("after {step:?}"))?;
+    println!("  {} for {:?}: healthy again after {:.1?}", step.kind, step.length, began.elapsed());
     Ok(())
 }
 
-/// A look at what servers hold while the load goes on.
-async fn look(scene: &Scene, addresses: &[String]) {
+/// Checks the servers' states during the load.
+async fn check_under_load(context: &FaultContext, addresses: &[String]) {
     let saved = futures::future::join_all(addresses.iter().map(|one| snapshot::save(one))).await;
     let saved: Vec<(String, Saved)> = addresses
         .iter()
@@ -92,25 +93,25 @@ async fn look(scene: &Scene, addresses: &[String]) {
         .filter_map(|(address, saved)| Some((address.clone(), saved.ok()?)))
         .collect();
     for (address, saved) in &saved {
-        fits::check(&scene.verdict, address, saved);
+        fits::check(&context.verdict, address, saved);
     }
-    replicas::compare(&scene.verdict, &saved);
+    replicas::compare(&context.verdict, &saved);
 }
 
-/// Every promise, once the faults are over. The quick looks come first: whoever hunts stops there.
+/// Checks every promise after the faults. Fast checks come first, so that a bug search can stop early.
 async fn judge<S: Site>(
     site: &mut S,
-    scene: &Scene,
+    context: &FaultContext,
     addresses: &[String],
     record: &Record,
-    hunts: bool,
+    stop_at_violation: bool,
 ) -> anyhow::Result<()> {
-    let verdict = &scene.verdict;
+    let verdict = &context.verdict;
     registers::judge(verdict, &record.operations);
-    site.check_tasks(scene).await;
-    indexes::wakes(verdict, &scene.http, addresses, WAKES).await;
+    site.check_tasks(context).await;
+    indexes::wakes(verdict, &context.http, addresses, WAKES).await;
     acknowledged::check(verdict, addresses, record).await?;
-    if hunts && verdict.violations() > 0 {
+    if stop_at_violation && verdict.violations() > 0 {
         return Ok(());
     }
     settle(site, verdict, addresses, record).await?;
@@ -120,7 +121,7 @@ async fn judge<S: Site>(
     Ok(())
 }
 
-/// Waits until nothing is left to be done, and judges what is there then.
+/// Waits for the cluster to settle, then checks its state.
 async fn settle<S: Site>(
     site: &mut S,
     verdict: &Verdict,

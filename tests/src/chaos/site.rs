@@ -1,4 +1,4 @@
-//! Where servers run and how faults are brought upon them: on loopback, in namespaces, in containers.
+//! The interface to a fault level: processes, namespaces or containers.
 
 use std::time::Duration;
 
@@ -9,52 +9,49 @@ use crate::invariant::settled::Copies;
 use crate::invariant::{Promise, Verdict};
 use crate::workload::http::Http;
 
-/// What a fault has at hand.
-pub struct Scene {
-    /// What is drawn from.
+/// The context for injecting a fault.
+pub struct FaultContext {
     pub mint: Mint,
-    /// Where checks are counted.
     pub verdict: Verdict,
-    /// Asks servers.
     pub http: Http,
 }
 
-impl Scene {
-    /// Somewhere between the two.
+impl FaultContext {
+    /// A random duration in the range.
     pub fn between(&self, from: Duration, to: Duration) -> Duration {
         let span = u64::try_from(to.saturating_sub(from).as_millis()).unwrap_or(0);
         from + Duration::from_millis(self.mint.below(span))
     }
 
-    /// One of so many.
+    /// A random index below `count`.
     pub fn choose(&self, count: usize) -> usize {
         usize::try_from(self.mint.below(count as u64)).unwrap_or(0)
     }
 }
 
-/// A place where servers run. Whatever it starts ends with it.
+/// An environment in which servers run. Dropping it stops everything it started.
 #[expect(async_fn_in_trait, reason = "only this package's own runner awaits them")]
 pub trait Site {
-    /// The faults that it knows.
+    /// The supported faults.
     fn kinds(&self) -> &'static [Kind];
     /// The promises that can be checked here.
     fn promises(&self) -> &'static [Promise];
     /// HTTP addresses of the servers.
     fn addresses(&self) -> Vec<String>;
-    /// Brings one fault about, and ends it: afterwards everything runs and every link is whole.
+    /// Injects one fault and heals it. Afterwards all processes run and all links work.
     ///
     /// # Errors
-    /// When the site itself fails, not the servers: that is for the verdict.
-    async fn inflict(&mut self, scene: &Scene, step: &Step) -> anyhow::Result<()>;
-    /// All servers answer, agree on the members and have a leader; whoever does not is put into the verdict.
+    /// If the test environment fails. Server misbehaviour goes into the verdict.
+    async fn inject(&mut self, context: &FaultContext, step: &Step) -> anyhow::Result<()>;
+    /// Waits until all servers respond, agree on the members and have a leader. A timeout is a violation.
     ///
     /// # Errors
-    /// As [`Site::inflict`].
-    async fn await_whole(&mut self, scene: &Scene) -> anyhow::Result<()>;
-    /// Where copies run, as the client agents say.
+    /// As [`Site::inject`].
+    async fn await_healthy(&mut self, context: &FaultContext) -> anyhow::Result<()>;
+    /// The running allocations, according to the client agents.
     async fn copies(&self) -> Copies;
-    /// What is to be seen of client agents at the end (P6).
-    async fn check_tasks(&mut self, scene: &Scene);
-    /// What a failed run leaves for people to look at.
+    /// Runs the final `TaskSurvival` checks.
+    async fn check_tasks(&mut self, context: &FaultContext);
+    /// Says where to find the logs of a failed run.
     fn traces(&self) -> String;
 }

@@ -1,4 +1,4 @@
-//! What a cluster takes of the machine: ports, and processes that outlive their agent.
+//! Host resources of a test cluster: ports, and processes that outlive their agent.
 
 use std::fs;
 use std::net::TcpListener;
@@ -9,16 +9,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::ensure;
 
-use super::STOP_PATIENCE;
+use super::STOP_TIMEOUT;
 
-/// Where suites take their ports from.
+/// The port range of the suites.
 const FIRST_PORT: u32 = 10_000;
 const PORTS: u32 = 20_000;
 
 /// Kills every process that works below a directory: supervisors and tasks that outlive their agent.
 pub(super) fn kill_below(dir: &Path) {
     let Ok(dir) = dir.canonicalize() else { return };
-    let deadline = Instant::now() + STOP_PATIENCE;
+    let deadline = Instant::now() + STOP_TIMEOUT;
     loop {
         let mut found = false;
         for process in fs::read_dir("/proc").into_iter().flatten().flatten() {
@@ -29,7 +29,7 @@ pub(super) fn kill_below(dir: &Path) {
                 .is_ok_and(|line| String::from_utf8_lossy(&line).contains(&*dir.to_string_lossy()));
             if below("cwd") || named {
                 found = true;
-                // Gone between the look and the kill is what was wanted.
+                // The process may have exited since it was listed.
                 let _ =
                     Command::new("kill").arg("-9").arg(process.file_name()).stderr(Stdio::null()).status();
             }
@@ -41,11 +41,11 @@ pub(super) fn kill_below(dir: &Path) {
     }
 }
 
-/// Ports that were free a moment ago, all different. They lie below those that the kernel hands out by itself, and no
-/// two calls of a process get the same, so that suites side by side do not take each other's.
+/// Distinct ports that were free a moment ago. They are below the kernel's ephemeral range and never repeat within a
+/// process, so parallel tests do not collide.
 ///
 /// # Errors
-/// When the machine has none.
+/// If no ports are free.
 pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     static NEXT: AtomicU32 = AtomicU32::new(0);
     let start = std::process::id().wrapping_mul(97);

@@ -1,25 +1,25 @@
-//! What the agents of a cluster are told.
+//! The configuration of a test cluster's agents.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
-/// What servers are told beside the usual.
+/// Additional server settings.
 #[derive(Debug, Clone, Default)]
 pub struct Setup {
     /// Further lines of the block `server`.
     pub server_lines: String,
-    /// Ports at which the others reach each server's RPC, where they are not its own.
+    /// Advertised RPC ports, if they differ from the bound ones.
     pub advertise: Option<Vec<u16>>,
-    /// Where each server runs; without it all run here.
+    /// The host of each server. If empty, all run on loopback.
     pub hosts: Vec<Host>,
-    /// How long nodes may be away.
+    /// Node timeouts.
     pub times: Times,
 }
 
-/// How long nodes may be away before their allocations are replaced. Shorter than for users, so that tests are quick.
+/// Timeouts after which a node's allocations are replaced. They are shorter than the defaults to keep tests fast.
 #[derive(Debug, Clone, Copy)]
 pub struct Times {
-    /// For a connected node that says nothing, ms.
+    /// For a connected node that sends no heartbeats.
     pub silent_ms: u64,
     /// For a node whose connection ended, and after a change of leader, ms.
     pub away_ms: u64,
@@ -34,11 +34,11 @@ impl Default for Times {
 /// Where an agent runs.
 #[derive(Debug, Clone)]
 pub struct Host {
-    /// Its address.
+    /// The host's address.
     pub ip: IpAddr,
     /// Its network namespace, if it has one.
     pub namespace: Option<String>,
-    /// Where it keeps its data, if not below the cluster's directory.
+    /// The data directory, if it is outside the cluster's directory.
     pub data: Option<PathBuf>,
 }
 

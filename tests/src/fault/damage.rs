@@ -1,4 +1,4 @@
-//! Damage to the files of a server that does not run: a tail that was being written, and bits that turned.
+//! Damages a stopped server's files with torn tails and flipped bits.
 
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt;
@@ -7,27 +7,24 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use runtime::Mint;
 
-/// The eight bytes with which a group of records begins, as the log writes them before anything else.
+/// The first eight bytes of a record group in the log.
 const GROUP: [u8; 8] = [0, 0, 0, 0, 1, 0, 0, 0];
 /// A group's head has 40 bytes.
 const HEAD: u64 = 40;
 
-/// Where a server keeps its log.
 pub fn log_dir(data: &Path) -> PathBuf {
     data.join("server/raft/wal")
 }
 
-/// Where it keeps its tables.
 pub fn tables_dir(data: &Path) -> PathBuf {
     data.join("server/raft/tables")
 }
 
-/// Where it keeps its snapshots.
 pub fn snapshots_dir(data: &Path) -> PathBuf {
     data.join("server/raft/snapshots")
 }
 
-/// Leaves the beginning of a record behind the last one of a log, as a power cut does. Answers where.
+/// Appends a partial record to a log, as a power failure would. Returns its file and offset.
 ///
 /// # Errors
 /// When there is no log, or it cannot be written.
@@ -44,11 +41,11 @@ pub fn tear_tail(log: &Path, mint: &Mint) -> anyhow::Result<(PathBuf, u64)> {
     Ok((path, end as u64))
 }
 
-/// Flips one bit of the largest file below a directory, somewhere in the first half of what is written there: behind it
-/// there is enough that was synced later. Answers where; `None` when there is nothing to flip.
+/// Flips one bit in the first half of the written part of the largest file, so that synced data follows it. Returns the
+/// file and offset, or `None` if there is no data.
 ///
 /// # Errors
-/// Whatever the file system says.
+/// Fails on I/O errors.
 pub fn flip_bit(dir: &Path, mint: &Mint) -> anyhow::Result<Option<(PathBuf, u64)>> {
     let mut largest: Option<(usize, PathBuf, Vec<u8>)> = None;
     for path in files(dir)? {
@@ -90,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exactly_one_bit_turns_in_the_first_half() {
+    fn exactly_one_bit_flips_in_the_first_half() {
         let dir = tempfile::tempdir().unwrap();
         assert_eq!(flip_bit(dir.path(), &Mint::seeded(1)).unwrap(), None);
         let before = vec![7; 10_000];

@@ -1,5 +1,5 @@
-//! Bad hosts: a small library, preloaded into a process, makes its disk hang, slow, fail or full and its clock wrong
-//! while control files say so. The same one serves `deploy/chaos/hang-syncs`.
+//! Disk and clock faults through a preloaded library. Control files make a process's disk hang, slow down, fail or fill
+//! up, and shift its clock. `deploy/chaos/hang-syncs` uses the same library.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,18 +10,18 @@ use anyhow::ensure;
 
 const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/chaos/host.c");
 
-/// What a disk does.
+/// A disk fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Disk {
-    /// No sync comes back.
+    /// Syncs never return.
     Hangs,
-    /// Each takes so much longer.
+    /// Each sync takes this much longer.
     IsSlow(Duration),
-    /// None succeeds.
+    /// Every sync fails.
     Fails,
-    /// There is no room for more.
+    /// Files cannot grow.
     IsFull,
-    /// There is no room even to overwrite, as on a full btrfs or ZFS.
+    /// Even overwrites fail, as on a full btrfs or ZFS.
     IsFullAndCopies,
 }
 
@@ -33,10 +33,10 @@ pub struct BadHosts {
 }
 
 impl BadHosts {
-    /// Compiles it into `dir`, where the control files will be, too.
+    /// Compiles the library into `dir`, which also holds the control files.
     ///
     /// # Errors
-    /// When there is no C compiler `cc`: disks then cannot be made bad.
+    /// If the C compiler `cc` is missing.
     pub fn build(dir: &Path) -> anyhow::Result<BadHosts> {
         let library = dir.join("host.so");
         let compiled = Command::new("cc")
@@ -52,7 +52,7 @@ impl BadHosts {
         self.dir.join(format!("{name}.{what}"))
     }
 
-    /// What the process that is called so has to be started with.
+    /// The environment variables for the process with this name.
     pub fn environment(&self, name: &str) -> [(&'static str, String); 3] {
         let text = |path: &Path| path.display().to_string();
         [
@@ -62,7 +62,7 @@ impl BadHosts {
         ]
     }
 
-    /// Its disk is so from now on.
+    /// Starts a disk fault for the named process.
     ///
     /// # Errors
     /// When the control file cannot be written.
@@ -77,7 +77,7 @@ impl BadHosts {
         put(&self.control(name, "disk"), &text)
     }
 
-    /// Its clock is wrong by so many seconds from now on.
+    /// Shifts the named process's clock by `wrong_by` seconds.
     ///
     /// # Errors
     /// As [`BadHosts::disk`].
@@ -85,7 +85,7 @@ impl BadHosts {
         put(&self.control(name, "clock"), &wrong_by.to_string())
     }
 
-    /// Its disk and its clock are good again.
+    /// Ends the named process's disk and clock faults.
     ///
     /// # Errors
     /// When a control file cannot be removed.
@@ -100,7 +100,7 @@ impl BadHosts {
     }
 }
 
-/// Whole or not at all: nobody reads the half of it.
+/// Writes a control file atomically.
 fn put(path: &Path, text: &str) -> anyhow::Result<()> {
     let fresh = path.with_extension("new");
     fs::write(&fresh, text)?;

@@ -1,7 +1,6 @@
-//! Hosts of their own for servers: network namespaces on one bridge, whose kernels drop packets, and small disks.
+//! Separate hosts for servers: network namespaces on one bridge, with packet filters and small disks.
 //!
-//! The bridge has a namespace of its own, too: a host's filter of what it forwards, as Docker sets one up, would drop
-//! what goes over a bridge beside it.
+//! The bridge has its own namespace, because a forwarding filter on the host, such as Docker's, would drop its traffic.
 
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr};
@@ -14,19 +13,19 @@ use tempfile::TempDir;
 use super::proxy::{End, Link};
 use crate::cluster::Host;
 
-/// Size of a server's disk: little more than what a run leaves on it. The log takes 128 MiB at rest and 192 MiB until an
-/// old segment goes; tables, while they are written anew, and three snapshots take up to 100 MiB more.
+/// Size of a server's disk, slightly more than a run needs. The log takes 128 MiB at rest and 192 MiB until an old
+/// segment is removed. Tables being rewritten and three snapshots take up to 100 MiB more.
 const DISK_MIB: u64 = 320;
-/// The network of all of them; two runs at a time would be in each other's way.
+/// The subnet of the hosts. It is fixed, so two runs cannot overlap.
 const NETWORK: [u8; 3] = [10, 213, 77];
-/// The namespace of the bridge, and the end of the cable into it that this process has.
+/// Name of the bridge's namespace and of this process's link to it.
 const SWITCH: &str = "drover-chaos";
 const BRIDGE: &str = "bridge";
 const UPLINK: &str = "uplink";
-/// Size of what fills a disk, in steps.
+/// Chunk size for filling a disk.
 const BALLAST: usize = 1 << 20;
 
-/// Namespaces and disks; all gone with this.
+/// Namespaces and disks, removed on drop.
 pub struct Hosts {
     dir: TempDir,
     names: Vec<String>,
@@ -35,19 +34,19 @@ pub struct Hosts {
 
 fn run(program: &str, arguments: &[&str]) -> anyhow::Result<()> {
     let output = Command::new(program).args(arguments).output().with_context(|| program.to_owned())?;
-    let told = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{program} {}: {}", arguments.join(" "), told.trim());
+    let message = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{program} {}: {}", arguments.join(" "), message.trim());
     Ok(())
 }
 
-/// Whether making hosts failed because this system does not let us, or lacks a program for it; anything else is a fault.
+/// Whether creating hosts failed for lack of permission or of a program. Other errors are real failures.
 pub fn not_permitted(why: &anyhow::Error) -> bool {
     let missing = why.downcast_ref::<std::io::Error>();
-    let told = format!("{why:#}");
+    let message = format!("{why:#}");
     missing.is_some_and(|error| error.kind() == std::io::ErrorKind::NotFound)
         || ["not permitted", "Permission denied", "Not supported"]
             .iter()
-            .any(|refusal| told.contains(refusal))
+            .any(|refusal| message.contains(refusal))
 }
 
 fn ip_of(number: usize) -> IpAddr {
@@ -56,14 +55,14 @@ fn ip_of(number: usize) -> IpAddr {
 }
 
 impl Hosts {
-    /// Makes so many hosts.
+    /// Creates `count` hosts.
     ///
     /// # Errors
     /// When this system does not permit it, with the command that it refused.
     pub fn make(count: usize) -> anyhow::Result<Hosts> {
         let dir = tempfile::Builder::new().prefix("drover-hosts-").tempdir()?;
         let mut hosts = Hosts { dir, names: Vec::new(), disks: Vec::new() };
-        // Of a run that was killed; without one there is nothing of that name.
+        // Remove the leftovers of a killed run, if any.
         let _ = run("ip", &["netns", "delete", SWITCH]);
         let _ = run("ip", &["link", "delete", SWITCH]);
         run("ip", &["netns", "add", SWITCH])?;
@@ -110,7 +109,7 @@ impl Hosts {
         run("ip", &["netns", "exec", &self.names[number], "nft", rules])
     }
 
-    /// The hosts, as a cluster is told of them.
+    /// The hosts, for a cluster's `Setup`.
     pub fn hosts(&self) -> Vec<Host> {
         let host = |number: usize| Host {
             ip: ip_of(number),
@@ -127,7 +126,7 @@ impl Hosts {
     /// Drops every packet that goes over these links.
     ///
     /// # Errors
-    /// When the kernel does not take the rule.
+    /// If the kernel rejects the rule.
     pub fn cut(&self, links: &[Link]) -> anyhow::Result<()> {
         for (from, to) in links {
             let (End::Server(from), End::Server(to)) = (from, to) else { continue };
@@ -136,10 +135,10 @@ impl Hosts {
         Ok(())
     }
 
-    /// All links are whole again.
+    /// Restores all links.
     ///
     /// # Errors
-    /// When the kernel does not take that.
+    /// If the kernel rejects the change.
     pub fn heal(&self) -> anyhow::Result<()> {
         (0..self.names.len()).try_for_each(|number| self.filter(number, "flush chain inet chaos in"))
     }
@@ -147,7 +146,7 @@ impl Hosts {
     /// Fills a host's disk to the last block.
     ///
     /// # Errors
-    /// When it fails for another reason than that it is full.
+    /// On any I/O error other than a full disk.
     pub fn fill(&self, number: usize) -> anyhow::Result<()> {
         use std::io::Write;
         let mut ballast = fs::File::create(self.ballast(number))?;
@@ -162,10 +161,10 @@ impl Hosts {
         Ok(())
     }
 
-    /// There is room on it again.
+    /// Frees the space that `fill` took.
     ///
     /// # Errors
-    /// Whatever the file system says.
+    /// Fails on I/O errors.
     pub fn empty(&self, number: usize) -> anyhow::Result<()> {
         Ok(fs::remove_file(self.ballast(number))?)
     }
@@ -177,7 +176,7 @@ impl Hosts {
 
 impl Drop for Hosts {
     fn drop(&mut self) {
-        // What is gone already need not go; whoever made only half of it stops here.
+        // Ignore errors, because setup may have been incomplete.
         for disk in &self.disks {
             let _ = run("umount", &[&disk.display().to_string()]);
         }

@@ -1,5 +1,5 @@
-//! Which process is at the other end of a connection over loopback: the kernel names the socket, and the process that has
-//! it open is its owner. So a proxy can tell servers apart that all call from 127.0.0.1.
+//! Finds the process at the other end of a loopback connection by its socket's inode. The proxy needs this to
+//! distinguish servers that all connect from 127.0.0.1.
 
 use std::fs;
 use std::io;
@@ -14,26 +14,26 @@ use netlink_sys::{Socket, SocketAddr as Kernel};
 
 /// An answer about one socket without extensions has 124 bytes.
 const ANSWER: usize = 4_096;
-/// Says that no socket in particular is meant by the cookie that the kernel gives each.
+/// The wildcard socket cookie.
 const ANY: [u8; 8] = [0xff; 8];
 
-/// Who has a socket open.
+/// The owner of a socket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Owner {
-    /// This process.
+    /// The process with this ID.
     Process(u32),
-    /// Nobody any more.
-    Nobody,
-    /// None of those who were asked about.
+    /// The socket has been closed.
+    Closed,
+    /// None of the candidates.
     Unknown,
 }
 
-/// Which of `candidates` holds the socket that leads from one address to another. The first address alone would not do:
-/// the kernel gives one port to connections of several processes, as long as they lead to different places.
+/// Finds which of `candidates` owns the socket. Both addresses are needed, because the kernel reuses a source port for
+/// different destinations.
 pub fn of(from: SocketAddr, to: SocketAddr, candidates: &[u32]) -> Owner {
     let socket = match inode(from, to) {
         Ok(Some(inode)) => format!("socket:[{inode}]"),
-        Ok(None) => return Owner::Nobody,
+        Ok(None) => return Owner::Closed,
         Err(_) => return Owner::Unknown,
     };
     let holds = |pid: &u32| {
@@ -44,8 +44,8 @@ pub fn of(from: SocketAddr, to: SocketAddr, candidates: &[u32]) -> Owner {
     candidates.iter().copied().find(holds).map_or(Owner::Unknown, Owner::Process)
 }
 
-/// The inode of the socket that leads from one address to another, if a process has it open. Asked for by its name: the
-/// kernel's whole table has thousands of lines where servers have just restarted, and then each of them calls anew.
+/// The inode of an open socket. Queries it directly, because after server restarts the kernel's table has thousands of
+/// entries, just when all servers reconnect.
 fn inode(from: SocketAddr, to: SocketAddr) -> io::Result<Option<u32>> {
     let mut socket = Socket::new(NETLINK_SOCK_DIAG)?;
     socket.bind_auto()?;
@@ -54,7 +54,7 @@ fn inode(from: SocketAddr, to: SocketAddr) -> io::Result<Option<u32>> {
     let mut answer = Vec::with_capacity(ANSWER);
     socket.recv(&mut answer, 0)?;
     match NetlinkMessage::deserialize(&answer).map_err(io::Error::other)?.payload {
-        // One that its process has closed lives on for a while, without an inode.
+        // A closed socket lingers without an inode.
         NetlinkPayload::InnerMessage(SockDiagMessage::InetResponse(found)) => {
             Ok(Some(found.header.inode).filter(|inode| *inode != 0))
         }
@@ -96,7 +96,7 @@ mod tests {
 
     use super::*;
 
-    /// A connection to `to` from a port that others may have, too.
+    /// Connects from a source port that other connections may share.
     async fn connect(from: SocketAddr, to: SocketAddr) -> TcpStream {
         let socket = TcpSocket::new_v4().unwrap();
         socket.set_reuseaddr(true).unwrap();
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn connections_from_one_port_are_told_apart() {
+    async fn connections_from_one_port_are_distinguished() {
         let listen = || TcpListener::bind("127.0.0.1:0").unwrap();
         let (listener, other) = (listen(), listen());
         let (to, elsewhere) = (listener.local_addr().unwrap(), other.local_addr().unwrap());
@@ -121,6 +121,6 @@ mod tests {
         assert_eq!(of(from, to, &[]), Owner::Unknown);
         let _accepted = listener.accept().unwrap();
         drop(first);
-        assert_eq!(of(from, to, &[me]), Owner::Nobody, "whoever has hung up need not be looked for");
+        assert_eq!(of(from, to, &[me]), Owner::Closed, "a closed socket has no owner");
     }
 }

@@ -3,14 +3,13 @@
 use anyhow::ensure;
 use std::process::Command;
 
-/// What is done to a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Signal {
-    /// It stops where it stands, and its connections stay open.
+    /// SIGSTOP. The process's connections stay open.
     Stop,
-    /// It goes on.
+    /// SIGCONT.
     Continue,
-    /// It is asked to end.
+    /// SIGTERM.
     Terminate,
 }
 

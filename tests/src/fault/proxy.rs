@@ -1,8 +1,7 @@
-//! A proxy in front of each server's RPC port, through which everybody reaches it: links can be cut, in one direction
-//! too, and delayed.
+//! A proxy for all traffic to each server's RPC port. Links can be delayed or cut, in one or both directions.
 //!
-//! What a cut link swallows is held back, not lost: TCP would send it again until the link is whole. So a short cut
-//! shows as a long delay and a long one as the silence that keepalives find, as on a real network.
+//! A cut link holds data back instead of dropping it, like TCP retransmission. As on a real network, a short cut
+//! appears as a delay and a long one triggers keepalive timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -18,13 +17,13 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::owner::{self, Owner};
 
-/// Bytes of one direction that may be on the way.
+/// Limits on the data in flight per direction.
 const CHUNK: usize = 64 << 10;
 const CHUNKS: usize = 64;
-/// A server that has just been killed does not listen; whoever called it is told so at once.
+/// Keeps connections to a killed server from hanging.
 const CONNECT_LIMIT: Duration = Duration::from_secs(1);
-/// How long a caller may go unrecognised: the kernel's table of sockets is read in pieces while it changes, and a process
-/// may call before it is known whose it is.
+/// Timeout for identifying a caller. Socket lookups can race with changes, and a process may connect before it is
+/// registered.
 const CALLER_LIMIT: Duration = Duration::from_secs(2);
 const CALLER_PAUSE: Duration = Duration::from_millis(10);
 
@@ -37,12 +36,12 @@ pub enum End {
     Clients,
 }
 
-/// From where to where.
+/// Source and destination.
 pub type Link = (End, End);
 
-/// How links are at the moment.
+/// The current cuts and delays.
 #[derive(Debug, Clone, Default)]
-struct Weather {
+struct LinkFaults {
     cut: BTreeSet<Link>,
     delay: BTreeMap<Link, Duration>,
 }
@@ -50,10 +49,10 @@ struct Weather {
 /// All links of a cluster. Clones share them.
 #[derive(Clone)]
 pub struct Links {
-    weather: Arc<watch::Sender<Weather>>,
-    /// Which process is at which end.
+    link_faults: Arc<watch::Sender<LinkFaults>>,
+    /// The endpoint of each process.
     processes: Arc<Mutex<BTreeMap<u32, End>>>,
-    /// Ends all connections that there are.
+    /// Cancelled to close all current connections.
     resets: Arc<Mutex<CancellationToken>>,
     end: CancellationToken,
     _guard: Arc<DropGuard>,
@@ -63,8 +62,8 @@ impl Default for Links {
     fn default() -> Links {
         let end = CancellationToken::new();
         Links {
-            weather: Arc::new(watch::Sender::default()),
-            // The simulated client agents are in this one.
+            link_faults: Arc::new(watch::Sender::default()),
+            // The simulated client agents run in this process.
             processes: Arc::new(Mutex::new([(std::process::id(), End::Clients)].into())),
             resets: Arc::default(),
             end: end.clone(),
@@ -74,12 +73,12 @@ impl Default for Links {
 }
 
 impl Links {
-    /// Proxies what comes on `listener` to a server that listens on `to`, until the last clone is gone.
+    /// Forwards connections from `listener` to `to` until the last clone is dropped.
     pub fn serve(&self, server: usize, listener: TcpListener, to: SocketAddr) {
         let (links, end) = (self.parts(), self.end.clone());
         tokio::spawn(end.run_until_cancelled_owned(async move {
             loop {
-                // No descriptors left: the next one may come after others are closed.
+                // Out of file descriptors; a later accept may succeed.
                 let Ok((stream, caller)) = listener.accept().await else { continue };
                 tokio::spawn(links.clone().carry(stream, caller, server, to));
             }
@@ -87,17 +86,17 @@ impl Links {
     }
 
     fn parts(&self) -> Parts {
-        let Links { weather, processes, resets, end, .. } = self;
+        let Links { link_faults, processes, resets, end, .. } = self;
         Parts {
-            weather: weather.clone(),
+            link_faults: link_faults.clone(),
             processes: processes.clone(),
             resets: resets.clone(),
             end: end.clone(),
         }
     }
 
-    /// A process is at that end from now on, and of a server it is the only one. Nobody else is let through.
-    pub fn belongs(&self, process: u32, end: End) {
+    /// Assigns a process to an endpoint, replacing a server's previous process. Unassigned processes cannot connect.
+    pub fn assign(&self, process: u32, end: End) {
         let mut processes = self.processes.lock().unwrap_or_else(PoisonError::into_inner);
         processes.retain(|_, known| end == End::Clients || *known != end);
         processes.insert(process, end);
@@ -105,31 +104,31 @@ impl Links {
 
     /// Cuts links, each in its one direction.
     pub fn cut(&self, links: impl IntoIterator<Item = Link>) {
-        self.weather.send_modify(|weather| weather.cut.extend(links));
+        self.link_faults.send_modify(|link_faults| link_faults.cut.extend(links));
     }
 
-    /// Delays what goes over links.
+    /// Delays traffic on the links.
     pub fn delay(&self, links: impl IntoIterator<Item = Link>, by: Duration) {
         let delayed = links.into_iter().map(|link| (link, by));
-        self.weather.send_modify(|weather| weather.delay.extend(delayed));
+        self.link_faults.send_modify(|link_faults| link_faults.delay.extend(delayed));
     }
 
-    /// All links are whole again.
+    /// Restores all links.
     pub fn heal(&self) {
-        self.weather.send_replace(Weather::default());
+        self.link_faults.send_replace(LinkFaults::default());
     }
 
-    /// Ends every connection that there is.
+    /// Closes all current connections.
     pub fn reset(&self) {
         let mut resets = self.resets.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::take(&mut *resets).cancel();
     }
 }
 
-/// What a connection needs of the links: everything but what keeps them alive.
+/// A connection's view of the links, which does not keep them alive.
 #[derive(Clone)]
 struct Parts {
-    weather: Arc<watch::Sender<Weather>>,
+    link_faults: Arc<watch::Sender<LinkFaults>>,
     processes: Arc<Mutex<BTreeMap<u32, End>>>,
     resets: Arc<Mutex<CancellationToken>>,
     end: CancellationToken,
@@ -141,23 +140,23 @@ impl Parts {
         let work = async {
             let Some(from) = self.caller(&caller, address).await else { return };
             let to_end = End::Server(server);
-            let mut weather = self.weather.subscribe();
-            // A connection takes both directions.
+            let mut link_faults = self.link_faults.subscribe();
+            // Connecting needs both directions.
             let open =
-                |now: &Weather| !now.cut.contains(&(from, to_end)) && !now.cut.contains(&(to_end, from));
-            if weather.wait_for(open).await.is_err() {
+                |now: &LinkFaults| !now.cut.contains(&(from, to_end)) && !now.cut.contains(&(to_end, from));
+            if link_faults.wait_for(open).await.is_err() {
                 return;
             }
             let Ok(Ok(target)) = tokio::time::timeout(CONNECT_LIMIT, TcpStream::connect(to)).await else {
                 return;
             };
-            // Without it small messages wait for each other; a connection that is gone shows at the next read.
+            // Disable Nagle's algorithm. A closed connection is detected by the next read.
             let _ = (caller.set_nodelay(true), target.set_nodelay(true));
             let (caller_in, caller_out) = caller.into_split();
             let (target_in, target_out) = target.into_split();
             tokio::select! {
-                () = pump(caller_in, target_out, (from, to_end), self.weather.subscribe()) => {}
-                () = pump(target_in, caller_out, (to_end, from), self.weather.subscribe()) => {}
+                () = pump(caller_in, target_out, (from, to_end), self.link_faults.subscribe()) => {}
+                () = pump(target_in, caller_out, (to_end, from), self.link_faults.subscribe()) => {}
             }
         };
         tokio::select! {
@@ -167,8 +166,7 @@ impl Parts {
         }
     }
 
-    /// Who calls. One that is not recognised is not carried at all: taken for somebody else, a server would go on to
-    /// reach another one over a link that is cut.
+    /// Identifies the caller. Unknown callers are dropped, because a misidentified server could bypass a cut link.
     async fn caller(&self, stream: &TcpStream, address: SocketAddr) -> Option<End> {
         let here = stream.local_addr().ok()?;
         let deadline = Instant::now() + CALLER_LIMIT;
@@ -177,7 +175,7 @@ impl Parts {
             let candidates: Vec<u32> = processes.keys().copied().collect();
             match owner::of(address, here, &candidates) {
                 Owner::Process(process) => return processes.get(&process).copied(),
-                Owner::Nobody => return None,
+                Owner::Closed => return None,
                 Owner::Unknown => {}
             }
             if Instant::now() > deadline {
@@ -188,15 +186,15 @@ impl Parts {
     }
 }
 
-/// Carries one direction until it ends.
+/// Forwards one direction until it closes.
 async fn pump(
     mut from: OwnedReadHalf,
     mut to: OwnedWriteHalf,
     link: Link,
-    mut weather: watch::Receiver<Weather>,
+    mut link_faults: watch::Receiver<LinkFaults>,
 ) {
     let (queue, mut queued) = mpsc::channel::<(Instant, Vec<u8>)>(CHUNKS);
-    let delays = weather.clone();
+    let delays = link_faults.clone();
     let reading = async move {
         loop {
             let mut bytes = vec![0; CHUNK];
@@ -211,13 +209,13 @@ async fn pump(
     let writing = async move {
         while let Some((due, bytes)) = queued.recv().await {
             sleep_until(due).await;
-            let open = weather.wait_for(|now| !now.cut.contains(&link)).await.is_ok();
+            let open = link_faults.wait_for(|now| !now.cut.contains(&link)).await.is_ok();
             if !open || to.write_all(&bytes).await.is_err() {
                 return;
             }
         }
     };
-    // What has been read is still written when the reader is at its end.
+    // Buffered data is still written after the reader reaches the end.
     tokio::join!(reading, writing);
 }
 

@@ -4,22 +4,22 @@ use std::collections::BTreeMap;
 
 use super::{Call, Operation, Outcome};
 
-/// What a check looked at and what it found.
+/// Counts of checked operations, and the violations.
 #[derive(Debug, Default, Clone)]
 pub struct Checked {
     /// Reads and refusals that were compared with the writes.
     pub reads: u64,
     /// Writes without a condition.
     pub writes: u64,
-    /// Check-and-sets that were taken or refused.
+    /// Successful and refused check-and-sets.
     pub conditional: u64,
     /// Writes of unknown outcome; some of them were seen.
     pub unknown: u64,
-    /// What no register would have answered.
+    /// Responses that no register could have given.
     pub violations: Vec<String>,
 }
 
-/// An operation with its place.
+/// An operation with its position.
 struct Placed<'a> {
     place: u64,
     writes: bool,
@@ -27,7 +27,7 @@ struct Placed<'a> {
     operation: &'a Operation,
 }
 
-/// Looks at all keys of a history.
+/// Checks all keys of a history.
 pub fn check(operations: &[Operation]) -> Checked {
     let mut keys: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
     for operation in operations {
@@ -49,8 +49,8 @@ fn check_key(operations: &[&Operation], checked: &mut Checked) {
         if is_write && let Some(other) = writes.insert(place, operation) {
             checked.violations.push(format!(
                 "two writes have one index: {} and {}",
-                told(other),
-                told(operation)
+                describe(other),
+                describe(operation)
             ));
         }
         let known = operation.outcome != Outcome::Unknown;
@@ -70,7 +70,7 @@ fn seen<'a>(operations: &[&'a Operation]) -> BTreeMap<&'a str, u64> {
     shown.collect()
 }
 
-/// Where an operation belongs, and whether it writes; `None` for what nobody saw.
+/// An operation's position and whether it writes. `None` if it was never observed.
 fn place(operation: &Operation, seen: &BTreeMap<&str, u64>, checked: &mut Checked) -> Option<(u64, bool)> {
     match (&operation.call, &operation.outcome) {
         (Call::Read, Outcome::Read(index, _)) => {
@@ -93,19 +93,19 @@ fn place(operation: &Operation, seen: &BTreeMap<&str, u64>, checked: &mut Checke
             if seen.contains_key(value.as_str()) {
                 checked
                     .violations
-                    .push(format!("what was turned away was written all the same: {}", told(operation)));
+                    .push(format!("what was turned away was written all the same: {}", describe(operation)));
             }
             None
         }
         (Call::Read, Outcome::Unknown | Outcome::NotDone) => None,
         _ => {
-            checked.violations.push(format!("an answer to another question: {}", told(operation)));
+            checked.violations.push(format!("the outcome does not match the call: {}", describe(operation)));
             None
         }
     }
 }
 
-/// Rules 1 and 2: what each answer says against the order of the writes.
+/// Rules 1 and 2: compares each response with the order of writes.
 fn answers(placed: &[Placed<'_>], writes: &BTreeMap<u64, &Operation>, checked: &mut Checked) {
     for Placed { place, operation, .. } in placed {
         let written = writes.get(place).and_then(|write| match &write.call {
@@ -129,13 +129,13 @@ fn answers(placed: &[Placed<'_>], writes: &BTreeMap<u64, &Operation>, checked: &
         };
         if let Some(fault) = fault {
             let before = writes.range(..place).next_back();
-            let before = before.map_or_else(|| "nothing".to_owned(), |(_, write)| told(write));
-            checked.violations.push(format!("{fault}: {}; before it: {before}", told(operation)));
+            let before = before.map_or_else(|| "nothing".to_owned(), |(_, write)| describe(write));
+            checked.violations.push(format!("{fault}: {}; before it: {before}", describe(operation)));
         }
     }
 }
 
-/// Rule 3: a sweep over starts, with the furthest place among what had ended by then.
+/// Rule 3: sweeps over start times, tracking the highest position of the operations that have ended.
 fn real_time(placed: &[Placed<'_>], checked: &mut Checked) {
     let mut by_start: Vec<&Placed<'_>> = placed.iter().collect();
     by_start.sort_by_key(|one| one.operation.start);
@@ -154,14 +154,14 @@ fn real_time(placed: &[Placed<'_>], checked: &mut Checked) {
         if behind {
             checked.violations.push(format!(
                 "an answer from the past: {} had ended before {}",
-                told(earlier.operation),
-                told(later.operation)
+                describe(earlier.operation),
+                describe(later.operation)
             ));
         }
     }
 }
 
-fn told(operation: &Operation) -> String {
+fn describe(operation: &Operation) -> String {
     let Operation { key, client, start, end, call, outcome } = operation;
     format!("{client} {key} {call:?} → {outcome:?} ({start}–{end} µs)")
 }

@@ -1,4 +1,4 @@
-//! P1: what was acknowledged is there, on every server, id by id.
+//! `Durability`: every server has every acknowledged job.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -10,11 +10,11 @@ use crate::workload::{Record, Wanted, once};
 
 const PER_PAGE: usize = 5_000;
 /// A server that has just started catches up first.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Jobs whose ids begin so, and whether they are stopped, as a consistent read of one server answers. There may be
-/// hundreds of thousands, so they come page by page.
+/// Reads the jobs with this prefix, and whether each is stopped, consistently from one server. Paginates, because there
+/// may be hundreds of thousands.
 ///
 /// # Errors
 /// When the server does not answer in time.
@@ -24,7 +24,7 @@ pub async fn stored(address: &str, prefix: &str) -> anyhow::Result<BTreeMap<Stri
     let mut token = String::new();
     loop {
         let url = format!("{address}/v1/jobs?prefix={prefix}&per_page={PER_PAGE}&next_token={token}");
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let (page, next) = loop {
             match page(&client, &url).await {
                 Ok(answer) => break answer,

@@ -1,9 +1,9 @@
-//! P3: on every node, what is wanted there fits it.
+//! `Capacity`: the allocations of every node fit its resources.
 
 use super::snapshot::Saved;
 use super::{Promise, Verdict};
 
-/// Looks at a whole state: room on nodes, and everything else that must hold of any state.
+/// Checks node capacity and all other state invariants.
 pub fn check(verdict: &Verdict, server: &str, saved: &Saved) {
     verdict.checked(Promise::Capacity, saved.state.nodes().count() as u64);
     if let Err(fault) = saved.state.check() {

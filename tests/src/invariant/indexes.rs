@@ -1,5 +1,5 @@
-//! P5: `X-Nomad-Index` never falls on one server; a blocking query returns when its index is passed, never before, and
-//! at most a second after.
+//! `MonotonicIndex`: `X-Nomad-Index` never decreases on one server. A blocking query returns when its index is passed,
+//! never earlier and at most a second later.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,10 +12,10 @@ use tokio::task::JoinHandle;
 use super::{Promise, Verdict};
 use crate::workload::http::{Answer, Failure, Http};
 
-/// How long a watcher's query waits, and what may be missing of that at most.
+/// The wait time of a watcher's query, and how much earlier it may time out.
 const WAIT: Duration = Duration::from_secs(2);
 const EARLY: Duration = Duration::from_millis(100);
-const PATIENCE: Duration = Duration::from_secs(6);
+const TIMEOUT: Duration = Duration::from_secs(6);
 /// How long a query of [`wakes`] would wait if nothing woke it.
 const LONG_WAIT: Duration = Duration::from_secs(10);
 /// How much later than a plain read of the same server a query may show a change.
@@ -23,14 +23,14 @@ const LATE: Duration = Duration::from_secs(1);
 /// Long enough for a query to be waiting.
 const PARKED: Duration = Duration::from_millis(150);
 
-/// Blocking queries on every server, one after the other, for as long as this lives.
+/// Runs blocking queries against every server in a loop.
 pub struct Watchers {
     stop: Arc<AtomicBool>,
     watching: Vec<JoinHandle<()>>,
 }
 
 impl Watchers {
-    /// Starts one for each server.
+    /// Starts one watcher per server.
     pub fn start(verdict: &Verdict, http: &Http, addresses: &[String]) -> Watchers {
         let stop = Arc::<AtomicBool>::default();
         let watching = addresses.iter().map(|address| {
@@ -40,24 +40,23 @@ impl Watchers {
         Watchers { watching: watching.collect(), stop }
     }
 
-    /// Ends them.
     pub async fn stop(self) {
         self.stop.store(true, Ordering::Relaxed);
         futures::future::join_all(self.watching).await;
     }
 }
 
-/// Whether the index falls and whether a query returns early.
+/// Checks that the index never decreases and no query returns early.
 async fn watch(verdict: Verdict, http: Http, address: String, stop: Arc<AtomicBool>) {
     let mut last = 0;
     while !stop.load(Ordering::Relaxed) {
         let wait = WAIT.as_secs();
         let url = format!("{address}/v1/vars?prefix=chaos/&stale&index={last}&wait={wait}s");
         let asked = Instant::now();
-        let answer = http.ask_within(PATIENCE, Method::GET, url, None).await;
+        let answer = http.ask_within(TIMEOUT, Method::GET, url, None).await;
         let took = asked.elapsed();
         let Some(index) = answer.ok().filter(Answer::ok).and_then(|one| one.index) else {
-            // It may have been killed: a stale read of the next start may be older than what it had not synced.
+            // The server may have been killed. After a restart, a stale read may lack unsynced entries.
             last = 0;
             tokio::time::sleep(PARKED).await;
             continue;
@@ -74,8 +73,8 @@ async fn watch(verdict: Verdict, http: Http, address: String, stop: Arc<AtomicBo
     }
 }
 
-/// In calm: one query after the other waits on each server while another server takes a write. Ends with the first that
-/// is not woken: every further one would only take its time.
+/// Checks, without faults, that a write through one server wakes a query on another. Stops at the first violation,
+/// because further ones would only waste time.
 pub async fn wakes(verdict: &Verdict, http: &Http, addresses: &[String], rounds: usize) {
     for round in 0..rounds {
         for (server, address) in addresses.iter().enumerate() {
@@ -90,11 +89,11 @@ pub async fn wakes(verdict: &Verdict, http: &Http, addresses: &[String], rounds:
     }
 }
 
-/// In calm every write is taken.
+/// Without faults, every write must succeed.
 fn taken(answer: Result<Answer, Failure>) -> Result<Answer, String> {
     match answer {
         Ok(answer) if answer.ok() => Ok(answer),
-        other => Err(format!("a write in calm was answered so: {other:?}")),
+        other => Err(format!("a write failed without a fault: {other:?}")),
     }
 }
 
@@ -110,13 +109,13 @@ async fn wake(
         let body = json!({ "Items": { "value": value } });
         async move { http.ask(Method::PUT, format!("{other}/{path}"), Some(&body)).await }
     };
-    let answered = |what: &str| format!("no answer to {what} in calm");
+    let answered = |what: &str| format!("no answer to {what} without a fault");
     let written = taken(write(format!("before-{round}")).await)?;
     let index = written.number("ModifyIndex");
     let url = format!("{address}/{path}?index={index}&wait={}s", LONG_WAIT.as_secs());
     let asking = http.clone();
     let waiting = tokio::spawn(async move {
-        let answer = asking.ask_within(LONG_WAIT + PATIENCE, Method::GET, url, None).await;
+        let answer = asking.ask_within(LONG_WAIT + TIMEOUT, Method::GET, url, None).await;
         (Instant::now(), answer)
     });
     tokio::time::sleep(PARKED).await;

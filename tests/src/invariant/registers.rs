@@ -1,9 +1,9 @@
-//! P4, and the reads of P1: histories of shared variables and jobs are those of linearizable registers.
+//! `CheckAndSet` and the reads of `Durability`: shared variables and jobs behave as linearizable registers.
 
 use super::{Promise, Verdict};
 use crate::history::{Operation, check};
 
-/// Checks a history. What is wrong with a check-and-set is P4's, what is wrong with a read P1's.
+/// Checks a history. Faulty conditional writes violate `CheckAndSet`, faulty reads `Durability`.
 pub fn judge(verdict: &Verdict, operations: &[Operation]) {
     let checked = check(operations);
     verdict.checked(Promise::CheckAndSet, checked.conditional);

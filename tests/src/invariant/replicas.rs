@@ -1,15 +1,15 @@
-//! P10: replica states are equal at equal index.
+//! `ReplicaEquality`: replicas are equal at equal indexes.
 
 use std::time::Duration;
 
 use super::snapshot::{self, Saved};
 use super::{Promise, Verdict};
 
-/// How often servers that are settled are asked until they are at one index.
+/// Attempts to find all servers at the same index.
 const ATTEMPTS: usize = 60;
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Compares what was saved at one index. Answers how many pairs there were.
+/// Compares snapshots with equal indexes. Returns the number of pairs.
 pub fn compare(verdict: &Verdict, saved: &[(String, Saved)]) -> usize {
     let mut pairs = 0;
     for (at, (name, one)) in saved.iter().enumerate() {
@@ -24,7 +24,7 @@ pub fn compare(verdict: &Verdict, saved: &[(String, Saved)]) -> usize {
     pairs
 }
 
-/// Saves what every server holds until all are at one index, and compares. Answers the states.
+/// Takes snapshots until all servers are at the same index, then compares and returns them.
 pub async fn check(verdict: &Verdict, addresses: &[String]) -> Vec<Saved> {
     let mut last = String::new();
     for _ in 0..ATTEMPTS {

@@ -1,44 +1,48 @@
-//! P7 and P8: a server that was killed comes back by itself, and damage is recovered from or named.
+//! `ServerRestart` and `DamageTolerance`: a killed server restarts unaided, and recovers from damage or names the file.
 
 use std::process::ExitStatus;
 
 use super::{Promise, Verdict};
 
-/// What a server did when it was started on what the last one left.
+/// The result of restarting a server on its existing data.
 #[derive(Debug, Clone)]
 pub enum Start {
-    /// It answers.
+    /// The server responds.
     Answers,
-    /// It ended, with the end of its log.
+    /// The server exited. Includes the tail of its log.
     Ended(ExitStatus, String),
-    /// It runs and does not answer.
+    /// The server runs but does not respond.
     Silent,
 }
 
-/// What was done to its files while it was down.
+/// The damage done to a server's files while it was down.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Files {
-    /// Nothing.
-    Whole,
+    /// No damage.
+    Intact,
     /// The end of the log is torn, as a power cut leaves it.
     Torn(String),
     /// A bit of the log was flipped.
     LogFlipped(String),
-    /// A bit of something that can be made anew was flipped: tables or snapshots.
+    /// A bit was flipped in data that can be rebuilt: tables or snapshots.
     CopyFlipped(String),
 }
 
-/// Judges a start. True when the server runs; otherwise it has to be wiped.
+/// Checks a start. Returns whether the server runs; if not, it must be wiped.
 pub fn judge(verdict: &Verdict, server: &str, files: &Files, start: &Start) -> bool {
     let runs = matches!(start, Start::Answers);
-    let told = || format!("{server} with {files:?}: {start:?}");
+    let describe = || format!("{server} with {files:?}: {start:?}");
     match files {
-        Files::Whole => verdict.expect(Promise::ServerRestart, runs, told),
-        Files::Torn(_) => verdict.expect(Promise::DamageTolerance, runs, told),
-        // Copies may be made anew, or the server says that it cannot and what to do.
-        Files::CopyFlipped(_) => verdict.expect(Promise::DamageTolerance, runs || names_a_file(start), told),
-        // An entry of the log is not made anew: it has to be noticed.
-        Files::LogFlipped(_) => verdict.expect(Promise::DamageTolerance, !runs && names_a_file(start), told),
+        Files::Intact => verdict.expect(Promise::ServerRestart, runs, describe),
+        Files::Torn(_) => verdict.expect(Promise::DamageTolerance, runs, describe),
+        // The server either rebuilds the data or names the damaged file.
+        Files::CopyFlipped(_) => {
+            verdict.expect(Promise::DamageTolerance, runs || names_a_file(start), describe)
+        }
+        // A log entry cannot be rebuilt, so the server must refuse to start.
+        Files::LogFlipped(_) => {
+            verdict.expect(Promise::DamageTolerance, !runs && names_a_file(start), describe)
+        }
     }
     runs
 }

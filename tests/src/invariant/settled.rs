@@ -1,4 +1,4 @@
-//! P2: settled, at most one copy of a name runs, and the count is reached or a blocked evaluation says why not.
+//! `Convergence`: once settled, no allocation name runs twice, and each job has its count or a blocked evaluation.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use state::State;
 use super::{Promise, Verdict};
 use crate::workload::Wanted;
 
-/// Where copies of each name run, as the client agents themselves say.
+/// The running allocations by name, according to the client agents.
 pub type Copies = BTreeMap<String, Vec<String>>;
 
-/// What keeps a cluster from being settled; empty when it is.
+/// The reasons why the cluster has not settled; empty if it has.
 pub fn unsettled(state: &State, copies: &Copies, jobs: &BTreeMap<String, Wanted>) -> Vec<String> {
     let mut open: Vec<String> = copies
         .iter()
@@ -31,8 +31,7 @@ pub fn unsettled(state: &State, copies: &Copies, jobs: &BTreeMap<String, Wanted>
     open
 }
 
-/// Whether the servers say themselves that they go on: an evaluation waits for its turn, for a time that it names, or
-/// for the cluster to calm down.
+/// Whether work is still in progress: an evaluation is queued, delayed, or waiting to retry after conflicts.
 pub fn under_way(state: &State) -> bool {
     state.evals().any(|eval| match eval.status {
         EvalStatus::Pending => true,
@@ -60,22 +59,23 @@ fn unsettled_job(state: &State, copies: &Copies, id: &str, wanted: Wanted) -> Op
     if job.kind == JobType::Batch {
         let done = state.allocs_of_job(&key).filter(|alloc| has_run(alloc)).count() as u64;
         let short = !job.stop && done < count && !blocked(state, &key);
-        return short.then(|| format!("{id}: {done} of {count} copies have run; {}", told_of(state, &key)));
+        return short
+            .then(|| format!("{id}: {done} of {count} copies have run; {}", describe_job(state, &key)));
     }
-    let told = state.allocs_of_job(&key).filter(|alloc| {
+    let reported = state.allocs_of_job(&key).filter(|alloc| {
         alloc.desired_status == DesiredStatus::Run && alloc.client_status == ClientStatus::Running
     });
-    let told = told.count() as u64;
-    let says_why = blocked(state, &key) || ran_out_of_time(state, &key, job.version);
-    if running == count && told == count || running == told && running < count && says_why {
+    let reported = reported.count() as u64;
+    let says_why = blocked(state, &key) || missed_progress_deadline(state, &key, job.version);
+    if running == count && reported == count || running == reported && running < count && says_why {
         return None;
     }
-    let servers = told_of(state, &key);
-    Some(format!("{id}: {running} copies run, {told} are known to, {count} are wanted; {servers}"))
+    let servers = describe_job(state, &key);
+    Some(format!("{id}: {running} copies run, {reported} are known to, {count} are wanted; {servers}"))
 }
 
-/// What the servers know of a job.
-fn told_of(state: &State, key: &JobKey) -> String {
+/// Describes a job's state for a violation message.
+fn describe_job(state: &State, key: &JobKey) -> String {
     let allocs = state.allocs_of_job(key).map(|alloc| {
         let Allocation { id, name, node_id, desired_status, client_status, .. } = &**alloc;
         format!("{} {name} on {} {desired_status:?} {client_status:?}", id.short(), node_id.short())
@@ -99,22 +99,22 @@ fn told_of(state: &State, key: &JobKey) -> String {
     allocs.chain(evals).chain(deployment).collect::<Vec<_>>().join(", ")
 }
 
-/// It has done its work. One that was given up with its node may say so later: that counts, and nothing replaces it.
+/// Whether an allocation has completed. A lost allocation may report completion late; it counts and is not replaced.
 fn has_run(alloc: &Allocation) -> bool {
     let mut tasks = alloc.task_states.values();
     alloc.client_status.terminal() && !alloc.task_states.is_empty() && tasks.all(TaskState::successful)
 }
 
-/// One that was given up over conflicts with other plans says nothing of room.
+/// Whether the job is blocked on capacity. Evaluations blocked by plan conflicts do not count.
 fn blocked(state: &State, key: &JobKey) -> bool {
     state
         .evals_of_job(key)
         .any(|eval| eval.status == EvalStatus::Blocked && eval.triggered_by != Trigger::MaxPlanAttempts)
 }
 
-/// A clock that jumps ahead passes the progress deadline of every deployment under way. A deployment that failed places
-/// nothing more of its version, as in Nomad, and says so itself: no evaluation waits for room then.
-fn ran_out_of_time(state: &State, key: &JobKey, version: u64) -> bool {
+/// Whether the deployment missed its progress deadline, as it does when a clock jumps ahead. As in Nomad, a failed
+/// deployment places nothing more and leaves no blocked evaluation.
+fn missed_progress_deadline(state: &State, key: &JobKey, version: u64) -> bool {
     state.latest_deployment(key).is_some_and(|deployment| {
         deployment.job_version == version
             && deployment.status == DeploymentStatus::Failed
@@ -122,7 +122,7 @@ fn ran_out_of_time(state: &State, key: &JobKey, version: u64) -> bool {
     })
 }
 
-/// The last word on a cluster that had time to settle.
+/// The final check, after the cluster had time to settle.
 pub fn judge(verdict: &Verdict, state: &State, copies: &Copies, jobs: &BTreeMap<String, Wanted>) {
     verdict.checked(Promise::Convergence, (copies.len() + jobs.len()) as u64);
     for fault in unsettled(state, copies, jobs) {

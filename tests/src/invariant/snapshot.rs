@@ -1,4 +1,4 @@
-//! What one server holds, as it says itself: its own state, saved without asking anybody else.
+//! Fetches a snapshot of one server's local state.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -10,25 +10,23 @@ use sha2::{Digest, Sha256};
 use state::State;
 
 /// Saving and sending may take this long on a loaded machine.
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A server's state.
 #[derive(Debug, Clone)]
 pub struct Saved {
-    /// Its index.
     pub index: u64,
     /// Digest of all its rows.
     pub digest: [u8; 32],
-    /// The state itself.
     pub state: Arc<State>,
 }
 
-/// Has a server write down what it holds.
+/// Downloads and loads a server's snapshot.
 ///
 /// # Errors
 /// When it does not answer, or what it wrote cannot be read back.
 pub async fn save(address: &str) -> anyhow::Result<Saved> {
-    let client = reqwest::Client::builder().timeout(PATIENCE).build()?;
+    let client = reqwest::Client::builder().timeout(TIMEOUT).build()?;
     let answer = client.get(format!("{address}/v1/operator/snapshot?stale")).send().await?;
     let status = answer.status();
     let bytes = answer.bytes().await?;
@@ -52,7 +50,7 @@ fn read(bytes: &[u8]) -> anyhow::Result<Saved> {
     Ok(Saved { index: state.index(), digest: digest.finalize().into(), state: Arc::new(state) })
 }
 
-/// Rows in which two states differ, by their keys: the first few.
+/// The keys of the first few rows in which two states differ.
 pub fn differences(one: &State, other: &State) -> Vec<String> {
     let rows = |state: &State| state.rows().collect::<std::collections::BTreeMap<_, _>>();
     let (one, other) = (rows(one), rows(other));

@@ -1,5 +1,5 @@
-//! P6: a real client agent with real tasks. Every start of a task leaves a line in a file of its allocation, so that a
-//! second start shows, whatever the servers believe.
+//! `TaskSurvival`, checked with a real client agent and real tasks. Each task start appends a line to a file, so a
+//! double start shows regardless of what the servers report.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,14 +16,14 @@ use crate::workload::http::{Answer, Http};
 
 /// The pool of the real agents' nodes: nothing else is placed there.
 pub const POOL: &str = "real";
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(50);
 const KEPT: &str = "kept";
 const COUNT: u64 = 3;
-/// What short tasks end with.
+/// The exit code of the short tasks.
 const EXIT_CODE: &str = "7";
 
-/// The tasks, and where they leave their lines.
+/// The tasks and the directory of their start records.
 pub struct Tasks {
     dir: PathBuf,
     http: Http,
@@ -32,7 +32,7 @@ pub struct Tasks {
 }
 
 impl Tasks {
-    /// Has tasks started that go on for the whole run, below `dir`.
+    /// Starts the long-running tasks, which record their starts under `dir`.
     ///
     /// # Errors
     /// When they do not run in time.
@@ -53,7 +53,7 @@ impl Tasks {
             body["Job"]["TaskGroups"][0]["RestartPolicy"] = json!({ "Attempts": 0, "Mode": "fail" });
             body["Job"]["TaskGroups"][0]["ReschedulePolicy"] = json!({ "Attempts": 0, "Unlimited": false });
         }
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             for address in &self.addresses {
                 let url = format!("{address}/v1/jobs");
@@ -76,20 +76,20 @@ impl Tasks {
     }
 
     async fn until(&self, id: &str, holds: impl Fn(&[Value]) -> bool) -> anyhow::Result<Vec<Value>> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let allocs = self.allocs(id).await;
             if holds(&allocs) {
                 return Ok(allocs);
             }
             if Instant::now() >= deadline {
-                bail!("{id} did not come to that: {}", Value::Array(allocs));
+                bail!("{id} did not reach the expected state: {}", Value::Array(allocs));
             }
             tokio::time::sleep(PAUSE).await;
         }
     }
 
-    /// Starts a task that ends badly once [`Tasks::let_go`] says so: while its agent is away.
+    /// Starts a task that fails when [`Tasks::release`] is called, which happens while its agent is down.
     ///
     /// # Errors
     /// When it does not run in time.
@@ -104,11 +104,11 @@ impl Tasks {
         Ok(())
     }
 
-    /// The task of [`Tasks::hold`] ends.
+    /// Lets the task of [`Tasks::hold`] exit.
     ///
     /// # Errors
-    /// Whatever the file system says.
-    pub fn let_go(&self) -> anyhow::Result<()> {
+    /// Fails on I/O errors.
+    pub fn release(&self) -> anyhow::Result<()> {
         Ok(fs::remove_file(self.gate())?)
     }
 
@@ -117,12 +117,12 @@ impl Tasks {
     }
 
     fn gate(&self) -> PathBuf {
-        // Not where the tasks' own lines are.
+        // Outside the directory of start records.
         self.dir.with_file_name(format!("gate-{}", self.brief))
     }
 
-    /// The exit code of what ended while nobody looked has come through.
-    pub async fn told(&self, verdict: &Verdict) {
+    /// Checks that the exit code of a task that exited without its agent was reported.
+    pub async fn check_exit_code(&self, verdict: &Verdict) {
         let failed = self.until(&self.id(), |allocs| with_status(allocs, "failed") >= 1).await;
         let holds = failed.as_ref().is_ok_and(|allocs| {
             let events = allocs.iter().filter_map(|alloc| alloc["TaskStates"]["main"]["Events"].as_array());
@@ -131,7 +131,7 @@ impl Tasks {
         verdict.expect(Promise::TaskSurvival, holds, || format!("an exit code was lost: {failed:?}"));
     }
 
-    /// The allocations of the tasks that go on for the whole run, as far as the servers want them to run.
+    /// The long-running tasks' allocations that the servers want to run.
     ///
     /// # Errors
     /// When not all of them run in time.
@@ -141,7 +141,7 @@ impl Tasks {
         Ok(allocs.iter().filter(runs).map(|alloc| alloc["ID"].clone()).collect())
     }
 
-    /// No task was started twice, and what runs is the process that was started.
+    /// Checks that no task started twice and that the first process still runs.
     pub async fn check(&self, verdict: &Verdict) {
         let starts = match starts(&self.dir) {
             Ok(starts) => starts,
@@ -174,7 +174,7 @@ fn with_status(allocs: &[Value], status: &str) -> usize {
     allocs.iter().filter(|alloc| alloc["ClientStatus"] == status).count()
 }
 
-/// The processes that each allocation's task was started as.
+/// The process IDs of all starts, by allocation.
 fn starts(dir: &Path) -> std::io::Result<BTreeMap<String, Vec<String>>> {
     let mut starts = BTreeMap::new();
     for entry in fs::read_dir(dir)? {

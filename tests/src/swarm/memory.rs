@@ -1,4 +1,4 @@
-//! What one agent knows, and what it makes of what it is told. No I/O: the session carries it out.
+//! The state machine of one simulated agent. The session does the I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use model::{
 };
 use proto::v1::DesiredSet;
 
-use super::books::{Books, Counters};
+use super::observations::{Counters, Observations};
 
 /// An agent's memory; it outlives its sessions and its restarts.
 pub(super) struct Memory {
@@ -17,7 +17,7 @@ pub(super) struct Memory {
     pub(super) secret: String,
     /// Empty before the first session.
     pub(super) cluster_id: String,
-    /// It sends nothing, and its connection stays.
+    /// The agent sends nothing but keeps its connection.
     pub(super) silent: bool,
     last_index: u64,
     allocs: BTreeMap<AllocId, Known>,
@@ -34,7 +34,7 @@ struct Known {
     started_ns: i64,
 }
 
-/// What an allocation's job is to it.
+/// The key of an allocation's job version.
 fn job_of(alloc: &Allocation) -> (String, u64, u64) {
     (alloc.job_id.clone(), alloc.job_create_index, alloc.job_version)
 }
@@ -53,13 +53,18 @@ impl Memory {
         }
     }
 
-    /// Takes a complete set; answers the ids whose bodies are wanted.
-    pub(super) fn desired(&mut self, set: &DesiredSet, books: &Books, now_ns: i64) -> Vec<String> {
+    /// Applies a desired set. Returns the IDs of the allocations to fetch.
+    pub(super) fn desired(
+        &mut self,
+        set: &DesiredSet,
+        observations: &Observations,
+        now_ns: i64,
+    ) -> Vec<String> {
         if set.index < self.last_index {
-            Counters::count(&books.counters.old_sets, 1);
+            Counters::count(&observations.counters.old_sets, 1);
             return Vec::new();
         }
-        Counters::count(&books.counters.sets, 1);
+        Counters::count(&observations.counters.sets, 1);
         self.last_index = set.index;
         let wanted: BTreeMap<AllocId, &proto::v1::AllocRef> =
             set.allocs.iter().filter_map(|alloc| Some((alloc.id.parse().ok()?, alloc))).collect();
@@ -67,11 +72,11 @@ impl Memory {
         for id in gone {
             self.allocs.remove(&id);
             self.outbox.remove(&id);
-            books.runs(id, false);
+            observations.runs(id, false);
         }
         for (id, alloc) in &wanted {
             if alloc.desired_status != DesiredStatus::Run.as_str() {
-                self.end(*id, books, now_ns);
+                self.end(*id, observations, now_ns);
             }
         }
         let news = wanted.into_iter().filter(|(id, alloc)| {
@@ -84,12 +89,18 @@ impl Memory {
         self.jobs.insert((job.id.clone(), job.create_index, job.version), Arc::new(job));
     }
 
-    /// Takes a body; answers true when it has started something that ends by itself.
-    pub(super) fn body(&mut self, alloc: &Allocation, node: NodeId, books: &Books, now_ns: i64) -> bool {
+    /// Applies an allocation's body. Returns whether it started a batch task.
+    pub(super) fn body(
+        &mut self,
+        alloc: &Allocation,
+        node: NodeId,
+        observations: &Observations,
+        now_ns: i64,
+    ) -> bool {
         if alloc.node_id != node {
             return false;
         }
-        books.seen(alloc.id, &alloc.name, node);
+        observations.seen(alloc.id, &alloc.name, node);
         let runs = alloc.desired_status == DesiredStatus::Run && !alloc.client_status.terminal();
         let known = self.allocs.entry(alloc.id).or_insert_with(|| Known {
             alloc_modify_index: 0,
@@ -104,14 +115,14 @@ impl Memory {
         known.alloc_modify_index = alloc.alloc_modify_index;
         let moved = std::mem::replace(&mut known.deployment, alloc.deployment_id) != alloc.deployment_id;
         if !runs {
-            self.end(alloc.id, books, now_ns);
+            self.end(alloc.id, observations, now_ns);
             return false;
         }
         let starts = known.started_ns == 0;
         if starts {
             known.started_ns = now_ns;
             known.status = ClientStatus::Running;
-            books.runs(alloc.id, true);
+            observations.runs(alloc.id, true);
         }
         if starts || moved {
             self.report(alloc.id, now_ns);
@@ -120,12 +131,12 @@ impl Memory {
         starts && self.jobs.get(&job_of(alloc)).is_some_and(batch)
     }
 
-    /// What runs of an allocation ends.
-    pub(super) fn end(&mut self, id: AllocId, books: &Books, now_ns: i64) {
+    /// Ends an allocation's tasks.
+    pub(super) fn end(&mut self, id: AllocId, observations: &Observations, now_ns: i64) {
         let Some(known) = self.allocs.get_mut(&id) else { return };
         if !known.status.terminal() {
             known.status = ClientStatus::Complete;
-            books.runs(id, false);
+            observations.runs(id, false);
             self.report(id, now_ns);
         }
     }
@@ -152,7 +163,7 @@ impl Memory {
         self.outbox.insert(id, update);
     }
 
-    /// A server has taken these reports; what was reported anew since stays.
+    /// Removes acknowledged updates from the outbox, unless they have changed since.
     pub(super) fn acknowledged(&mut self, updates: &[AllocUpdate]) {
         for update in updates {
             if self.outbox.get(&update.id).is_some_and(|newest| newest == update) {

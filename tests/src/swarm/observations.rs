@@ -1,4 +1,4 @@
-//! What the agents have seen: every allocation, when first, and whether it runs.
+//! Records every allocation that the agents have seen, with its times and status.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,12 +7,12 @@ use std::time::Instant;
 
 use model::{AllocId, NodeId};
 
-/// What all agents together have counted.
+/// Totals over all agents.
 #[derive(Debug, Default)]
 pub struct Counters {
-    /// Sessions that a server welcomed.
+    /// Sessions that a server accepted.
     pub sessions: AtomicU64,
-    /// Desired sets that were taken.
+    /// Desired sets that were applied.
     pub sets: AtomicU64,
     /// Sets that were older than the last one.
     pub old_sets: AtomicU64,
@@ -30,36 +30,38 @@ impl Counters {
 
 /// One allocation, as its agent knows it.
 #[derive(Debug, Clone)]
-pub struct Sighting {
-    /// Its name: `job.group[index]`.
+pub struct ObservedAlloc {
+    /// `job.group[index]`.
     pub name: String,
-    /// Where it is.
     pub node: NodeId,
-    /// When its node was first told of it.
+    /// When the node first learned of the allocation.
     pub seen: Instant,
     /// When it started, if it did.
     pub started: Option<Instant>,
-    /// Whether it runs now.
     pub running: bool,
 }
 
-/// What all agents of a swarm have seen.
+/// The observations of all agents of a swarm.
 #[derive(Debug, Default)]
-pub struct Books {
-    /// What they have counted.
+pub struct Observations {
     pub counters: Counters,
-    allocs: Mutex<BTreeMap<AllocId, Sighting>>,
+    allocs: Mutex<BTreeMap<AllocId, ObservedAlloc>>,
 }
 
-impl Books {
-    fn allocs(&self) -> MutexGuard<'_, BTreeMap<AllocId, Sighting>> {
+impl Observations {
+    fn allocs(&self) -> MutexGuard<'_, BTreeMap<AllocId, ObservedAlloc>> {
         self.allocs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A node was told of an allocation; only the first time counts.
+    /// Records that a node learned of an allocation. Only the first time counts.
     pub(super) fn seen(&self, id: AllocId, name: &str, node: NodeId) {
-        let fresh =
-            || Sighting { name: name.to_owned(), node, seen: Instant::now(), started: None, running: false };
+        let fresh = || ObservedAlloc {
+            name: name.to_owned(),
+            node,
+            seen: Instant::now(),
+            started: None,
+            running: false,
+        };
         self.allocs().entry(id).or_insert_with(fresh);
     }
 
@@ -73,8 +75,8 @@ impl Books {
         }
     }
 
-    /// Everything that was ever seen. Copies it: for after a run.
-    pub fn sightings(&self) -> BTreeMap<AllocId, Sighting> {
+    /// A copy of all records, meant for use after a run.
+    pub fn observed_allocs(&self) -> BTreeMap<AllocId, ObservedAlloc> {
         self.allocs().clone()
     }
 
@@ -83,7 +85,7 @@ impl Books {
         self.allocs().len()
     }
 
-    /// Where copies of each name run now.
+    /// The running allocations by name.
     pub fn copies(&self) -> BTreeMap<String, Vec<(AllocId, NodeId)>> {
         let mut copies: BTreeMap<String, Vec<_>> = BTreeMap::new();
         for (id, sighting) in self.allocs().iter().filter(|(_, sighting)| sighting.running) {

@@ -1,4 +1,4 @@
-//! One agent's sessions, one after the other, for as long as it runs.
+//! The session loop of one simulated agent.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,18 +17,18 @@ use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
 
 use super::Shared;
-use super::books::Counters;
 use super::memory::Memory;
+use super::observations::Counters;
 
 const CONNECT_LIMIT: Duration = Duration::from_secs(1);
 const HELLO_LIMIT: Duration = Duration::from_secs(3);
 const PROBE_EVERY: Duration = Duration::from_secs(1);
 const PROBE_LIMIT: Duration = Duration::from_secs(3);
-/// Between two attempts.
+/// Pause between connection attempts.
 const PAUSE_MS: u64 = 200;
-/// Reports are gathered for so long.
+/// Batching interval for status updates.
 const GATHER: Duration = Duration::from_millis(20);
-/// Reports that nobody acknowledges are sent again.
+/// Unacknowledged updates are resent after this time.
 const ACK_LIMIT: Duration = Duration::from_secs(5);
 const BATCH_MAX: usize = 256;
 const OUTGOING_MAX: usize = 64;
@@ -41,7 +41,7 @@ pub(super) async fn run(shared: Arc<Shared>, memory: Arc<Mutex<Memory>>, number:
             && let Some(session) = Session::open(&shared, &memory, &server, number).await
         {
             known.extend(session.servers.iter().cloned());
-            session.converse().await;
+            session.run_until_closed().await;
         }
         sleep(Duration::from_millis(PAUSE_MS / 4 + shared.mint.below(PAUSE_MS))).await;
     }
@@ -54,7 +54,7 @@ struct Session<'a> {
     ttl: Duration,
     outgoing: mpsc::Sender<v1::AgentMessage>,
     incoming: Streaming<v1::ServerMessage>,
-    /// Reports that are on their way, and since when.
+    /// The updates in flight and when they were sent.
     under_way: Option<(u64, Vec<AllocUpdate>, Instant)>,
     batches: u64,
 }
@@ -63,7 +63,7 @@ fn lock(memory: &Mutex<Memory>) -> MutexGuard<'_, Memory> {
     memory.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A connection of its own, or that of its group.
+/// A dedicated connection, or the shared one of the agent's group.
 async fn channel(shared: &Shared, server: &str, number: usize) -> Option<Channel> {
     let group = number / shared.options.per_connection.max(1);
     let alone = shared.options.per_connection <= 1;
@@ -116,7 +116,7 @@ impl<'a> Session<'a> {
             }
         });
         let (welcome, incoming) = welcomed.await.ok()??;
-        Counters::count(&shared.books.counters.sessions, 1);
+        Counters::count(&shared.observations.counters.sessions, 1);
         lock(memory).cluster_id = welcome.cluster_id;
         Some(Session {
             shared,
@@ -130,8 +130,8 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Talks until the stream ends.
-    async fn converse(mut self) {
+    /// Runs the session until the stream ends.
+    async fn run_until_closed(mut self) {
         let mut heartbeat = interval(self.ttl / 3);
         heartbeat.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut gather = interval(GATHER);
@@ -167,7 +167,7 @@ impl<'a> Session<'a> {
         let now_ns = self.shared.clock.now_ns();
         match body {
             FromServer::Desired(set) => {
-                let wanted = lock(self.memory).desired(&set, &self.shared.books, now_ns);
+                let wanted = lock(self.memory).desired(&set, &self.shared.observations, now_ns);
                 for ids in wanted.chunks(BATCH_MAX) {
                     let want = v1::Want { alloc_ids: ids.to_vec(), jobs: Vec::new() };
                     if !self.say(FromAgent::Want(want)).await {
@@ -178,12 +178,12 @@ impl<'a> Session<'a> {
             FromServer::Bodies(bodies) => self.bodies(&bodies, now_ns),
             FromServer::StatusAck(ack) if ack.error.is_empty() => {
                 if let Some((_, updates, _)) = self.under_way.take_if(|(batch, ..)| *batch == ack.batch) {
-                    Counters::count(&self.shared.books.counters.acknowledged, updates.len());
+                    Counters::count(&self.shared.observations.counters.acknowledged, updates.len());
                     lock(self.memory).acknowledged(&updates);
                 }
             }
             FromServer::Refused(_) => return false,
-            // Nothing is asked of a simulated agent; an error is answered by sending again.
+            // A simulated agent serves no requests, and handles errors by resending.
             FromServer::StatusAck(_)
             | FromServer::Welcome(_)
             | FromServer::Http(_)
@@ -201,8 +201,8 @@ impl<'a> Session<'a> {
         }
         let node = memory.node.id;
         for alloc in bodies.allocs.iter().filter_map(|bytes| decode::<Allocation>(bytes).ok()) {
-            if memory.body(&alloc, node, &self.shared.books, now_ns) {
-                // It ends by itself, whatever becomes of the session or of its agent.
+            if memory.body(&alloc, node, &self.shared.observations, now_ns) {
+                // The task finishes regardless of the session and the agent.
                 tokio::spawn(end_later(self.shared.clone(), self.memory.clone(), alloc.id));
             }
         }
@@ -227,7 +227,7 @@ impl<'a> Session<'a> {
 
 async fn end_later(shared: Arc<Shared>, memory: Arc<Mutex<Memory>>, id: AllocId) {
     sleep(Duration::from_millis(shared.options.batch_ms)).await;
-    lock(&memory).end(id, &shared.books, shared.clock.now_ns());
+    lock(&memory).end(id, &shared.observations, shared.clock.now_ns());
 }
 
 fn message(body: FromAgent) -> v1::AgentMessage {

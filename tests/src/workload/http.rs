@@ -1,4 +1,4 @@
-//! Requests whose outcome is told apart: answered, surely not done, or unknown.
+//! An HTTP client that distinguishes three outcomes: answered, not sent, and unknown.
 
 use std::time::Duration;
 
@@ -13,10 +13,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 #[derive(Clone)]
 pub struct Http(reqwest::Client);
 
-/// What came back.
+/// An HTTP response.
 #[derive(Debug, Clone)]
 pub struct Answer {
-    /// The status.
     pub status: u16,
     /// `X-Nomad-Index`, where there is one.
     pub index: Option<u64>,
@@ -31,22 +30,22 @@ pub struct Answer {
 /// Why there is no answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Failure {
-    /// It was never sent.
+    /// The request was never sent.
     NotSent,
-    /// It was sent, and nobody knows what became of it.
+    /// The request was sent, but its outcome is unknown.
     Unknown,
 }
 
 impl Http {
-    /// A client with short patience.
+    /// A client with a short timeout.
     ///
     /// # Errors
-    /// When the system has no TLS or resolver to offer; it needs neither.
+    /// If reqwest cannot initialize TLS or the resolver, although neither is used.
     pub fn new() -> anyhow::Result<Http> {
         Ok(Http(reqwest::Client::builder().connect_timeout(CONNECT_TIMEOUT).timeout(TIMEOUT).build()?))
     }
 
-    /// Asks, with a body if there is one.
+    /// Sends a request with an optional body.
     ///
     /// # Errors
     /// [`Failure`] says whether it may have happened.
@@ -54,7 +53,7 @@ impl Http {
         self.ask_within(TIMEOUT, method, url, body).await
     }
 
-    /// Reads.
+    /// Sends a GET.
     ///
     /// # Errors
     /// As [`Http::ask`].
@@ -62,18 +61,18 @@ impl Http {
         self.ask(Method::GET, url, None).await
     }
 
-    /// The same with a patience of one's own.
+    /// Like [`Http::ask`], with a custom timeout.
     ///
     /// # Errors
     /// As [`Http::ask`].
     pub async fn ask_within(
         &self,
-        patience: Duration,
+        timeout: Duration,
         method: Method,
         url: String,
         body: Option<&Value>,
     ) -> Result<Answer, Failure> {
-        let mut request = self.0.request(method, url).timeout(patience);
+        let mut request = self.0.request(method, url).timeout(timeout);
         if let Some(body) = body {
             request = request.json(body);
         }
@@ -94,7 +93,7 @@ impl Http {
 }
 
 impl Answer {
-    /// It says yes.
+    /// Whether the request succeeded.
     pub fn ok(&self) -> bool {
         (200..300).contains(&self.status)
     }

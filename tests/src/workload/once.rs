@@ -1,60 +1,60 @@
-//! Names that are used once: registered, read back from another server, and some of them stopped.
+//! Registers jobs with unique names, reads some back from another server, and stops some.
 
 use std::sync::Arc;
 
 use reqwest::Method;
 
-use super::{Desk, Wanted};
+use super::{Wanted, WorkerContext};
 use crate::job::unplaceable;
 
-/// All names begin so.
+/// Prefix of the job names.
 pub const PREFIX: &str = "once-";
-/// One of so many is stopped again.
+/// One in this many jobs is stopped.
 const STOPPED: u64 = 4;
-/// One of so many is read back at once.
+/// One in this many jobs is read back immediately.
 const READ_BACK: u64 = 3;
 
-pub(super) async fn work(desk: Arc<Desk>, worker: usize) {
+pub(super) async fn work(context: Arc<WorkerContext>, worker: usize) {
     let mut number = 0;
-    while desk.turn().await {
+    while context.turn().await {
         number += 1;
-        // Of this load only: what another one left on the same cluster would hide that it is missing.
-        let id = format!("{PREFIX}{}-{worker}-{number}", desk.options.seed);
-        let url = format!("{}/v1/jobs", desk.anybody());
-        let answer = desk.http.ask(Method::PUT, url, Some(&unplaceable(&id))).await;
+        // Include the seed, or a job from an earlier run on this cluster could hide a lost write.
+        let id = format!("{PREFIX}{}-{worker}-{number}", context.options.seed);
+        let url = format!("{}/v1/jobs", context.any_server());
+        let answer = context.http.ask(Method::PUT, url, Some(&unplaceable(&id))).await;
         if !answer.is_ok_and(|answer| answer.ok()) {
             continue;
         }
-        desk.answered();
-        desk.record().once.insert(id.clone(), Wanted::Running(1));
-        if desk.mint.below(READ_BACK) == 0 {
-            read_back(&desk, &id, false).await;
+        context.answered();
+        context.record().once.insert(id.clone(), Wanted::Running(1));
+        if context.mint.below(READ_BACK) == 0 {
+            read_back(&context, &id, false).await;
         }
-        if desk.mint.below(STOPPED) == 0 {
-            let url = format!("{}/v1/job/{id}", desk.anybody());
-            let stopped = desk.http.ask(Method::DELETE, url, None).await;
+        if context.mint.below(STOPPED) == 0 {
+            let url = format!("{}/v1/job/{id}", context.any_server());
+            let stopped = context.http.ask(Method::DELETE, url, None).await;
             let stopped = stopped.is_ok_and(|answer| answer.ok());
             let wanted = if stopped { Wanted::Stopped } else { Wanted::Unknown };
-            desk.record().once.insert(id.clone(), wanted);
+            context.record().once.insert(id.clone(), wanted);
             if stopped {
-                desk.answered();
-                read_back(&desk, &id, true).await;
+                context.answered();
+                read_back(&context, &id, true).await;
             }
         }
     }
 }
 
-/// What was acknowledged is in every later read.
-async fn read_back(desk: &Desk, id: &str, stopped: bool) {
-    let address = desk.anybody();
-    let Ok(answer) = desk.http.get(format!("{address}/v1/job/{id}")).await else { return };
+/// Checks that a read shows an acknowledged write.
+async fn read_back(context: &WorkerContext, id: &str, stopped: bool) {
+    let address = context.any_server();
+    let Ok(answer) = context.http.get(format!("{address}/v1/job/{id}")).await else { return };
     let shown = match answer.status {
         200 => answer.body["Stop"].as_bool() == Some(stopped),
         404 => false,
         _ => return,
     };
-    desk.answered();
-    let mut record = desk.record();
+    context.answered();
+    let mut record = context.record();
     record.read_back += 1;
     if !shown {
         record.missing.push(format!("{id} at {address}: {} {}", answer.status, answer.body["Stop"]));

@@ -1,4 +1,4 @@
-//! Variables and jobs that all workers write and read: the material of the histories.
+//! Reads and writes variables and jobs that all workers share, and records the histories.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,52 +6,52 @@ use std::sync::Arc;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::Desk;
+use super::WorkerContext;
 use super::http::{Answer, Failure};
 use crate::history::{Call, Operation, Outcome};
 use crate::job::unplaceable;
 
-/// Out of ten operations so many are reads …
+/// Reads per ten operations.
 const READS: u64 = 4;
-/// … and out of ten writes so many are check-and-sets.
+/// Check-and-sets per ten writes.
 const CONDITIONAL: u64 = 8;
 
-/// One worker. `number` is its name.
-pub(super) async fn work(desk: Arc<Desk>, number: usize) {
+/// Runs the worker with this number.
+pub(super) async fn work(context: Arc<WorkerContext>, number: usize) {
     let mut writes = 0;
-    // What it knows of each key: the index that it saw last.
+    // The last index that this worker saw for each key.
     let mut known: BTreeMap<String, u64> = BTreeMap::new();
-    while desk.turn().await {
-        let which = desk.mint.below(desk.options.keys as u64 * 2);
-        // Of this load only: what another one left on the same cluster is not in its history.
-        let name = format!("shared-{}-{}", desk.options.seed, which / 2);
+    while context.turn().await {
+        let which = context.mint.below(context.options.keys as u64 * 2);
+        // Include the seed, because writes of an earlier run on this cluster are not in this history.
+        let name = format!("shared-{}-{}", context.options.seed, which / 2);
         let key = Key { job: which % 2 == 1, name };
-        let told = key.to_string();
-        let expected = known.get(&told).copied();
-        let call = if desk.mint.below(10) < READS || expected.is_none() {
+        let key_text = key.to_string();
+        let expected = known.get(&key_text).copied();
+        let call = if context.mint.below(10) < READS || expected.is_none() {
             Call::Read
         } else {
             writes += 1;
-            let conditional = desk.mint.below(10) < CONDITIONAL;
+            let conditional = context.mint.below(10) < CONDITIONAL;
             Call::Write { value: format!("w{number}-{writes}"), expected: expected.filter(|_| conditional) }
         };
-        let start = desk.now();
-        let outcome = key.ask(&desk, &call).await;
-        let end = desk.now();
+        let start = context.now();
+        let outcome = key.ask(&context, &call).await;
+        let end = context.now();
         match outcome {
-            Outcome::Written(index) | Outcome::Read(index, _) => known.insert(told.clone(), index),
-            // Only what a read has shown is named again.
-            Outcome::Refused(_) | Outcome::Unknown | Outcome::NotDone => known.remove(&told),
+            Outcome::Written(index) | Outcome::Read(index, _) => known.insert(key_text.clone(), index),
+            // Forget the index until a read shows it again.
+            Outcome::Refused(_) | Outcome::Unknown | Outcome::NotDone => known.remove(&key_text),
         };
         if !matches!(outcome, Outcome::Unknown | Outcome::NotDone) {
-            desk.answered();
+            context.answered();
         }
         let client = format!("worker{number}");
-        desk.record().operations.push(Operation { key: told, client, start, end, call, outcome });
+        context.record().operations.push(Operation { key: key_text, client, start, end, call, outcome });
     }
 }
 
-/// A register, and what it is on the servers.
+/// A register and the variable or job that implements it.
 struct Key {
     job: bool,
     name: String,
@@ -64,14 +64,14 @@ impl std::fmt::Display for Key {
 }
 
 impl Key {
-    async fn ask(&self, desk: &Desk, call: &Call) -> Outcome {
-        let (address, name) = (desk.anybody(), &self.name);
+    async fn ask(&self, context: &WorkerContext, call: &Call) -> Outcome {
+        let (address, name) = (context.any_server(), &self.name);
         let answer = match call {
-            Call::Read if self.job => desk.http.get(format!("{address}/v1/job/{name}")).await,
-            Call::Read => desk.http.get(format!("{address}/v1/var/chaos/{name}")).await,
+            Call::Read if self.job => context.http.get(format!("{address}/v1/job/{name}")).await,
+            Call::Read => context.http.get(format!("{address}/v1/var/chaos/{name}")).await,
             Call::Write { value, expected } => {
                 let (url, body) = self.write(address, value, *expected);
-                desk.http.ask(Method::PUT, url, Some(&body)).await
+                context.http.ask(Method::PUT, url, Some(&body)).await
             }
         };
         match answer {
@@ -121,7 +121,7 @@ impl Key {
     }
 }
 
-/// What a registration that was not taken says of the job.
+/// Extracts the job's index from a refused registration.
 fn refused(body: &Value) -> Outcome {
     let text = body.as_str().unwrap_or_default();
     if !text.contains("Enforcing job modify index") {
@@ -132,6 +132,6 @@ fn refused(body: &Value) -> Outcome {
     }
     let index =
         text.split_once("conflicting job modify index: ").and_then(|(_, index)| index.trim().parse().ok());
-    // One that was to be new, and is there: at which index is not said.
+    // The error for a job that already exists has no index.
     index.map_or(Outcome::NotDone, Outcome::Refused)
 }

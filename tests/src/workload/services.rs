@@ -1,4 +1,4 @@
-//! Services that are placed, changed in number and stopped, each by one worker alone.
+//! Places, scales and stops services. Each service belongs to one worker.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,18 +6,18 @@ use std::sync::Arc;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::{Desk, Wanted};
+use super::{Wanted, WorkerContext};
 use crate::job::raw_exec;
 
-/// Services of one worker that run at a time.
+/// Maximum number of running services per worker.
 const OPEN_MAX: usize = 6;
-/// Copies of one.
+/// Maximum count of a service.
 const COUNT_MAX: u64 = 4;
 
-/// What a copy's command line says before its allocation's name, for whoever looks for processes.
+/// Precedes the allocation name in a task's command line, so that its process can be found.
 pub const MARK: &str = "copy:";
 
-/// A job whose copies are large enough for nodes to fill up.
+/// A job whose allocations are large enough to fill nodes.
 fn body(id: &str, kind: &str, count: u64) -> Value {
     let mark = format!("{MARK}${{NOMAD_ALLOC_NAME}}");
     let mut body = match kind {
@@ -28,22 +28,22 @@ fn body(id: &str, kind: &str, count: u64) -> Value {
     body
 }
 
-pub(super) async fn work(desk: Arc<Desk>, worker: usize) {
+pub(super) async fn work(context: Arc<WorkerContext>, worker: usize) {
     let mut open: BTreeMap<String, u64> = BTreeMap::new();
     let mut number = 0;
-    while desk.turn().await {
-        let choice = desk.mint.below(4);
+    while context.turn().await {
+        let choice = context.mint.below(4);
         let full = open.len() >= OPEN_MAX;
-        let any = usize::try_from(desk.mint.below(open.len() as u64)).unwrap_or(0);
+        let any = usize::try_from(context.mint.below(open.len() as u64)).unwrap_or(0);
         let known = open.keys().nth(any).cloned();
         let (id, wanted, request) = match (known, choice) {
             (Some(id), 0) => {
-                let url = format!("{}/v1/job/{id}", desk.anybody());
+                let url = format!("{}/v1/job/{id}", context.any_server());
                 (id, Wanted::Stopped, (Method::DELETE, url, None))
             }
             (Some(id), 1) => {
-                let count = 1 + desk.mint.below(COUNT_MAX);
-                let url = format!("{}/v1/jobs", desk.anybody());
+                let count = 1 + context.mint.below(COUNT_MAX);
+                let url = format!("{}/v1/jobs", context.any_server());
                 let body = body(&id, "service", count);
                 (id, Wanted::Running(count), (Method::PUT, url, Some(body)))
             }
@@ -54,19 +54,19 @@ pub(super) async fn work(desk: Arc<Desk>, worker: usize) {
                     3 => ("batch", format!("brief-{worker}-{number}")),
                     _ => ("service", format!("service-{worker}-{number}")),
                 };
-                let count = 1 + desk.mint.below(COUNT_MAX);
-                let url = format!("{}/v1/jobs", desk.anybody());
+                let count = 1 + context.mint.below(COUNT_MAX);
+                let url = format!("{}/v1/jobs", context.any_server());
                 let body = body(&id, kind, count);
                 (id, Wanted::Running(count), (Method::PUT, url, Some(body)))
             }
         };
         let (method, url, body) = request;
-        let answer = desk.http.ask(method, url, body.as_ref()).await;
+        let answer = context.http.ask(method, url, body.as_ref()).await;
         let done = answer.is_ok_and(|answer| answer.ok());
         if done {
-            desk.answered();
+            context.answered();
         }
-        desk.record().services.insert(id.clone(), if done { wanted } else { Wanted::Unknown });
+        context.record().services.insert(id.clone(), if done { wanted } else { Wanted::Unknown });
         match wanted {
             Wanted::Running(count) if done && !id.starts_with("brief-") => drop(open.insert(id, count)),
             _ => drop(open.remove(&id)),

@@ -1,7 +1,7 @@
-//! What the original's command line printed, step by step, compared with what this one prints beside a fresh agent.
+//! Compares recorded output of Nomad's CLI, step by step, with Drover's against a fresh agent.
 //!
-//! Steps that do not match yet are listed in `open.txt`, with the reason. A step that does not match and is not listed
-//! fails the suite, and so does a listed one that matches, unless its reason begins with `timing`.
+//! `open.txt` lists known mismatches with reasons. An unlisted mismatch fails the suite. So does a listed step that
+//! matches, unless its reason starts with `timing`.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use std::collections::BTreeSet;
@@ -12,13 +12,13 @@ use tests::agent::Agent;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_drover-under-test");
 const OPEN: &str = include_str!("open.txt");
-/// The list is never longer than this. Fewer is progress that has to be noted here.
+/// Maximum length of `open.txt`. Lower it whenever the list shrinks.
 const OPEN_MAX: usize = 14;
 
 /// A step of a case.
 type Step = (String, usize);
 
-/// Steps that do not match yet, and whether each may.
+/// The known mismatches, and whether each depends on timing.
 fn open_steps() -> Vec<(Step, bool)> {
     let lines = OPEN.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let steps = lines.map(|line| {
@@ -33,7 +33,7 @@ fn open_steps() -> Vec<(Step, bool)> {
     steps.collect()
 }
 
-/// Runs the steps of the cases that begin with `only`, or all; says which differ, and how.
+/// Runs the cases with the prefix `only` and returns the differing steps.
 fn replay(agent: &Agent, only: &str) -> Vec<(Step, String)> {
     let checker = Path::new(env!("CARGO_MANIFEST_DIR")).join("cli/record.py");
     let mut command = Command::new("python3");
@@ -43,13 +43,13 @@ fn replay(agent: &Agent, only: &str) -> Vec<(Step, String)> {
         command.args(["--only", only]);
     }
     let output = command.output().unwrap();
-    let told = String::from_utf8_lossy(&output.stdout).into_owned();
-    let summary = told.lines().last().unwrap_or_default();
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    let summary = printed.lines().last().unwrap_or_default();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(summary.contains("steps match, "), "the replay broke off: {told}{errors}");
+    assert!(summary.contains("steps match, "), "the replay broke off: {printed}{errors}");
     println!("{only} {summary}");
     let mut different: Vec<(Step, String)> = Vec::new();
-    for line in told.lines() {
+    for line in printed.lines() {
         match (line.strip_prefix("    "), line.split_once(" step ")) {
             (Some(difference), _) => {
                 let (_, text) = different.last_mut().expect("a difference is below its step");
@@ -88,7 +88,7 @@ fn commands_print_as_recorded() {
     };
     let agent = Agent::dev(Path::new(PROGRAM));
     let first = unlisted(replay(&agent, ""));
-    // A machine with other work may show a state a moment too early or too late: those are asked once more.
+    // A busy machine can show a state slightly early or late, so differing cases get a second run.
     let again: BTreeSet<&String> = first.iter().map(|((case, _), _)| case).collect();
     let mut unknown = Vec::new();
     for case in again {

@@ -1,4 +1,4 @@
-//! P1: every acknowledged registration is stored, compared id by id.
+//! `Durability`: every acknowledged registration is stored, compared by ID.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,10 +12,10 @@ use tests::job::unplaceable;
 use super::servers;
 
 const WRITERS: usize = 8;
-/// Enough for every run to prove something.
+/// Minimum number of writes for a meaningful run.
 const ACKNOWLEDGED_MIN: usize = 300;
 
-/// Registers without pause at every server until told to stop; answers what was acknowledged.
+/// Registers jobs at every server until stopped, and records the acknowledged IDs.
 async fn write(addresses: Vec<String>, writer: usize, stop: Arc<AtomicBool>, seen: Arc<Mutex<Vec<String>>>) {
     let client = reqwest::Client::builder().timeout(Duration::from_secs(15)).build().unwrap();
     let mut number = 0;
@@ -24,7 +24,7 @@ async fn write(addresses: Vec<String>, writer: usize, stop: Arc<AtomicBool>, see
         let address = &addresses[number % addresses.len()];
         number += 1;
         let sent = client.put(format!("{address}/v1/jobs")).json(&unplaceable(&id)).send().await;
-        // Whatever is not a clear yes may or may not have happened: only the yes is a promise.
+        // Only a success response is a guarantee. Any other outcome is unknown.
         if sent.is_ok_and(|answer| answer.status().is_success()) {
             seen.lock().unwrap().push(id);
         }
@@ -41,7 +41,7 @@ async fn stored(cluster: &Cluster) -> BTreeSet<String> {
     .await
 }
 
-/// Waits until so many more registrations have been acknowledged.
+/// Waits for `more` further acknowledgements.
 async fn progress(seen: &Arc<Mutex<Vec<String>>>, more: usize) {
     let target = seen.lock().unwrap().len() + more;
     eventually("further acknowledgements", || async {
@@ -66,7 +66,7 @@ async fn killed_leaders_and_a_power_cut_lose_nothing_acknowledged() {
         cluster.spawn(leader).unwrap();
     }
     progress(&seen, 50).await;
-    // All at once, as when the power goes, in the middle of the load.
+    // Kill all servers under load, as in a power failure.
     for server in 0..3 {
         cluster.kill(server).unwrap();
     }

@@ -1,4 +1,4 @@
-//! The clients' index: one counter for all servers, kept over restarts, and what blocking queries wait for.
+//! The API index: shared by all servers, preserved across restarts, and used by blocking queries.
 
 use std::time::Duration;
 

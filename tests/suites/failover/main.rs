@@ -1,4 +1,4 @@
-//! Servers that are killed, wiped and cut off: what was acknowledged stays, and the cluster heals.
+//! Killed, wiped and partitioned servers: acknowledged writes survive and the cluster recovers.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod acknowledged;

@@ -1,4 +1,4 @@
-//! What the servers hold is saved while they work, and comes back whole: on other servers and on the same.
+//! Snapshots taken under load restore completely, on the same servers and on new ones.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -36,11 +36,11 @@ fn snapshot(cluster: &Cluster, server: usize, verb: &str, file: &Path) -> Output
 }
 
 fn succeeds(output: &Output) {
-    let told = [&output.stdout[..], &output.stderr].concat();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&told));
+    let printed = [&output.stdout[..], &output.stderr].concat();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&printed));
 }
 
-/// All that one server shows.
+/// Fetches all lists from one server.
 async fn everything(cluster: &Cluster, server: usize) -> Value {
     let mut all = json!({});
     for list in LISTS {
@@ -50,8 +50,8 @@ async fn everything(cluster: &Cluster, server: usize) -> Value {
         for id in all[list].as_array().unwrap().clone() {
             let path = format!("/v1/{one}/{}", id["ID"].as_str().unwrap());
             all[&path] = cluster.get(server, &path).await.unwrap();
-            // The key that is active now: each cluster has its own. The job is compared by itself; within an
-            // allocation its status is that of the moment in which it was placed or read from disk.
+            // Each cluster has its own active key. Jobs are compared separately, because the copy in an allocation has
+            // the status from when it was placed or loaded.
             for other in ["SigningKeyID", "Job"] {
                 all[&path].as_object_mut().unwrap().remove(other);
             }
@@ -67,7 +67,7 @@ async fn everything(cluster: &Cluster, server: usize) -> Value {
     all
 }
 
-/// The same on every server, and what it is.
+/// Checks that all servers return the same data, and returns it.
 async fn agreed(cluster: &Cluster) -> Value {
     let first = everything(cluster, 0).await;
     for server in 1..3 {
@@ -116,7 +116,7 @@ async fn fill(cluster: &mut Cluster) {
     settled(cluster, "down").await;
 }
 
-/// Waits until the node is so and nothing is left to be decided.
+/// Waits until the node has this status and no evaluation is pending.
 async fn settled(cluster: &Cluster, node: &str) {
     eventually("a quiet cluster", || async {
         let get = |path| async move { cluster.get(0, path).await.map_err(|error| error.to_string()) };
@@ -129,13 +129,13 @@ async fn settled(cluster: &Cluster, node: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_brings_everything_to_other_servers() {
+async fn a_snapshot_restores_everything_on_other_servers() {
     let mut old = servers(3).await;
     fill(&mut old).await;
     let dir = tempfile::tempdir().unwrap();
     let (busy, quiet) = (dir.path().join("busy.snap"), dir.path().join("quiet.snap"));
 
-    // Saved while others write: what was acknowledged before is in it.
+    // A snapshot taken during writes contains all earlier acknowledged ones.
     let going_on = AtomicBool::new(true);
     let written = async {
         let mut acknowledged = Vec::new();
@@ -192,13 +192,13 @@ async fn a_snapshot_brings_everything_to_other_servers() {
     }
     fresh.leader().await.unwrap();
     same(&agreed(&fresh).await, &before);
-    // Work goes on, with new keys.
+    // The restored cluster accepts writes, with new keys.
     fresh.put(1, "/v1/jobs", &unplaceable("later")).await.unwrap();
     let fresh_value = json!({ "Items": { "password": "y" } });
     assert_eq!(fresh.put(2, "/v1/var/app/new", &fresh_value).await.unwrap()["Items"]["password"], "y");
 }
 
-/// A file that is not as it was written changes nothing.
+/// Checks that a damaged file changes nothing.
 async fn refuses_damaged(cluster: &Cluster, file: &Path) {
     let whole = std::fs::read(file).unwrap();
     let mut flipped = whole.clone();
@@ -227,7 +227,7 @@ async fn refuses_damaged(cluster: &Cluster, file: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_restore_undoes_and_gives_no_index_twice() {
+async fn a_restore_undoes_writes_and_reuses_no_index() {
     let cluster = servers(3).await;
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("x.snap");
@@ -279,7 +279,7 @@ async fn a_restore_undoes_and_gives_no_index_twice() {
     settled_evals(&cluster).await;
 }
 
-/// Each makes the leader begin another tenure, in the middle of the next one.
+/// Each restore starts a new tenure while the next restore is in progress.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restores_may_follow_one_another() {
     let cluster = servers(3).await;

@@ -1,4 +1,4 @@
-//! An operator hands the leadership to a server of choice.
+//! An operator transfers leadership to a chosen server.
 
 use serde_json::json;
 use tests::eventually::eventually;
@@ -7,7 +7,7 @@ use tests::job::unplaceable;
 use super::servers;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leadership_goes_where_an_operator_wants_it() {
+async fn leadership_moves_to_the_chosen_server() {
     let cluster = servers(3).await;
     cluster.put(0, "/v1/jobs", &unplaceable("before")).await.unwrap();
     for _ in 0..2 {
@@ -16,7 +16,7 @@ async fn the_leadership_goes_where_an_operator_wants_it() {
         let servers = configuration["Servers"].as_array().unwrap();
         let other = servers.iter().find(|server| server["Leader"] == false).unwrap();
         let path = format!("/v1/operator/raft/transfer-leadership?id={}", other["ID"].as_str().unwrap());
-        // Asked of any server: the leader is who answers.
+        // Any server accepts the request and forwards it to the leader.
         let asked = cluster.addresses()[(leader + 1) % 3].clone();
         let answer = reqwest::Client::new().put(format!("{asked}{path}")).send().await.unwrap();
         assert!(answer.status().is_success(), "{}", answer.text().await.unwrap());

@@ -7,7 +7,7 @@ use tests::eventually::eventually;
 
 use super::servers;
 
-/// Long enough that it cannot stand anywhere by chance.
+/// Long enough not to occur by chance.
 const SECRET: &str = "correct-horse-battery-staple-0417";
 
 /// Files below a directory that hold the bytes.
@@ -25,7 +25,7 @@ fn files_with(dir: &Path, needle: &[u8], found: &mut Vec<String>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn variables_are_read_on_every_server_and_lie_nowhere_in_the_clear() {
+async fn variables_are_readable_on_every_server_and_never_stored_in_plaintext() {
     let mut cluster = servers(3).await;
     let body = json!({ "Items": { "password": SECRET } });
     let written = cluster.put(1, "/v1/var/app/db", &body).await.unwrap();

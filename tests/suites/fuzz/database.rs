@@ -1,10 +1,10 @@
-//! What a fuzz target of a sled database needs: whatever sled keeps beside its file, and quiet.
+//! Support for fuzzing sled databases: sled's settings file, and silencing its panics.
 
 use std::fs;
 use std::path::Path;
 use std::sync::{LazyLock, Once};
 
-/// What sled writes beside its file.
+/// The settings file that sled keeps next to its data file.
 static SETTINGS: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let dir = tempfile::tempdir().unwrap();
     drop(sled::Config::new().path(dir.path()).open().unwrap());
@@ -19,14 +19,14 @@ pub(crate) fn write(dir: &Path, input: &[u8]) {
     fs::write(dir.join("db"), input).unwrap();
 }
 
-/// sled answers some damage with a panic, on a thread of its own or not: it is damage like other and need not be told here.
+/// Silences sled's panics. It panics on some damage, on any thread, and that counts as an ordinary rejection.
 pub(crate) fn quietly() {
     QUIET.call_once(|| {
-        let told = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             let of_sled = panic.location().is_some_and(|place| place.file().contains("sled"));
             if !of_sled {
-                told(panic);
+                previous_hook(panic);
             }
         }));
     });

@@ -1,9 +1,9 @@
-//! A small mutation fuzzer on stable Rust: texts of a kept corpus are changed at random and handed to a decoder, which
-//! may refuse them and may neither panic nor take long.
+//! A small mutation fuzzer for stable Rust. It mutates corpus entries and passes them to a decoder, which may reject
+//! them but must not panic or hang.
 //!
-//! Every input follows from the corpus and one number, so a failure names the number that makes it again:
-//! `DROVER_FUZZ_ONE=<number>`. `DROVER_FUZZ_SEED` decides on a whole run, `DROVER_FUZZ_SECONDS` how long all targets
-//! together may take. What was found is kept in the corpus, whose texts are tried as they are first.
+//! Each input is derived from the corpus and one number. A failure prints that number, and `DROVER_FUZZ_ONE=<number>`
+//! reproduces it. `DROVER_FUZZ_SEED` seeds a whole run, and `DROVER_FUZZ_SECONDS` sets the total time. Failing inputs
+//! are kept in the corpus, whose entries are first tried unchanged.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -12,26 +12,26 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How long all targets together take, unless the environment says otherwise.
+/// Default total time for all targets.
 const SECONDS: u64 = 60;
 /// Targets that share the time.
 const TARGETS: u32 = 15;
-/// Longer than this nothing of the size below may take, in a build without optimization.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Without optimization, calls take many times the stack that they take in what is shipped.
+/// Time limit for one input in an unoptimized build.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Unoptimized builds need much more stack than releases.
 const STACK: usize = 16 << 20;
 /// Largest input, bytes.
 const SIZE_MAX: usize = 16 << 10;
-/// Files of the test data that are larger than this do not begin a mutation.
+/// Larger test data files are not used as seeds.
 const SEED_MAX: u64 = 8 << 10;
 
 /// A decoder under test.
 pub(crate) struct Target {
     /// Name of its folder in the corpus.
     pub(crate) name: &'static str,
-    /// Words that mean something to it.
+    /// Dictionary words for mutations.
     pub(crate) words: &'static [&'static str],
-    /// Further texts to begin with: a folder of the test data, and how their names end.
+    /// Additional seeds: a test data directory and a file name suffix.
     pub(crate) more: Option<(&'static str, &'static str)>,
     pub(crate) run: fn(&[u8]),
 }
@@ -41,7 +41,7 @@ fn number(name: &str) -> Option<u64> {
     Some(text.parse().unwrap_or_else(|_| panic!("{name} is no number: {text}")))
 }
 
-/// A random run, or the one that the environment asks for, with stack enough for what is nested as deep as it may be.
+/// Fuzzes a target on a thread with enough stack for the maximum nesting depth.
 pub(crate) fn fuzz(target: &Target) {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().stack_size(STACK);
@@ -83,18 +83,18 @@ fn attempt(target: &Target, seed: u64, input: &[u8], now: &Now) {
     let begin = Instant::now();
     let done = catch_unwind(AssertUnwindSafe(|| (target.run)(input)));
     let took = begin.elapsed();
-    if done.is_err() || took > PATIENCE {
+    if done.is_err() || took > TIMEOUT {
         let what = if done.is_err() { "panicked" } else { "took too long" };
-        panic!("{}", told(target.name, what, seed, input));
+        panic!("{}", failure_message(target.name, what, seed, input));
     }
 }
 
-fn told(name: &str, what: &str, seed: u64, input: &[u8]) -> String {
+fn failure_message(name: &str, what: &str, seed: u64, input: &[u8]) -> String {
     let text = String::from_utf8_lossy(input);
     format!("{name} {what}; again with DROVER_FUZZ_ONE={seed} (0 is the corpus itself):\n{text:?}")
 }
 
-/// The number of the input that is being tried, in a file: where a stack overflows, nothing can be told afterwards.
+/// A file with the current input's number, because nothing can be printed after a stack overflow.
 struct Tried(PathBuf, fs::File);
 
 impl Tried {
@@ -112,12 +112,12 @@ impl Tried {
 
 impl Drop for Tried {
     fn drop(&mut self) {
-        // A panic has told the number already.
+        // A panic has already printed the number.
         let _ = fs::remove_file(&self.0);
     }
 }
 
-/// Ends the process when one input never ends.
+/// A watchdog that ends the process if an input hangs.
 struct Watch(Arc<Mutex<bool>>);
 
 impl Watch {
@@ -132,8 +132,8 @@ impl Watch {
                 if at != last {
                     (last, since) = (at, Instant::now());
                 }
-                if since.elapsed() > PATIENCE * 3 {
-                    eprintln!("{}", told(name, "does not end", last.0, &last.1));
+                if since.elapsed() > TIMEOUT * 3 {
+                    eprintln!("{}", failure_message(name, "does not end", last.0, &last.1));
                     std::process::exit(101);
                 }
             }
@@ -149,7 +149,7 @@ impl Drop for Watch {
 }
 
 fn corpus(target: &Target) -> Vec<Vec<u8>> {
-    // Targets that need to look into another package lie there; their corpus lies here.
+    // Targets that need another package's internals live in that package, but their corpus is here.
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let tests = package.ancestors().map(|dir| dir.join("tests")).find(|dir| dir.join("fuzz/corpus").is_dir());
     let root = tests.expect("the corpus is in the package of the suites");
@@ -161,7 +161,7 @@ fn corpus(target: &Target) -> Vec<Vec<u8>> {
     let mut texts = Vec::new();
     for file in files.iter().filter(|file| fs::metadata(file).is_ok_and(|file| file.len() <= SEED_MAX)) {
         let text = fs::read(file).unwrap();
-        // A text for each line, where they are short.
+        // A `.lines` file holds one short input per line.
         match file.extension().is_some_and(|end| end == "lines") {
             true => texts.extend(text.split(|byte| *byte == b'\n').map(<[u8]>::to_vec)),
             false => texts.push(text),
@@ -197,7 +197,7 @@ impl Dice {
     }
 }
 
-/// A text of the corpus with a few things done to it.
+/// A corpus entry with a few mutations.
 fn mutated(corpus: &[Vec<u8>], words: &[&str], seed: u64) -> Vec<u8> {
     let mut dice = Dice(seed);
     let mut text = corpus[dice.below(corpus.len())].clone();
@@ -222,7 +222,7 @@ fn mutated(corpus: &[Vec<u8>], words: &[&str], seed: u64) -> Vec<u8> {
                     ["0", "-1", "9223372036854775808", "18446744073709551616", "1e309", "0x10", "00", "1.5"];
                 text.splice(at..at, number[dice.below(number.len())].bytes());
             }
-            // One bracket many times is a tree of great depth.
+            // Repeating a bracket produces deep nesting.
             6 => {
                 let bracket = [b'(', b'[', b'{', b'"', b'!', b'-', b'$', b'%'][dice.below(8)];
                 text.splice(at..at, vec![bracket; 1 << dice.below(12)]);

@@ -1,4 +1,4 @@
-//! Every decoder of what comes from outside, fuzzed for a moment at every run: see `harness.rs`.
+//! Briefly fuzzes every decoder of external input; see `harness.rs`.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod harness;
@@ -12,7 +12,7 @@ use std::path::Path;
 use harness::{Target, fuzz};
 use serde_json::json;
 
-/// The text of an input, if it is one: bytes that are none never get as far as these decoders.
+/// The input as UTF-8. Invalid UTF-8 never reaches these decoders.
 fn text(input: &[u8]) -> &str {
     std::str::from_utf8(input).unwrap_or_default()
 }
@@ -137,7 +137,7 @@ fn configurations_of_agents() {
 #[test]
 fn encodings() {
     let run = |input: &[u8]| {
-        // What was taken is written as something that is taken again.
+        // An accepted value must encode to something that decodes again.
         if let Ok(job) = model::codec::decode::<model::Job>(input) {
             assert!(model::codec::decode::<model::Job>(&model::codec::encode(&job)).is_ok());
         }

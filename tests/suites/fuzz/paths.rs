@@ -1,4 +1,4 @@
-//! What a request for a file of an allocation says, before and after it is decoded.
+//! Fuzzes the paths of allocation file requests, encoded and decoded.
 
 use api::query::{Params, percent_decode};
 use proto::fs_request::FsRequest;

@@ -1,4 +1,4 @@
-//! Whole requests, on one connection to an agent of its own: paths, queries, tokens of pages, methods and bodies.
+//! Fuzzes HTTP requests against a dedicated agent: paths, queries, page tokens, methods and bodies.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -14,16 +14,16 @@ use super::harness::{Target, fuzz};
 static AGENT: Mutex<String> = Mutex::new(String::new());
 /// The connection, for as long as the agent keeps it.
 static OPEN: Mutex<Option<TcpStream>> = Mutex::new(None);
-/// The longest answer to a request that waits for nothing.
+/// Timeout of a non-blocking request.
 const LIMIT: Duration = Duration::from_secs(8);
 
-/// `METHOD target`, and a body after a line feed.
+/// Sends an input of the form `METHOD target`, a line feed and a body.
 fn ask(input: &[u8]) {
     let (line, body) = match input.iter().position(|byte| *byte == b'\n') {
         Some(end) => (&input[..end], &input[end + 1..]),
         None => (input, &b""[..]),
     };
-    // What no HTTP parser takes says nothing about ours; what waits, streams or stops the agent is no question.
+    // Skip malformed HTTP, and requests that block, stream or stop the agent.
     let line = String::from_utf8_lossy(line);
     let Some((method, target)) = line.split_once(' ') else { return };
     let plain = target.starts_with('/') && target.bytes().all(|byte| byte.is_ascii_graphic());
@@ -35,7 +35,7 @@ fn ask(input: &[u8]) {
     let head = format!("{method} {target} HTTP/1.1\r\nHost: fuzz\r\nContent-Length: {}\r\n\r\n", body.len());
     let request = [head.as_bytes(), body].concat();
     let mut open = OPEN.lock().unwrap();
-    // A connection that the agent has closed meanwhile deserves a second try.
+    // Retry once, because the agent may have closed the connection.
     let answer = once(&mut open, &request).or_else(|_| once(&mut open, &request)).unwrap();
     assert!(answer.starts_with("HTTP/1.1 "), "no answer: {answer}");
     assert!(!answer.contains("internal error"), "a handler panicked: {answer}");
@@ -67,7 +67,7 @@ fn once(open: &mut Option<TcpStream>, request: &[u8]) -> std::io::Result<String>
                 *open = Some(stream);
                 return Ok(text);
             }
-            // An answer of unknown length: the connection goes with it.
+            // A response of unknown length makes the connection unusable.
             (Some(_), None) => return Ok(text),
             _ if length == 0 => return Err(std::io::ErrorKind::UnexpectedEof.into()),
             _ => {}

@@ -1,4 +1,4 @@
-//! What a client agent may say on its session, to a server of its own: first hello, then anything.
+//! Fuzzes client agent messages against a dedicated server: a hello, then arbitrary messages.
 
 use std::path::Path;
 use std::sync::Mutex;
@@ -13,9 +13,9 @@ use tokio::runtime::Runtime;
 
 use super::harness::{Target, fuzz};
 
-/// The server, and what its questions are asked on.
+/// The runtime for requests, and the server's address.
 static SERVER: Mutex<Option<(Runtime, String)>> = Mutex::new(None);
-/// Messages after which a session is ended from this side.
+/// Timeout of one session.
 const LIMIT: Duration = Duration::from_secs(5);
 const NODE: &str = "6f3c1c1e-0000-4000-8000-000000000001";
 
@@ -42,7 +42,7 @@ fn say(input: &[u8]) {
         let mut client = NodeAgentClient::connect(address.clone()).await.unwrap();
         let answers = client.session(futures::stream::iter(messages)).await;
         let mut answers = answers.unwrap().into_inner();
-        // Refused or ended by this side's silence: either is an end.
+        // Both a rejection and a normal close end the session.
         while let Ok(Some(_)) = answers.message().await {}
     };
     let ended = runtime.block_on(async { tokio::time::timeout(LIMIT, session).await });
@@ -60,7 +60,7 @@ fn messages_of_agents() {
     *SERVER.lock().unwrap() = Some((Runtime::new().unwrap(), format!("{address}:{port}")));
     let words = &["\u{a}", "\u{12}", "\u{1a}", "\u{22}", "fuzz", "dc1", "id", "name", NODE];
     fuzz(&Target { name: "agent-message", words, more: None, run: say });
-    // It has outlived all of them.
+    // The server must have survived all inputs.
     runtime.block_on(cluster.get(0, "/v1/status/leader")).unwrap();
     assert!(!cluster.log(0).contains("panicked"), "{}", cluster.log(0));
 }

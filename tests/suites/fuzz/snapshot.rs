@@ -1,4 +1,4 @@
-//! Saved snapshots, which anybody may carry about before they are given back.
+//! Fuzzes snapshot files, which are untrusted input to a restore.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -7,18 +7,18 @@ use raft::SnapshotArchive;
 
 use super::harness::{Target, fuzz};
 
-/// What the file begins with, and the head of each of its frames: kind, tag, rows, length, checksum.
+/// Lengths of the file's magic and of a frame header: kind, tag, rows, length, checksum.
 const MAGIC: usize = 8;
 const HEAD: usize = 18;
 
-/// The same with checksums that are right, so that what is behind them is looked at too.
+/// Fixes the checksums, so that the decoder reaches the contents.
 fn resealed(input: &[u8]) -> Vec<u8> {
     let mut bytes = input.to_vec();
     let mut at = MAGIC;
     while at + HEAD <= bytes.len() {
-        let room = bytes.len() - at - HEAD;
+        let remaining = bytes.len() - at - HEAD;
         let declared = u32::from_le_bytes([bytes[at + 10], bytes[at + 11], bytes[at + 12], bytes[at + 13]]);
-        let length = (declared as usize).min(room);
+        let length = (declared as usize).min(remaining);
         bytes[at + 10..at + 14].copy_from_slice(&(length as u32).to_le_bytes());
         let body = at + HEAD..at + HEAD + length;
         let sum = crc32c::crc32c_append(crc32c::crc32c(&bytes[at..at + 14]), &bytes[body.clone()]);
@@ -32,7 +32,7 @@ fn open(bytes: &[u8]) {
     let mut file = tempfile::tempfile().unwrap();
     file.write_all(bytes).unwrap();
     let archive = SnapshotArchive::of(Arc::new(file));
-    // What one of them takes for a snapshot is one to the others, but for rules that only a whole state breaks.
+    // All readers must agree on validity, except for invariants that only a complete state can break.
     let (inspected, state) = (archive.inspect(), archive.state());
     assert!(inspected.is_ok() || state.is_err(), "a state of a file that cannot be inspected");
     let Ok(mut rows) = archive.rows() else { return assert!(inspected.is_err()) };

@@ -1,4 +1,4 @@
-//! P6: a client agent that is killed loses no task, starts none twice and loses no exit code.
+//! `TaskSurvival`: a killed client agent loses no task, starts none twice and loses no exit code.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -26,7 +26,7 @@ async fn a_killed_agent_finds_its_tasks_again() {
     allocs(&cluster, "long", "running", 3).await;
     let before = pids(&["/bin/sleep", &long]);
     assert_eq!(before.len(), 3);
-    // Ends badly while nobody looks.
+    // This task fails while the agent is down.
     let gate = cluster.dir().join("gate");
     fs::write(&gate, "").unwrap();
     let script = format!("while [ -e {} ]; do sleep 0.05; done; exit 7", gate.display());

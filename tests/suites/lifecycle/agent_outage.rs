@@ -1,4 +1,4 @@
-//! Agents that are away for longer than a connected node may be silent: their tasks are theirs when they come back.
+//! Client agents that are down for longer than the heartbeat timeout keep their tasks.
 
 use std::fs;
 
@@ -10,12 +10,12 @@ use tests::job::raw_exec;
 
 use super::{allocs, bin};
 
-/// The client agent that goes away, and the one that falls silent meanwhile.
+/// The client agent that is stopped, and the one that is frozen meanwhile.
 const AWAY: usize = 1;
 const SILENT: usize = 2;
 
-/// One server that gives absent agents a long time, and one agent with a service and a batch task. Each start of a task
-/// leaves a line in a file.
+/// A server with a long timeout for disconnected agents, and an agent with a service and a batch task. Each task start
+/// appends a line to a file.
 async fn busy() -> Cluster {
     let times = Times { away_ms: 120_000, ..Times::default() };
     let setup = Setup { times, ..Setup::default() };
@@ -41,7 +41,7 @@ fn starts(cluster: &Cluster, file: &str) -> usize {
     fs::read_to_string(cluster.dir().join(file)).unwrap_or_default().lines().count()
 }
 
-/// Waits for as long as a connected node may be silent: until another one, frozen now, is down.
+/// Waits out the heartbeat timeout, by freezing another node until it is marked down.
 async fn outlast_silence(cluster: &mut Cluster) {
     assert_eq!(cluster.add_client("").unwrap(), SILENT);
     cluster.await_ready_nodes(2).await.unwrap();
@@ -60,7 +60,7 @@ fn status(nodes: &Value, client: usize) -> String {
     node.map(|node| node["Status"].as_str().unwrap().to_owned()).unwrap_or_default()
 }
 
-/// Everything is as before, and the end of the batch task has been told once.
+/// Checks that no task restarted and that the batch task's exit was reported once.
 async fn nothing_ran_again(cluster: &Cluster) {
     let ended = allocs(cluster, "work", "failed", 1).await;
     let events = ended[0]["TaskStates"]["main"]["Events"].as_array().unwrap();

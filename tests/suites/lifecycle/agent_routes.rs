@@ -1,4 +1,4 @@
-//! What operators ask of one agent: its log, its workers, its configuration.
+//! Per-agent routes: log, scheduler workers and configuration.
 
 use serde_json::json;
 use tests::eventually::eventually;
@@ -8,7 +8,7 @@ use super::cluster;
 use super::shell::prints;
 
 #[tokio::test]
-async fn workers_take_only_the_kinds_that_are_set() {
+async fn workers_process_only_the_configured_scheduler_types() {
     let cluster = cluster(1, 0).await;
     let set = async |count: i64, kind: &str| {
         let body = json!({ "num_schedulers": count, "enabled_schedulers": ["_core", kind] });
@@ -37,7 +37,7 @@ async fn workers_take_only_the_kinds_that_are_set() {
 }
 
 #[tokio::test]
-async fn every_agent_shows_nomads_keys_and_says_what_it_does_not_offer() {
+async fn every_agent_returns_nomads_keys_and_reports_unsupported_routes() {
     let cluster = cluster(1, 1).await;
     for agent in [0, 1] {
         let config = &cluster.get(agent, "/v1/agent/self").await.unwrap()["config"];

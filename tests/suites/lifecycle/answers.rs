@@ -1,4 +1,4 @@
-//! Answers of a server that the comparison with Nomad has corrected.
+//! Regression tests for responses that once differed from Nomad's.
 
 use serde_json::{Value, json};
 use tests::eventually::eventually;
@@ -66,7 +66,7 @@ async fn limits_hold_for_scaling() {
 }
 
 #[tokio::test]
-async fn what_clients_send_is_read_and_what_they_look_up_is_there() {
+async fn fields_that_api_clients_send_and_expect_are_supported() {
     let cluster = cluster(1, 0).await;
     for stale in ["1", "True", "t", "0", "False"] {
         cluster.get(0, &format!("/v1/jobs?stale={stale}")).await.unwrap();

@@ -15,7 +15,7 @@ async fn post(cluster: &Cluster, body: impl Into<reqwest::Body>) -> (u16, String
 }
 
 #[tokio::test]
-async fn bodies_that_make_no_sense_are_refused_with_the_place() {
+async fn invalid_bodies_are_rejected_with_the_location() {
     let cluster = cluster(1, 0).await;
     assert_eq!(post(&cluster, "").await, (400, "Request body is empty".into()));
     assert_eq!(post(&cluster, "{").await, (400, "unexpected EOF".into()));

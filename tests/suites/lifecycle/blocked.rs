@@ -1,4 +1,4 @@
-//! What finds no room waits, says why, and is placed when room comes.
+//! Placements without capacity block, report why, and proceed when capacity appears.
 
 use serde_json::json;
 use tests::eventually::eventually;
@@ -7,7 +7,7 @@ use tests::job::raw_exec;
 use super::{allocs, cluster};
 
 #[tokio::test]
-async fn a_node_that_fits_wakes_what_waits() {
+async fn a_new_node_unblocks_a_placement() {
     let mut cluster = cluster(1, 1).await;
     let mut body = raw_exec("picky", "service", 1, "/bin/sleep", &["600"]);
     body["Job"]["Constraints"] = json!([{ "LTarget": "${meta.rack}", "Operand": "=", "RTarget": "r7" }]);
@@ -26,7 +26,7 @@ async fn a_node_that_fits_wakes_what_waits() {
 }
 
 #[tokio::test]
-async fn an_allocation_that_ends_makes_room() {
+async fn a_finished_allocation_unblocks_a_placement() {
     let mut cluster = cluster(1, 0).await;
     cluster.add_client("  cpu_total_compute = 1000\n").unwrap();
     cluster.await_ready_nodes(1).await.unwrap();

@@ -7,7 +7,7 @@ use tests::job::raw_exec;
 
 use super::{allocs, cluster};
 
-/// One service, updated by a canary; what it runs differs with `seconds`.
+/// A service with canary updates. Changing `seconds` changes its command.
 fn web(seconds: &str) -> Value {
     let mut job = raw_exec("web", "service", 1, "/bin/sleep", &[seconds]);
     let group = &mut job["Job"]["TaskGroups"][0];

@@ -1,5 +1,5 @@
-//! Web pages of other sites, whose requests an operator's browser sends: they change nothing and read nothing that tasks
-//! have written. Pages of an agent's own address, and programs, are served as ever.
+//! Cross-origin browser requests cannot change anything or read task output. Same-origin pages and other programs are
+//! unaffected.
 
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use reqwest::{Method, Response};
@@ -8,7 +8,7 @@ use tests::job::raw_exec;
 
 use super::{allocs, cluster};
 
-/// The server, and the agent without one, which passes requests on.
+/// The server, and the client-only agent that forwards to it.
 const AGENTS: [usize; 2] = [0, 1];
 
 async fn ask(
@@ -28,7 +28,7 @@ async fn ask(
 }
 
 #[tokio::test]
-async fn pages_of_other_sites_are_kept_out() {
+async fn cross_origin_requests_are_rejected() {
     let cluster = cluster(1, 1).await;
     cluster.put(0, "/v1/jobs", &raw_exec("web", "service", 1, "/bin/sleep", &["600"])).await.unwrap();
     let alloc = allocs(&cluster, "web", "running", 1).await[0]["ID"].as_str().unwrap().to_owned();
@@ -61,7 +61,7 @@ async fn pages_of_other_sites_are_kept_out() {
     let jobs = cluster.get(0, "/v1/jobs").await.unwrap();
     assert_eq!(jobs.as_array().unwrap().len(), 1, "{jobs}");
 
-    // The agent passes it on to the server, whose address is another one.
+    // The agent forwards the request to the server, which has a different address.
     let own = cluster.address(AGENTS[1]);
     let taken = ask(&cluster, AGENTS[1], (Method::POST, "/v1/jobs"), &[("origin", &own)]).await;
     assert_eq!(taken.status(), 200, "{}", taken.text().await.unwrap());

@@ -1,4 +1,4 @@
-//! Disks of allocations that go on with their successors.
+//! Migration of ephemeral disks to replacement allocations.
 
 use serde_json::json;
 use tests::eventually::eventually;

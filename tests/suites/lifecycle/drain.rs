@@ -27,7 +27,7 @@ async fn node_named(cluster: &Cluster, name: &str) -> String {
     found.unwrap()["ID"].as_str().unwrap().to_owned()
 }
 
-/// Drains a node and waits until that is done; answers the node.
+/// Drains a node, waits for completion and returns the node.
 async fn drained(cluster: &Cluster, node: &str, deadline_ns: i64) -> Value {
     let spec = json!({ "DrainSpec": { "Deadline": deadline_ns } });
     cluster.put(0, &format!("/v1/node/{node}/drain"), &spec).await.unwrap();
@@ -59,7 +59,7 @@ async fn services_move_to_another_node() {
 }
 
 #[tokio::test]
-async fn the_deadline_stops_what_does_not_end() {
+async fn the_deadline_stops_remaining_allocations() {
     let cluster = cluster(1, 1).await;
     cluster
         .put(0, "/v1/jobs", &job("work", "batch", 1, "trap '' TERM; sleep 600 & wait; sleep 600"))
@@ -76,7 +76,7 @@ async fn the_deadline_stops_what_does_not_end() {
         if status == "complete" || status == "failed" { Ok(()) } else { Err(all.to_string()) }
     })
     .await;
-    // Nothing takes it until the node may take work again.
+    // The placement is blocked until the node is eligible again.
     eventually("a blocked evaluation", || async {
         let evals = cluster.get(0, "/v1/job/work/evaluations").await.unwrap();
         let blocked = evals.as_array().unwrap().iter().any(|eval| eval["Status"] == "blocked");

@@ -1,5 +1,5 @@
-//! Files of an allocation and commands beside its task, through every agent of the cluster: servers that hold the
-//! session and servers that do not, the allocation's own agent and another.
+//! File access and exec through every agent: servers with and without the node's session, the allocation's own client
+//! agent, and another one.
 
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
@@ -10,7 +10,7 @@ use tokio_tungstenite::tungstenite::Message;
 
 use super::{allocs, cluster};
 
-/// Runs `cat` beside the task and hears its own words back.
+/// Runs `cat` in the task and checks that it echoes its input.
 async fn echoed(cluster: &Cluster, agent: usize, alloc: &str) -> Result<(), String> {
     let address = cluster.address(agent).replace("http://", "ws://");
     let command = "%5B%22/bin/cat%22%5D";
@@ -41,7 +41,7 @@ async fn echoed(cluster: &Cluster, agent: usize, alloc: &str) -> Result<(), Stri
 }
 
 #[tokio::test]
-async fn every_agent_leads_to_the_task() {
+async fn exec_and_files_work_through_every_agent() {
     let cluster = cluster(3, 2).await;
     let script = "printf 0123456789 > $NOMAD_TASK_DIR/ten; exec sleep 600";
     let body = raw_exec("stays", "batch", 1, "/bin/sh", &["-c", script]);

@@ -1,4 +1,4 @@
-//! What a job file says reaches the servers, and the command line tells the truth about it.
+//! Job files reach the servers intact, and the CLI reports them correctly.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -35,7 +35,7 @@ async fn blocks_of_a_job_reach_its_groups() {
 }
 
 #[tokio::test]
-async fn an_unchanged_scaling_policy_is_no_difference() {
+async fn an_unchanged_scaling_policy_has_no_diff() {
     let cluster = cluster(1, 0).await;
     let mut body = request(&cluster, "scaling-unchanged.nomad.hcl").await;
     cluster.put(0, "/v1/jobs", &body).await.unwrap();

@@ -1,4 +1,4 @@
-//! Jobs on a node do what their files mean.
+//! Running jobs behave as their job files specify.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -101,21 +101,21 @@ async fn addresses_of_the_host_are_shown_without_a_mode() {
 }
 
 #[tokio::test]
-async fn commands_wait_for_room_and_the_source_stays_with_the_job() {
+async fn commands_wait_for_capacity_and_the_job_keeps_its_source() {
     let cluster = cluster(1, 1).await;
     let node = cluster.get(0, "/v1/nodes").await.unwrap()[0]["ID"].as_str().unwrap().to_owned();
-    let once_there_is_room = async |line: &str| {
+    let once_capacity_is_free = async |line: &str| {
         run(&cluster, &format!("node eligibility -disable {node}"), 0).await;
         tokio::join!(run(&cluster, line, 0), async {
             has_eval(&cluster, "faces", |eval| eval["Status"] == "blocked").await;
             run(&cluster, &format!("node eligibility -enable {node}"), 0).await;
         });
     };
-    once_there_is_room("job run -var face=b room-comes-later.nomad.hcl").await;
-    once_there_is_room("job scale faces 2").await;
+    once_capacity_is_free("job run -var face=b room-comes-later.nomad.hcl").await;
+    once_capacity_is_free("job scale faces 2").await;
     run(&cluster, "job stop -detach faces", 0).await;
     allocs(&cluster, "faces", "complete", 2).await;
-    once_there_is_room("job revert faces 1").await;
+    once_capacity_is_free("job revert faces 1").await;
     run(&cluster, "job stop -detach faces", 0).await;
     run(&cluster, "job start -detach faces", 0).await;
     prints(&cluster, "job inspect -hcl -with-vars faces", 0, "face = \"b\"").await;

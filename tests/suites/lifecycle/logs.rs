@@ -27,7 +27,7 @@ async fn logs_come_through_every_server() {
         }
     }
     let logs = |id: &str| format!("{}/v1/client/fs/logs/{id}?task=main&type=stdout", cluster.address(0));
-    let nobody = "00000000-0000-0000-0000-000000000000";
-    assert_eq!(reqwest::get(logs(nobody)).await.unwrap().status(), 404);
+    let unknown_alloc = "00000000-0000-0000-0000-000000000000";
+    assert_eq!(reqwest::get(logs(unknown_alloc)).await.unwrap().status(), 404);
     assert_eq!(reqwest::get(logs("no-id")).await.unwrap().status(), 500);
 }

@@ -2,24 +2,24 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod agent_killed;
+mod agent_outage;
 mod agent_routes;
 mod answers;
-mod away;
 mod bad_input;
 mod blocked;
 mod catalogue;
-mod conversation;
+mod cross_origin;
 mod disk;
 mod drain;
-mod everywhere;
+mod exec;
 mod explain;
-mod foreign_pages;
 mod job_files;
 mod job_meaning;
 mod logs;
 mod nodes;
 mod periodic;
 mod run;
+mod same_responses;
 mod shell;
 mod templates;
 mod trace;
@@ -43,7 +43,7 @@ pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
     Cluster::start(bin(), &std::env::temp_dir(), servers, clients).await.unwrap()
 }
 
-/// Waits until so many allocations of a job have a client status; answers them.
+/// Waits until `count` allocations of a job have this client status, and returns them.
 pub(crate) async fn allocs(cluster: &Cluster, job: &str, status: &str, count: usize) -> Vec<Value> {
     eventually(&format!("{count} allocations of {job} {status}"), || async {
         let all =

@@ -1,4 +1,4 @@
-//! Jobs that a clock launches, every second.
+//! Periodic jobs that launch every second.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -37,7 +37,7 @@ async fn launched_after(cluster: &Cluster, id: &str, stamp: i64, count: usize) -
 }
 
 #[tokio::test]
-async fn a_clock_goes_on_when_the_leader_changes() {
+async fn periodic_launches_continue_after_a_leader_change() {
     let mut cluster = cluster(1, 1).await;
     cluster.put(0, "/v1/jobs", &every_second("often", "/bin/true", &[], false)).await.unwrap();
     cluster.put(0, "/v1/jobs", &every_second("long", "/bin/sleep", &["600"], true)).await.unwrap();
@@ -53,7 +53,7 @@ async fn a_clock_goes_on_when_the_leader_changes() {
     cluster.await_ready_nodes(1).await.unwrap();
     let last = before.iter().map(|(at, _)| *at).max().unwrap();
     launched_after(&cluster, "often", last, 3).await;
-    // The clock of this one struck as often.
+    // This job was due just as often.
     let long = children(&cluster, "long").await;
     assert_eq!(long.len(), 1, "{long:?}");
     let forced = cluster.put(0, "/v1/job/long/periodic/force", &Value::Null).await.unwrap();

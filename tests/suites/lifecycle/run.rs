@@ -36,11 +36,11 @@ async fn a_service_runs_its_deployment_succeeds_and_it_is_stopped() {
     allocs(&cluster, "web", "complete", 4).await;
     assert_eq!(cluster.get(leader, "/v1/job/web").await.unwrap()["Status"], "dead");
     let unknown = cluster.delete(leader, "/v1/job/none").await.unwrap();
-    assert_eq!(unknown["EvalID"], "", "stopping what nobody knows is no error");
+    assert_eq!(unknown["EvalID"], "", "stopping an unknown job is not an error");
 }
 
 #[tokio::test]
-async fn a_batch_job_completes_and_tells_how() {
+async fn a_batch_job_completes_and_reports_its_result() {
     let cluster = cluster(1, 1).await;
     cluster.put(0, "/v1/jobs", &raw_exec("bat", "batch", 3, "/bin/true", &[])).await.unwrap();
     let done = allocs(&cluster, "bat", "complete", 3).await;

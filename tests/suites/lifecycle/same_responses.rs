@@ -1,4 +1,4 @@
-//! Whoever is asked, the answer is the same: the leader, a server that follows, an agent without a server.
+//! The leader, a follower and a client-only agent give the same responses.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use tests::job::raw_exec;
 
 use super::{allocs, cluster};
 
-/// What is asked of all of them. `{}` stands for an id that the test fills in.
+/// The routes to compare. The test replaces `{}` with an ID.
 const ROUTES: &[&str] = &[
     "/v1/jobs",
     "/v1/jobs?namespace=*&meta=true&per_page=1",
@@ -101,7 +101,7 @@ async fn filled(cluster: &Cluster) -> BTreeMap<&'static str, String> {
 }
 
 #[tokio::test]
-async fn everybody_gives_the_same_answer() {
+async fn all_agents_give_the_same_response() {
     let cluster = cluster(3, 1).await;
     let ids = filled(&cluster).await;
     let leader = cluster.leader().await.unwrap();
@@ -109,7 +109,7 @@ async fn everybody_gives_the_same_answer() {
     for route in ROUTES {
         let path = ids.iter().fold((*route).to_owned(), |path, (name, id)| path.replace(name, id));
         for other in others {
-            // Something may just have been written between the two questions.
+            // A write may happen between the two requests.
             eventually(&format!("{path} is the same at agent {other}"), || async {
                 let (first, second) =
                     (answer(&cluster, leader, &path).await?, answer(&cluster, other, &path).await?);
@@ -120,7 +120,7 @@ async fn everybody_gives_the_same_answer() {
     }
 }
 
-/// How a stale read of a server is headed: whether it knows a leader, and when it last heard of one, ms.
+/// The known-leader and last-contact (ms) headers of a stale read.
 async fn contact(cluster: &Cluster, agent: usize) -> Result<(String, u64), String> {
     let (status, headers, body) = answer(cluster, agent, "/v1/jobs?stale").await?;
     let value = |at: usize| headers[at].split(": ").nth(1).unwrap_or_default().to_owned();
@@ -129,7 +129,7 @@ async fn contact(cluster: &Cluster, agent: usize) -> Result<(String, u64), Strin
 }
 
 #[tokio::test]
-async fn stale_answers_say_how_old_they_may_be() {
+async fn stale_responses_report_their_age() {
     let mut cluster = cluster(3, 0).await;
     let leader = cluster.leader().await.unwrap();
     let (follower, other) = ((leader + 1) % 3, (leader + 2) % 3);

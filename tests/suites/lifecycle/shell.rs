@@ -14,7 +14,7 @@ pub(crate) fn command(cluster: &Cluster, line: &str) -> Command {
     command
 }
 
-/// What a line prints on both outputs. It has to end with this status.
+/// Runs a line, asserts its exit status and returns both outputs.
 pub(crate) async fn run(cluster: &Cluster, line: &str, status: i32) -> String {
     let output = command(cluster, line).output().await.unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
@@ -22,7 +22,7 @@ pub(crate) async fn run(cluster: &Cluster, line: &str, status: i32) -> String {
     text
 }
 
-/// A line has to end with this status, and print this among the rest.
+/// Asserts a line's exit status and that its output contains `part`.
 pub(crate) async fn prints(cluster: &Cluster, line: &str, status: i32, part: &str) {
     let text = run(cluster, line, status).await;
     assert!(text.contains(part), "{line} does not print {part:?}:\n{text}");

@@ -20,7 +20,7 @@ async fn write(cluster: &Cluster, server: usize, number: u64) {
     eventually("the variable is written", || cluster.put(server, "/v1/var/app", &body)).await;
 }
 
-/// Waits until the file has this number, wherever it comes from.
+/// Waits until the rendered file contains this number.
 async fn until(cluster: &Cluster, server: usize, alloc: &str, number: u64) -> Value {
     eventually(&format!("the file says {number}"), || async {
         let path = format!("/v1/client/fs/cat/{alloc}?path=main/local/out");
@@ -55,7 +55,7 @@ async fn files_follow_their_data_through_every_server() {
         cluster.spawn(number).unwrap();
         cluster.await_ready_nodes(1).await.unwrap();
     }
-    // An agent that was away finds what has changed meanwhile.
+    // A restarted agent picks up the changes that it missed.
     cluster.kill(3).unwrap();
     write(&cluster, 0, 9).await;
     cluster.spawn(3).unwrap();

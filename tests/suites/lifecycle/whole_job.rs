@@ -1,5 +1,5 @@
-//! A job with one of everything: containers, templates, an artifact, a volume, a bridge network and a checked service. It
-//! is updated with a canary, goes on without its agent, and a reverse proxy finds it.
+//! A job that uses containers, templates, an artifact, a volume, a bridge network and a checked service. It is updated
+//! with a canary, survives an agent outage, and is discovered by a reverse proxy.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use tests::image;
 use super::{allocs, bin};
 
 const CLIENT: usize = 1;
-/// Seconds for which the job goes on without its agent; a longer time can be asked for.
+/// Default duration of the agent outage.
 const ABSENCE_SECONDS: u64 = 4;
 
 /// The job file with this version of its page.
@@ -35,7 +35,7 @@ struct Served(Child);
 
 impl Drop for Served {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The process may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
@@ -58,7 +58,7 @@ fn proxy(cluster: &Cluster, port: u16) -> Option<Served> {
     command.args([
         "--global.checknewversion=false",
         "--global.sendanonymoususage=false",
-        // Of connections that go to a container that is removed it hears nothing more.
+        // Idle connections to a removed container would hang.
         "--serverstransport.maxidleconnsperhost=-1",
         "--serverstransport.forwardingtimeouts.dialtimeout=1s",
         "--serverstransport.forwardingtimeouts.responseheadertimeout=1s",
@@ -72,7 +72,7 @@ fn proxy(cluster: &Cluster, port: u16) -> Option<Served> {
 }
 
 async fn page(address: &str, path: &str) -> Result<String, String> {
-    // A container that is removed takes connections with it without a word.
+    // Removing a container drops its connections without a reset.
     let client = reqwest::Client::builder().timeout(Duration::from_secs(2)).build().unwrap();
     let asked = client.get(format!("{address}/{path}")).send();
     let answer = asked.await.map_err(|error| error.to_string())?;
@@ -93,7 +93,7 @@ async fn instances(cluster: &Cluster, count: usize) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn one_of_everything_survives_an_update_and_an_absent_agent() {
+async fn a_full_featured_job_survives_an_update_and_an_agent_outage() {
     if !image::made() {
         println!("skipped: no Docker engine answers, or there is no static busybox");
         return;
@@ -142,7 +142,7 @@ async fn one_of_everything_survives_an_update_and_an_absent_agent() {
     };
     finds("first").await;
 
-    // One of the new version beside both of the old, until an operator is content with it.
+    // The canary runs next to both old allocations until it is promoted.
     drover(&cluster, &["job", "run", "-detach", write_job(&cluster, &artifacts, "second").to_str().unwrap()]);
     instances(&cluster, 3).await;
     finds("second").await;
@@ -156,14 +156,14 @@ async fn one_of_everything_survives_an_update_and_an_absent_agent() {
     })
     .await;
     eventually("only the new version runs", || async {
-        let mut told = Vec::new();
+        let mut versions = Vec::new();
         for instance in instances(&cluster, 2).await {
-            told.push(page(&instance, "version").await);
+            versions.push(page(&instance, "version").await);
         }
-        if told.iter().flatten().filter(|text| text.starts_with("second")).count() == 2 {
+        if versions.iter().flatten().filter(|text| text.starts_with("second")).count() == 2 {
             Ok(())
         } else {
-            Err(told)
+            Err(versions)
         }
     })
     .await;

@@ -1,4 +1,4 @@
-//! Jobs written for clusters with Consul: what is registered there needs none here, and what only Consul has is refused.
+//! Jobs written for Consul: their services work without it, and Consul-only features are rejected.
 
 use serde_json::json;
 use tests::job::raw_exec;
@@ -24,6 +24,6 @@ async fn services_need_no_consul_and_the_mesh_does() {
         let refused = cluster.put(0, path, body).await.unwrap_err().to_string();
         assert!(refused.contains(wanted), "{path}: {refused}");
     }
-    let told = cluster.put(0, "/v1/validate/job", &job).await.unwrap();
-    assert!(told["Error"].as_str().unwrap().contains(wanted), "{told}");
+    let response = cluster.put(0, "/v1/validate/job", &job).await.unwrap();
+    assert!(response["Error"].as_str().unwrap().contains(wanted), "{response}");
 }

@@ -1,4 +1,4 @@
-//! A server that is gone leaves the membership by itself, and comes back when it is not.
+//! Autopilot removes a dead server, which can rejoin later.
 
 use serde_json::json;
 use tests::cluster::Cluster;
@@ -6,25 +6,25 @@ use tests::job::unplaceable;
 
 use super::{id_of, servers, succeeds, voters};
 
-/// Gives servers up that have been silent for two seconds.
-fn impatient(cluster: &Cluster) {
+/// Makes autopilot treat servers as dead after two seconds.
+fn shorten_dead_server_timeout(cluster: &Cluster) {
     let flags = ["-cleanup-dead-servers=true", "-server-stabilization-time=2s"];
     succeeds(cluster, 0, &[&["operator", "autopilot", "set-config"], &flags[..]].concat());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_that_is_gone_leaves_the_membership_and_may_come_back() {
+async fn a_dead_server_is_removed_and_can_rejoin() {
     let mut cluster = servers(3).await;
     cluster.add_server().unwrap();
     let before = voters(&cluster, &[0, 1, 2, 3]).await;
-    impatient(&cluster);
+    shorten_dead_server_timeout(&cluster);
     let leader = cluster.leader().await.unwrap();
     let gone = (leader + 1) % 4;
     let left: Vec<usize> = (0..4).filter(|server| *server != gone).collect();
     cluster.kill(gone).unwrap();
     voters(&cluster, &left).await;
     cluster.put(leader, "/v1/jobs", &unplaceable("without")).await.unwrap();
-    // With what it has on disk, which says that it is a member.
+    // Restart it with its old data, according to which it is still a member.
     cluster.spawn(gone).unwrap();
     let after = voters(&cluster, &[0, 1, 2, 3]).await;
     assert_eq!(id_of(&after, gone), id_of(&before, gone));
@@ -35,9 +35,9 @@ async fn a_server_that_is_gone_leaves_the_membership_and_may_come_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_three_the_dead_one_stays_until_there_is_one_in_its_place() {
+async fn one_dead_server_of_three_stays_until_it_is_replaced() {
     let mut cluster = servers(3).await;
-    impatient(&cluster);
+    shorten_dead_server_timeout(&cluster);
     let leader = cluster.leader().await.unwrap();
     let dead = (leader + 1) % 3;
     cluster.kill(dead).unwrap();
@@ -45,7 +45,7 @@ async fn of_three_the_dead_one_stays_until_there_is_one_in_its_place() {
     let left: Vec<usize> = (0..=new).filter(|server| *server != dead).collect();
     voters(&cluster, &left).await;
     let said: String = left.iter().map(|server| cluster.log(*server)).collect();
-    let position = |what: &str| said.find(what).unwrap_or_else(|| panic!("nobody said: {what}"));
+    let position = |what: &str| said.find(what).unwrap_or_else(|| panic!("not in the log: {what}"));
     position("a server is gone and leaves the membership");
     let health = cluster.get(left[0], "/v1/operator/autopilot/health").await.unwrap();
     assert_eq!((&health["Healthy"], &health["FailureTolerance"]), (&json!(true), &json!(1)), "{health}");

@@ -1,10 +1,10 @@
-//! Backups that are taken while others write: each one holds everything that was acknowledged before it began.
+//! A backup taken under load contains every write acknowledged before it began.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::{load, load::Load, servers, succeeds_at_last};
+use super::{load, load::Load, servers, succeeds_eventually};
 
 const BACKUPS: usize = 6;
 const WRITERS: usize = 4;
@@ -22,8 +22,8 @@ async fn every_backup_taken_while_writing_restores() {
         let before = load.acknowledged();
         let file = dir.path().join(format!("{number}.snap"));
         let save = ["operator", "snapshot", "save", &file.display().to_string()];
-        let told = succeeds_at_last(&cluster, number % 3, &save).await;
-        assert!(told.contains("State file written to"), "{told}");
+        let printed = succeeds_eventually(&cluster, number % 3, &save).await;
+        assert!(printed.contains("State file written to"), "{printed}");
         load.progress(5).await;
         backups.push((file, before));
     }
@@ -31,14 +31,14 @@ async fn every_backup_taken_while_writing_restores() {
     assert!(backups.windows(2).all(|two| two[0].1.len() < two[1].1.len()), "nothing was written meanwhile");
     drop(cluster);
     for (number, (file, before)) in backups.iter().enumerate() {
-        // The last one comes back to three servers, which costs more than it shows for the others.
+        // Only the last backup is restored to three servers, to save time.
         let fresh = servers(if number + 1 == BACKUPS { 3 } else { 1 }).await;
         let restore = ["operator", "snapshot", "restore", &file.display().to_string()];
-        succeeds_at_last(&fresh, 0, &restore).await;
+        succeeds_eventually(&fresh, 0, &restore).await;
         load::nothing_lost(&fresh, before).await;
         let stored = load::stored(&fresh).await;
         let unknown: Vec<_> = stored.difference(&all).collect();
-        // Each writer may have had one write under way when it was told to stop.
-        assert!(unknown.len() <= WRITERS, "nobody wrote {unknown:?}");
+        // Each writer may have had one write in flight when it stopped.
+        assert!(unknown.len() <= WRITERS, "no writer wrote {unknown:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! `system gc` removes the ended allocations of a service that goes on, and the dead node that held them.
+//! `system gc` removes a running service's terminal allocations and their dead node.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -7,7 +7,7 @@ use super::tasks::{self, until};
 use super::{bin, succeeds};
 
 #[tokio::test]
-async fn ended_allocations_and_their_dead_node_go() {
+async fn terminal_allocations_and_their_dead_node_are_collected() {
     let mut cluster = Cluster::start(bin(), &std::env::temp_dir(), 1, 1).await.unwrap();
     tasks::run(&cluster, "web").await;
     let first = cluster.get(0, "/v1/allocations").await.unwrap()[0]["ID"].clone();

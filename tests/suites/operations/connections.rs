@@ -1,4 +1,4 @@
-//! Connections on which nothing happens stay usable, as proxies and pools expect.
+//! Idle connections stay usable, as proxies and pools expect.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 #[tokio::test]
-async fn a_quiet_stream_shows_that_it_lives_and_an_idle_connection_stays() {
+async fn an_idle_stream_sends_heartbeats_and_an_idle_connection_stays_open() {
     let cluster = super::servers(1).await;
     let address = cluster.address(0);
     let mut stream = reqwest::get(format!("{address}/v1/event/stream?topic=Job:absent")).await.unwrap();

@@ -1,13 +1,13 @@
-//! A backup with a single byte that is not as it was written is refused, wherever that byte is.
+//! A backup with one corrupt byte is rejected, wherever that byte is.
 
 use serde_json::json;
 use tests::job::unplaceable;
 
 use super::{servers, succeeds};
 
-/// Bytes at the beginning and at the end that are all tried: headers and sums.
+/// Every byte this close to either end is tested, to cover headers and checksums.
 const ENDS: usize = 96;
-/// Further ones, spread over the file.
+/// Number of additional positions, spread over the file.
 const SAMPLES: usize = 64;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

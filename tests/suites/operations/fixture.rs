@@ -1,8 +1,7 @@
-//! Data directories that tagged versions wrote open in this build: `tests/fixtures/data-v*`, of a server with log,
-//! snapshot, tables and keys, and of a client agent. Each holds `data.tar.gz` and what has to be found in it.
+//! This build must open the data directories of all tagged versions. Each `tests/fixtures/data-v*` holds the expected
+//! contents and `data.tar.gz`, with a server's log, snapshot, tables and keys and a client agent's state.
 //!
-//! `DROVER_FIXTURE=write` writes the directory of this version anew, and none of another: do it once before a version
-//! is tagged.
+//! `DROVER_FIXTURE=write` regenerates only the current version's fixture. Run it once before tagging a version.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -19,7 +18,7 @@ use super::{bin, succeeds};
 
 const ARCHIVE: &str = "data.tar.gz";
 const EXPECTED: &str = "expected.json";
-/// What agents keep, by name. The cluster of this suite names them so.
+/// Names of the agents' data directories in a test cluster.
 const SERVER: &str = "server0";
 const CLIENT: &str = "client1";
 
@@ -27,7 +26,7 @@ fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures")
 }
 
-/// What a server has, as far as time does not change it.
+/// A server's data, without time-dependent fields.
 async fn contents(cluster: &Cluster) -> Value {
     let list = async |path: &str, keys: &[&str]| {
         let all = cluster.get(0, path).await.unwrap();
@@ -75,7 +74,7 @@ async fn fill(cluster: &mut Cluster) {
         if (count("running"), count("complete")) == (1, 2) { Ok(()) } else { Err(allocs.to_string()) }
     })
     .await;
-    // A restore ends with a snapshot of the consensus; what follows is in the log alone.
+    // A restore ends with a Raft snapshot, so later writes are only in the log.
     let file = cluster.dir().join("whole.snap").display().to_string();
     succeeds(cluster, 0, &["operator", "snapshot", "save", &file]);
     succeeds(cluster, 0, &["operator", "snapshot", "restore", &file]);
@@ -125,7 +124,7 @@ fn pack(archive: &mut tar::Builder<GzEncoder<File>>, root: &Path, path: &Path) {
     }
 }
 
-/// The older a fixture, the more of it would be collected as garbage before anybody has looked.
+/// Disables garbage collection, which would remove the contents of old fixtures.
 fn keep_all() -> String {
     let what = ["job", "eval", "batch_eval", "deployment", "node"];
     what.iter().map(|what| format!("  {what}_gc_threshold = \"876000h\"\n")).collect()
@@ -144,7 +143,7 @@ async fn open(fixture: &Path) {
     for (what, wanted) in expected.as_object().unwrap() {
         assert_eq!(&found[what], wanted, "{name}: {what}");
     }
-    // The client agent knows who it is and what it has done; what ran when it was packed is gone, and is begun again.
+    // The client agent keeps its identity and history, and restarts the tasks that ran when it was archived.
     let client = cluster.add_client("").unwrap();
     cluster.await_ready_nodes(1).await.unwrap();
     eventually(&format!("{name}: the service runs again"), || async {
@@ -165,7 +164,7 @@ async fn open(fixture: &Path) {
     let complete = |alloc: &Value| alloc["ClientStatus"] == "complete";
     assert!(ended.as_array().unwrap().iter().all(complete), "{name}: what has ended is not begun again");
     assert_eq!(ended.as_array().unwrap().len(), 2, "{name}");
-    // And it goes on.
+    // The cluster accepts new work.
     cluster.put(0, "/v1/jobs", &raw_exec("newer", "batch", 1, "/bin/true", &[])).await.unwrap();
     eventually(&format!("{name}: new work is done"), || async {
         let job = cluster.get(0, "/v1/job/newer").await.map_err(|error| error.to_string())?;

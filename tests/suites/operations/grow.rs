@@ -5,7 +5,7 @@ use super::{load, load::Load, servers, voters};
 const WRITERS: usize = 4;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fourth_and_a_fifth_server_join_and_carry_the_cluster() {
+async fn a_fourth_and_a_fifth_server_join_and_count_for_the_quorum() {
     let mut cluster = servers(3).await;
     let load = Load::start(&cluster, WRITERS);
     load.progress(100).await;
@@ -21,7 +21,7 @@ async fn a_fourth_and_a_fifth_server_join_and_carry_the_cluster() {
         assert!(lines("a server becomes a voter") > 0, "{new} became a voter of itself");
     }
     load.progress(20).await;
-    // Two of the first three, the leader among them: without the new ones nothing would go on.
+    // Kill two of the first three, including the leader, so that the quorum needs the new servers.
     let leader = cluster.leader().await.unwrap();
     let others = (0..5).filter(|server| *server != leader);
     let second = others.min().unwrap();

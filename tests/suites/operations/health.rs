@@ -11,7 +11,7 @@ use super::tasks::until;
 
 const AUTOPILOT: &str = "/v1/operator/autopilot/health";
 
-/// Servers whose disks and clocks can be made bad, each under its number.
+/// Servers with disk and clock fault injection, addressed by their number.
 pub(crate) fn on_bad_hosts(servers: usize) -> (Cluster, BadHosts) {
     let mut cluster = Cluster::prepare(bin(), &std::env::temp_dir(), servers).unwrap();
     let hosts = BadHosts::build(cluster.dir()).unwrap();

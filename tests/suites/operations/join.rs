@@ -2,7 +2,7 @@
 
 use tests::cluster::Cluster;
 
-use super::{attempt, bin, succeeds_at_last, voters};
+use super::{attempt, bin, succeeds_eventually, voters};
 
 #[tokio::test]
 async fn server_join_forms_a_cluster() {
@@ -21,7 +21,7 @@ async fn server_join_forms_a_cluster() {
     );
     for server in [1, 2] {
         cluster.spawn(server).unwrap();
-        succeeds_at_last(&cluster, server, &["server", "join", &addresses[0]]).await;
+        succeeds_eventually(&cluster, server, &["server", "join", &addresses[0]]).await;
     }
     voters(&cluster, &[0, 1, 2]).await;
 }

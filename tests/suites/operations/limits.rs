@@ -1,4 +1,4 @@
-//! The limits in a configuration file limit.
+//! Configured limits are enforced.
 
 use serde_json::json;
 use tests::cluster::{Cluster, Setup};
@@ -23,7 +23,7 @@ const SERVER: &str = r#"
 const SCHEDULER: &str = "/v1/operator/scheduler/configuration";
 
 #[tokio::test]
-async fn the_keys_of_servers_and_nodes_do_what_they_say() {
+async fn server_and_node_limits_are_enforced() {
     let setup = Setup { server_lines: SERVER.into(), ..Setup::default() };
     let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
     let config =

@@ -1,4 +1,4 @@
-//! Clients that write without pause and try the next address when one does not say yes.
+//! Writers that run continuously and fail over to the next address on errors.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,17 +6,17 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use tests::cluster::Cluster;
-use tests::eventually::{PATIENCE, eventually};
+use tests::eventually::{TIMEOUT, eventually};
 use tests::job::unplaceable;
 use tokio::task::JoinHandle;
 
-/// Jobs of the load begin so.
+/// Prefix of the job names.
 pub(crate) const PREFIX: &str = "load-";
-/// How long one server may take to answer, before the next one is asked.
+/// Timeout before trying the next server.
 const ANSWER: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Writers that go on until they are told to stop.
+/// Running writers.
 pub(crate) struct Load {
     stop: Arc<AtomicBool>,
     acknowledged: Arc<Mutex<BTreeSet<String>>>,
@@ -24,7 +24,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// So many writers, to all servers that there are now.
+    /// Starts `writers` writers against all current servers.
     pub(crate) fn start(cluster: &Cluster, writers: usize) -> Load {
         let (stop, acknowledged) = (Arc::default(), Arc::default());
         let writer = |number| {
@@ -34,12 +34,12 @@ impl Load {
         Load { stop, acknowledged, writers }
     }
 
-    /// What was acknowledged up to now.
+    /// The IDs acknowledged so far.
     pub(crate) fn acknowledged(&self) -> BTreeSet<String> {
         self.acknowledged.lock().unwrap().clone()
     }
 
-    /// Waits until so many more writes have been acknowledged.
+    /// Waits for `more` further acknowledgements.
     pub(crate) async fn progress(&self, more: usize) {
         let wanted = self.acknowledged().len() + more;
         eventually("further acknowledgements", || async {
@@ -70,15 +70,15 @@ async fn write(
     while !stop.load(Ordering::Relaxed) {
         let id = format!("{PREFIX}{writer}-{number}");
         number += 1;
-        let deadline = Instant::now() + PATIENCE;
-        // Registering a job as it is already changes nothing, so that it may be tried again.
+        let deadline = Instant::now() + TIMEOUT;
+        // Registering an unchanged job is idempotent, so retrying is safe.
         loop {
             let address = &addresses[at % addresses.len()];
             let sent = client.put(format!("{address}/v1/jobs")).json(&unplaceable(&id)).send().await;
             if sent.as_ref().is_ok_and(|answer| answer.status().is_success()) {
                 break;
             }
-            assert!(Instant::now() < deadline, "{id} found nobody: {sent:?}");
+            assert!(Instant::now() < deadline, "no server accepted {id}: {sent:?}");
             at += 1;
             tokio::time::sleep(PAUSE).await;
         }
@@ -98,7 +98,7 @@ pub(crate) async fn stored(cluster: &Cluster) -> BTreeSet<String> {
     .await
 }
 
-/// Nothing that was acknowledged is missing.
+/// Asserts that no acknowledged job is missing.
 pub(crate) async fn nothing_lost(cluster: &Cluster, acknowledged: &BTreeSet<String>) {
     let stored = stored(cluster).await;
     let lost: Vec<_> = acknowledged.difference(&stored).collect();

@@ -1,5 +1,5 @@
-//! What operators do to a cluster while it works: servers come, go, are replaced, restarted and upgraded, and backups
-//! are taken and given back. Nothing that was acknowledged is lost on the way.
+//! Operations on a live cluster: adding, removing, replacing, restarting and upgrading servers, backup and restore. No
+//! acknowledged write may be lost.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod autopilot;
@@ -39,7 +39,7 @@ pub(crate) async fn servers(count: usize) -> Cluster {
     Cluster::start(bin(), &std::env::temp_dir(), count, 0).await.unwrap()
 }
 
-/// A command of the command line, against one agent.
+/// Runs a CLI command against one agent.
 pub(crate) fn drover(cluster: &Cluster, agent: usize, words: &[&str]) -> Output {
     Command::new(bin())
         .args(words)
@@ -49,17 +49,17 @@ pub(crate) fn drover(cluster: &Cluster, agent: usize, words: &[&str]) -> Output 
         .unwrap()
 }
 
-/// The same, which has to succeed; answers what it printed.
+/// Runs a command, asserts success and returns its output.
 pub(crate) fn succeeds(cluster: &Cluster, agent: usize, words: &[&str]) -> String {
     attempt(cluster, agent, words).unwrap_or_else(|text| panic!("{words:?}: {text}"))
 }
 
-/// The same for a command that may be given again: a busy machine changes its leader in the middle of one.
-pub(crate) async fn succeeds_at_last(cluster: &Cluster, agent: usize, words: &[&str]) -> String {
+/// Retries an idempotent command, because a busy machine may change leaders during it.
+pub(crate) async fn succeeds_eventually(cluster: &Cluster, agent: usize, words: &[&str]) -> String {
     tests::eventually::eventually(&format!("{words:?}"), async || attempt(cluster, agent, words)).await
 }
 
-/// What a command printed; an error when it failed.
+/// Returns a command's output, or an error if it failed.
 fn attempt(cluster: &Cluster, agent: usize, words: &[&str]) -> Result<String, String> {
     let output = drover(cluster, agent, words);
     let text = String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned();
@@ -87,7 +87,7 @@ pub(crate) struct Peer {
     pub(crate) voter: bool,
 }
 
-/// Waits until exactly these servers vote and nobody else is in the membership; answers them by name.
+/// Waits until the membership consists of exactly these voters. Returns them sorted by name.
 pub(crate) async fn voters(cluster: &Cluster, names: &[usize]) -> Vec<Peer> {
     let mut wanted: Vec<String> = names.iter().map(|server| format!("server{server}")).collect();
     wanted.sort();

@@ -1,5 +1,5 @@
-//! Servers of this build and of the previous one in one cluster, on the way up. There is none back: what this build has
-//! written to its log, an earlier one may not read (`docs/adr/0028`).
+//! A rolling upgrade from the previous build to this one. Downgrades are not supported, because an older build may be
+//! unable to read the newer log.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ use tests::job::unplaceable;
 use super::rolling::has_caught_up;
 use super::{bin, load, load::Load, voters};
 
-/// Where the program of the previous version is.
+/// Environment variable with the path of the previous binary.
 const PREVIOUS: &str = "DROVER_PREVIOUS";
 const WRITERS: usize = 4;
 
@@ -30,7 +30,7 @@ async fn moved(from: &Path, to: &Path) {
         cluster.spawn(server).unwrap();
         has_caught_up(&cluster, server, &load).await;
         voters(&cluster, &[0, 1, 2]).await;
-        // Each of them leads once while both programs are there, and all of them answer.
+        // Each server leads once while the versions are mixed, and all must respond.
         let leader = cluster.leader().await.unwrap();
         let next = (leader + 1) % 3;
         let id = super::id_of(&super::peers(&cluster).await.unwrap(), next);
@@ -48,7 +48,7 @@ async fn moved(from: &Path, to: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_goes_up_server_by_server() {
+async fn a_cluster_is_upgraded_server_by_server() {
     let Some(previous) = previous() else {
         println!("skipped: {PREVIOUS} names no program of the previous version");
         return;

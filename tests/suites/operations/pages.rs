@@ -1,4 +1,4 @@
-//! The pages of a list are the list, in both directions and after a restart.
+//! Pages add up to the full list, in both directions and after a restart.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;

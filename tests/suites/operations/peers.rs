@@ -1,4 +1,4 @@
-//! An operator takes a server out that lives, the leader even, and says who leads.
+//! Removing live servers, including the leader, and transferring leadership.
 
 use serde_json::Value;
 use tests::cluster::Cluster;
@@ -14,7 +14,7 @@ async fn a_removed_server_stays_out_until_it_is_wiped() {
     let mut cluster = servers(3).await;
     cluster.add_server().unwrap();
     let before = voters(&cluster, &[0, 1, 2, 3]).await;
-    // First one that leads, then one that follows.
+    // Remove the leader first, then a follower.
     let first = cluster.leader().await.unwrap();
     let rest: Vec<usize> = (0..4).filter(|server| *server != first).collect();
     let remove = |id: &str, asked: usize| {
@@ -31,7 +31,7 @@ async fn a_removed_server_stays_out_until_it_is_wiped() {
     })
     .await;
     cluster.put(rest[1], "/v1/jobs", &unplaceable("without")).await.unwrap();
-    // It remembers.
+    // The removal survives a restart.
     cluster.kill(first).unwrap();
     let said = cluster.log(first).matches(OUT).count();
     cluster.spawn(first).unwrap();
@@ -47,16 +47,17 @@ async fn a_removed_server_stays_out_until_it_is_wiped() {
     assert_ne!(id_of(&after, first), id_of(&before, first));
 }
 
-/// On a busy machine a third server may stand before the chosen one, which the command tells. Three times in a row is no accident.
+/// On a busy machine a third server may win the election, which the command reports. Three failures in a row indicate a
+/// bug.
 const ATTEMPTS: usize = 3;
 
-/// Has the server behind the leader lead.
+/// Transfers leadership to the next server.
 async fn hand_over(cluster: &Cluster) -> Result<usize, String> {
     let leader = cluster.leader().await.map_err(|error| error.to_string())?;
     let to = (leader + 1) % 3;
     let id = id_of(&peers(cluster).await?, to);
-    let told = attempt(cluster, leader, &["operator", "raft", "transfer-leadership", "-peer-id", &id])?;
-    assert_eq!(told, format!("Transferred leadership to peer with id \"{id}\"\n"));
+    let printed = attempt(cluster, leader, &["operator", "raft", "transfer-leadership", "-peer-id", &id])?;
+    assert_eq!(printed, format!("Transferred leadership to peer with id \"{id}\"\n"));
     Ok(to)
 }
 

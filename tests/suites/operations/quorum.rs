@@ -1,4 +1,4 @@
-//! A majority that is lost: for a while, and for good.
+//! Temporary and permanent loss of the quorum.
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
@@ -20,14 +20,14 @@ async fn refuses_to_start(cluster: &mut Cluster, server: usize, why: &str) {
 }
 
 #[tokio::test]
-async fn a_leader_without_a_majority_says_so_and_judges_no_node() {
+async fn a_leader_without_a_quorum_reports_it_and_marks_no_node_down() {
     let mut cluster = Cluster::start(bin(), &std::env::temp_dir(), 3, 1).await.unwrap();
     tasks::run(&cluster, "kept").await;
     let leader = cluster.leader().await.unwrap();
     let away: Vec<usize> = (0..4).filter(|agent| *agent != leader).collect();
     away.iter().for_each(|agent| cluster.kill(*agent).unwrap());
     unhealthy(&cluster, leader, "No cluster leader").await;
-    // This is held for five seconds, which is as long as the node may be away.
+    // This request blocks for five seconds, which equals the node's timeout.
     assert!(cluster.get(leader, "/v1/status/leader").await.is_err());
     let autopilot = cluster.get(leader, "/v1/operator/autopilot/health").await.unwrap();
     assert_eq!((&autopilot["Healthy"], &autopilot["Leader"]), (&json!(false), &json!("")));
@@ -39,7 +39,7 @@ async fn a_leader_without_a_majority_says_so_and_judges_no_node() {
 }
 
 #[tokio::test]
-async fn peers_json_lets_one_survivor_go_on_and_keeps_the_lost_out() {
+async fn peers_json_recovers_one_survivor_and_keeps_lost_servers_out() {
     let mut cluster = tasks::cluster(3).await;
     tasks::run(&cluster, "kept").await;
     let id = id_of(&voters(&cluster, &[0, 1, 2]).await, 0);

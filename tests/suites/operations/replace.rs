@@ -16,11 +16,11 @@ async fn a_new_server_takes_the_place_of_a_dead_one() {
     voters(&cluster, &[0, 1, 2, new]).await;
     let living = cluster.running_servers()[0];
     let id = id_of(&before, dead);
-    let told = succeeds(&cluster, living, &["operator", "raft", "remove-peer", "-peer-id", &id]);
-    assert_eq!(told, format!("Removed peer with id \"{id}\"\n"));
+    let printed = succeeds(&cluster, living, &["operator", "raft", "remove-peer", "-peer-id", &id]);
+    assert_eq!(printed, format!("Removed peer with id \"{id}\"\n"));
     let left: Vec<usize> = (0..=new).filter(|server| *server != dead).collect();
     voters(&cluster, &left).await;
-    // The three that are left do without one of them again.
+    // The three remaining servers tolerate another failure.
     let next = cluster.leader().await.unwrap();
     cluster.kill(next).unwrap();
     load.progress(20).await;
@@ -46,7 +46,7 @@ async fn a_wiped_server_takes_its_old_place() {
         if new { Ok(()) } else { Err(format!("{now:?}")) }
     })
     .await;
-    // It counts: with it, one of the others may go.
+    // The wiped server votes again, so another one may fail.
     let other = (wiped + 1) % 3;
     cluster.kill(other).unwrap();
     load.progress(20).await;

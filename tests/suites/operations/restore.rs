@@ -65,7 +65,7 @@ async fn variables_come_back_with_the_operators_key() {
 }
 
 #[tokio::test]
-async fn clients_that_send_no_key_use_the_servers() {
+async fn clients_that_send_no_key_use_the_servers_key() {
     let key = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&key, "k".repeat(40) + "\n").unwrap();
     let setup = Setup { server_lines: format!("snapshot_key_file = {:?}\n", key.path()), ..Setup::default() };

@@ -1,4 +1,4 @@
-//! All servers are restarted, one after the other, while clients write that try another address when one is gone.
+//! A rolling restart of all servers while clients write with failover.
 
 use super::{load, load::Load, servers};
 
@@ -15,7 +15,7 @@ async fn no_write_fails_for_good_while_every_server_is_restarted() {
             cluster.stop(server).await.unwrap();
             load.progress(20).await;
             cluster.spawn(server).unwrap();
-            // The next one goes when this one is back: it counts again only then.
+            // Restart the next server only when this one counts for the quorum again.
             has_caught_up(&cluster, server, &load).await;
         }
     }

@@ -1,4 +1,4 @@
-//! Services whose every start leaves a line in a file, whatever the servers believe.
+//! Services that record each start in a file, independently of what the servers report.
 
 use std::fs;
 
@@ -9,7 +9,7 @@ use tests::job::raw_exec;
 
 use super::bin;
 
-/// So many servers and one client agent, which has as long to come back as it has by default.
+/// A cluster with one client agent and the default timeout for disconnected nodes.
 pub(crate) async fn cluster(servers: usize) -> Cluster {
     let setup = Setup { times: Times { silent_ms: 10_000, away_ms: 30_000 }, ..Setup::default() };
     Cluster::start_with(bin(), &std::env::temp_dir(), servers, 1, &setup).await.unwrap()
@@ -24,7 +24,7 @@ pub(crate) async fn run(cluster: &Cluster, job: &str) {
     until(cluster, &format!("/v1/job/{job}/deployment"), |found| found["Status"] == "successful").await;
 }
 
-/// Waits until the job was started so often, and which of those processes live is so.
+/// Waits until the job has one start per entry of `alive`, and each process's liveness matches.
 pub(crate) async fn processes(cluster: &Cluster, job: &str, alive: &[bool]) {
     eventually(&format!("the processes of {job}"), async || {
         let starts = fs::read_to_string(cluster.dir().join(format!("{job}.starts"))).unwrap_or_default();
@@ -36,7 +36,7 @@ pub(crate) async fn processes(cluster: &Cluster, job: &str, alive: &[bool]) {
     .await;
 }
 
-/// Waits until the first server that runs gives such an answer.
+/// Waits until the first running server's response satisfies `holds`.
 pub(crate) async fn until(cluster: &Cluster, path: &str, holds: impl Fn(&Value) -> bool) -> Value {
     eventually(path, async || {
         let answer = cluster.get(cluster.running_servers()[0], path).await?;

@@ -1,4 +1,4 @@
-//! Host volumes that operators make at run time, and where allocations go because of them.
+//! Dynamic host volumes and their effect on placement.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -11,7 +11,7 @@ use tests::job::raw_exec;
 use super::tasks::{self, until};
 use super::{attempt, succeeds};
 
-/// Runs `volume VERB` on a file with these lines, and answers the volume.
+/// Runs `volume VERB` on a file with these lines and returns the volume.
 async fn volume(cluster: &Cluster, verb: &str, name: &str, lines: &str) -> Result<Value, String> {
     let file = format!("{}/volume.hcl", cluster.dir().display());
     fs::write(&file, format!("type = \"host\"\nname = \"{name}\"\n{lines}\n")).unwrap();
@@ -27,7 +27,7 @@ async fn run(cluster: &Cluster, job: &str, count: u64, mut request: Value) {
     cluster.put(0, "/v1/jobs", &body).await.unwrap();
 }
 
-/// The nodes of so many running allocations, by their names.
+/// Waits for `count` running allocations and returns their nodes, ordered by allocation name.
 async fn nodes(cluster: &Cluster, job: &str, count: usize) -> Vec<Value> {
     let path = format!("/v1/allocations?filter=JobID==\"{job}\" and ClientStatus==running");
     let found = until(cluster, &path, |all| all.as_array().unwrap().len() == count).await;
@@ -79,7 +79,7 @@ async fn a_volume_outlives_its_agent_and_is_deleted_only_when_unused() {
 }
 
 #[tokio::test]
-async fn allocations_go_where_their_volumes_let_them() {
+async fn volumes_constrain_placement() {
     let mut cluster = tasks::cluster(1).await;
     cluster.add_client("").unwrap();
     cluster.await_ready_nodes(2).await.unwrap();

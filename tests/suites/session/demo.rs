@@ -1,4 +1,4 @@
-//! The demonstration as a process of its own, which ends with this.
+//! Runs `drover demo` as a child process, stopped on drop.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
-use tests::eventually::{PATIENCE, eventually};
+use tests::eventually::{TIMEOUT, eventually};
 
 use super::mask::Masks;
 
 const PAUSE: Duration = Duration::from_millis(20);
-/// What it says when all runs, last of all.
+/// The last text that the demo prints once it is ready.
 const READY: &str = "a client agent: its part";
 
 /// A demonstration that runs.
@@ -22,7 +22,7 @@ pub(crate) struct Demo {
 }
 
 impl Demo {
-    /// Starts it and waits until all of it runs.
+    /// Starts the demo and waits until it is ready.
     pub(crate) async fn start(masks: &mut Masks) -> Demo {
         let dir = tempfile::Builder::new().prefix("drover-session-").tempdir().unwrap();
         masks.word(super::BIN, "drover");
@@ -59,7 +59,7 @@ impl Demo {
         format!("http://{}", self.word("server name=server-1 http=").unwrap())
     }
 
-    /// What it said, but for the states on the way, which are other ones every time.
+    /// The demo's output without the intermediate states, which vary between runs.
     pub(crate) fn said(&self) -> String {
         let said = self.said.lock().unwrap();
         let on_the_way = |line: &str| {
@@ -68,11 +68,11 @@ impl Demo {
         said.iter().filter(|line| !on_the_way(line)).cloned().collect::<Vec<_>>().join("\n")
     }
 
-    /// Ctrl-C: waits for its end, answers what it said then, and sees to it that nothing is left.
+    /// Sends Ctrl-C, waits for the exit, checks that nothing is left and returns the final output.
     pub(crate) fn end(mut self) -> String {
         let before = self.said().len();
         self.signal("-INT");
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + TIMEOUT;
         let status = loop {
             match self.child.try_wait().unwrap() {
                 Some(status) => break status,
@@ -87,7 +87,7 @@ impl Demo {
     }
 
     fn signal(&self, signal: &str) {
-        // One that has ended already needs none.
+        // The process may have exited already.
         let _ended = Command::new("kill").args([signal, &self.child.id().to_string()]).status();
     }
 }
@@ -95,9 +95,9 @@ impl Demo {
 impl Drop for Demo {
     fn drop(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
-            // It ends its tasks and agents by itself; one that hangs is killed.
+            // The demo stops its own tasks and agents. It is killed only if it hangs.
             self.signal("-TERM");
-            let deadline = Instant::now() + PATIENCE;
+            let deadline = Instant::now() + TIMEOUT;
             while matches!(self.child.try_wait(), Ok(None)) && Instant::now() < deadline {
                 std::thread::sleep(PAUSE);
             }

@@ -1,4 +1,4 @@
-//! What differs between two texts, line by line, with a little around it.
+//! A line diff with context.
 
 /// Lines shown around a difference.
 const AROUND: usize = 3;
@@ -6,7 +6,7 @@ const AROUND: usize = 3;
 /// Lines that only the first text has begin with `-`, those of the second alone with `+`.
 pub(crate) fn of(old: &str, new: &str) -> String {
     let (old, new): (Vec<&str>, Vec<&str>) = (old.lines().collect(), new.lines().collect());
-    // The longest that two ends have in common, by how many lines are left of each.
+    // Length of the longest common subsequence for each pair of suffixes.
     let mut common = vec![vec![0_usize; new.len() + 1]; old.len() + 1];
     for i in (0..old.len()).rev() {
         for j in (0..new.len()).rev() {

@@ -1,11 +1,10 @@
-//! A terminal session beside a cluster that `drover demo` brought up, compared as a whole with `session.txt`.
+//! Replays a terminal session against `drover demo` and compares it with `session.txt`.
 //!
-//! The file is the script and the golden at once: a line that begins with `$ ` is run, what follows it is what it
-//! printed, and lines that begin with `# ` say why. What differs from run to run (ids, ports, times, figures of the
-//! machine) stands as placeholders, see `mask.rs`; a placeholder of an id in a command stands for that id. Behind two
-//! blanks and a `#` a command says how it is run, see `script.rs`.
+//! That file is both script and expected output. Lines starting with `$ ` are commands, followed by their output, and
+//! lines starting with `# ` are comments. Placeholders replace IDs, ports, times and machine figures, also in commands
+//! (see `mask.rs`). A trailing comment says how to run a command (see `script.rs`).
 //!
-//! `DROVER_GOLDEN=write` writes the file anew: its commands are kept, what they print is replaced.
+//! `DROVER_GOLDEN=write` keeps the commands and regenerates their output.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod demo;
@@ -20,7 +19,7 @@ use std::path::{Path, PathBuf};
 pub(crate) const BIN: &str = env!("CARGO_BIN_EXE_drover-under-test");
 const REWRITE: &str = "DROVER_GOLDEN=write cargo test -p tests --test session";
 
-/// Where the session and its job files are.
+/// The directory of the session and its job files.
 pub(crate) fn place() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("suites/session")
 }

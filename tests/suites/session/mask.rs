@@ -1,5 +1,5 @@
-//! Placeholders for what differs from run to run. The same id or port is the same placeholder wherever it stands, by
-//! the order in which they appear; tables are laid out anew, so that a longer time moves no column.
+//! Placeholders for values that vary between runs. IDs and ports are numbered by first appearance. Tables are
+//! realigned, so that a longer value does not shift columns.
 
 use std::sync::LazyLock;
 
@@ -12,14 +12,14 @@ fn regex(pattern: &str) -> Regex {
 static ID: LazyLock<Regex> =
     LazyLock::new(|| regex(r"\b([0-9a-f]{8})(-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})?\b"));
 static PORT: LazyLock<Regex> = LazyLock::new(|| regex(r"127\.0\.0\.1:(\d+)"));
-/// What is neither counted nor asked for again.
+/// Patterns whose placeholders are not numbered and never appear in commands.
 static FIGURES: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
     vec![
         (regex(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)"), "<time>"),
         (regex(r"\b(\d+(mo|y|d|h|m|s))+ (ago|from now)"), "<moment> $3"),
         (regex(r"kill -9 \d+"), "kill -9 <pid>"),
         (regex(r"server-\d"), "server-<n>"),
-        // What a node has, and what it lacks; what was asked for is not the machine's.
+        // A node's capacity and shortfall depend on the machine; the requested amount does not.
         (regex(r"/\d+ MHz"), "/<all> MHz"),
         (regex(r"/\d+(\.\d+)? (B|KiB|MiB|GiB|TiB)\b"), "/<all>"),
         (regex(r"lacks \d+ "), "lacks <n> "),
@@ -32,22 +32,22 @@ const END_OF_ID: &str = "-0000-0000-0000-000000000000";
 /// Ports of the placeholders begin here.
 const FIRST_PORT: usize = 40_000;
 
-/// What was seen so far.
+/// The values seen so far.
 #[derive(Default)]
 pub(crate) struct Masks {
-    /// Texts and what stands for them.
+    /// Literal texts and their placeholders.
     words: Vec<(String, &'static str)>,
     ids: Vec<String>,
     ports: Vec<String>,
 }
 
 impl Masks {
-    /// Another text that is different every time.
+    /// Adds a literal text to mask.
     pub(crate) fn word(&mut self, text: &str, placeholder: &'static str) {
         self.words.push((text.to_owned(), placeholder));
     }
 
-    /// A text as it is recorded.
+    /// Replaces varying values with placeholders.
     pub(crate) fn hide(&mut self, text: &str) -> String {
         let mut out = Vec::new();
         for block in text.trim_end_matches('\n').split("\n\n") {
@@ -110,7 +110,7 @@ impl Masks {
     }
 }
 
-/// Which of those that were seen it is, counted from 1.
+/// The one-based position of `new` among the values seen.
 fn number(seen: &mut Vec<String>, new: &str) -> usize {
     let at = seen.iter().position(|one| one == new).unwrap_or_else(|| {
         seen.push(new.to_owned());
@@ -119,7 +119,7 @@ fn number(seen: &mut Vec<String>, new: &str) -> usize {
     at + 1
 }
 
-/// Where the columns of a table begin: behind two blanks of every line.
+/// Column starts: positions that follow two spaces in every line.
 fn starts(lines: &[Vec<char>]) -> Vec<usize> {
     let blank = |line: &Vec<char>, at: usize| line.get(at).is_none_or(|char| *char == ' ');
     let longest = lines.iter().map(Vec::len).max().unwrap_or(0);
@@ -127,14 +127,14 @@ fn starts(lines: &[Vec<char>]) -> Vec<usize> {
         lines.len() > 1
             && lines.iter().all(|line| blank(line, at - 1) && blank(line, at - 2))
             && lines.iter().any(|line| !blank(line, *at))
-            // An indentation is no column.
+            // Indentation is not a column.
             && lines.iter().any(|line| line.iter().take(*at).any(|char| *char != ' '))
     };
     [0].into_iter().chain((2..longest).filter(begins)).collect()
 }
 
 #[test]
-fn columns_stand_whatever_is_in_them() {
+fn column_positions_do_not_depend_on_masked_values() {
     let mut masks = Masks::default();
     let text = "Placements\nID        Created    Status\nc678d685  1m5s ago   running\n9085906e  just now\n";
     let hidden = "Placements\nID        Created       Status\n\

@@ -1,14 +1,14 @@
-//! The commands of a recorded session, run again.
+//! Replays the commands of a recorded session.
 //!
-//! - `$ drover demo &` starts the cluster, `$ kill %1` ends it, `$ export NAME=VALUE` is for all that follow.
-//! - `  # until "text"`: again and again, until it prints that; what it printed last is recorded.
-//! - `  # Ctrl-C behind "text"`: what goes on for ever is interrupted there.
-//! - `  # on a terminal`: the last picture it draws, then `q` is typed.
+//! - `$ drover demo &` starts the cluster, `$ kill %1` stops it, and `$ export NAME=VALUE` applies to later commands.
+//! - `  # until "text"` repeats a command until it prints the text, and records the last output.
+//! - `  # Ctrl-C behind "text"` interrupts a command after it prints the text.
+//! - `  # on a terminal` records the last frame and then types `q`.
 
 use std::process::Stdio;
 use std::time::Duration;
 
-use tests::eventually::{PATIENCE, eventually};
+use tests::eventually::{TIMEOUT, eventually};
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
@@ -20,27 +20,27 @@ const PROMPT: &str = "$ ";
 const REMARK: &str = "# ";
 
 /// How a command is run.
-enum Manner<'a> {
+enum RunMode<'a> {
     Once,
     Until(&'a str),
     Interrupted(&'a str),
     Terminal,
 }
 
-impl Manner<'_> {
-    fn of(text: &str) -> Manner<'_> {
+impl RunMode<'_> {
+    fn of(text: &str) -> RunMode<'_> {
         let quoted = |before: &str| text.strip_prefix(before)?.strip_prefix('"')?.strip_suffix('"');
         match (text, quoted("until "), quoted("Ctrl-C behind ")) {
-            ("", _, _) => Manner::Once,
-            ("on a terminal", _, _) => Manner::Terminal,
-            (_, Some(text), _) => Manner::Until(text),
-            (_, _, Some(text)) => Manner::Interrupted(text),
+            ("", _, _) => RunMode::Once,
+            ("on a terminal", _, _) => RunMode::Terminal,
+            (_, Some(text), _) => RunMode::Until(text),
+            (_, _, Some(text)) => RunMode::Interrupted(text),
             _ => panic!("session.txt: no such manner: {text}"),
         }
     }
 }
 
-/// What a session knows between two commands.
+/// State kept between commands.
 #[derive(Default)]
 struct Session {
     masks: Masks,
@@ -48,7 +48,7 @@ struct Session {
     env: Vec<(String, String)>,
 }
 
-/// Runs the commands of a session and answers it with what they print today.
+/// Runs a session's commands and returns the new transcript.
 pub(crate) async fn replay(recorded: &str) -> String {
     let mut session = Session::default();
     let mut text = String::new();
@@ -58,7 +58,7 @@ pub(crate) async fn replay(recorded: &str) -> String {
         } else if let Some(command) = line.strip_prefix(PROMPT) {
             let printed = session.run(command).await;
             text.push_str(&format!("{line}\n{}", session.masks.hide(&printed)));
-            // An empty line behind what was printed, and a single one.
+            // Exactly one blank line follows the output.
             text.truncate(text.trim_end().len());
             text.push_str("\n\n");
         }
@@ -85,17 +85,17 @@ impl Session {
         let (command, manner) = line.split_once("  # ").unwrap_or((line, ""));
         let words = command.strip_prefix("drover ").expect("session.txt: only drover is run").split(' ');
         let words: Vec<String> = words.map(|word| self.masks.reveal(word)).collect();
-        match Manner::of(manner) {
-            Manner::Once => self.once(&words).await,
-            Manner::Until(text) => {
+        match RunMode::of(manner) {
+            RunMode::Once => self.once(&words).await,
+            RunMode::Until(text) => {
                 eventually(command, || async {
                     let printed = self.once(&words).await;
                     if printed.contains(text) { Ok(printed) } else { Err(printed) }
                 })
                 .await
             }
-            Manner::Interrupted(text) => self.interrupted(&words, text).await,
-            Manner::Terminal => terminal::picture(&words, &self.env).await,
+            RunMode::Interrupted(text) => self.interrupted(&words, text).await,
+            RunMode::Terminal => terminal::picture(&words, &self.env).await,
         }
     }
 
@@ -106,9 +106,9 @@ impl Session {
         command.spawn().unwrap()
     }
 
-    /// All that it prints, and the exit status where it is another than 0.
+    /// Returns a command's output, and its exit status if that is not 0.
     async fn once(&self, words: &[String]) -> String {
-        let output = tokio::time::timeout(PATIENCE, self.spawn(words).wait_with_output()).await;
+        let output = tokio::time::timeout(TIMEOUT, self.spawn(words).wait_with_output()).await;
         let output = output.unwrap_or_else(|_| panic!("{words:?} does not end")).unwrap();
         let mut text = String::from_utf8(output.stdout).unwrap() + &String::from_utf8(output.stderr).unwrap();
         if !output.status.success() {
@@ -117,7 +117,7 @@ impl Session {
         text
     }
 
-    /// What it prints until a text is among it.
+    /// Returns a command's output once it contains `text`.
     async fn interrupted(&self, words: &[String], text: &str) -> String {
         let mut child = self.spawn(words);
         let mut out = child.stdout.take().unwrap();
@@ -130,7 +130,7 @@ impl Session {
                 printed.extend_from_slice(&piece[..count]);
             }
         };
-        tokio::time::timeout(PATIENCE, reading).await.unwrap_or_else(|_| panic!("{words:?}: no {text:?}"));
+        tokio::time::timeout(TIMEOUT, reading).await.unwrap_or_else(|_| panic!("{words:?}: no {text:?}"));
         let pid = child.id().unwrap().to_string();
         Command::new("kill").args([interrupt(), &pid]).status().await.unwrap();
         tokio::time::timeout(Duration::from_secs(10), child.wait()).await.unwrap().unwrap();
@@ -138,8 +138,7 @@ impl Session {
     }
 }
 
-/// What a terminal sends, unless whoever started this ignores it, as shells do for what they start in the background: then
-/// so does every program that is started from here.
+/// SIGINT, or SIGTERM if this process ignores SIGINT. Shells set that for background jobs, and children inherit it.
 fn interrupt() -> &'static str {
     let status = std::fs::read_to_string("/proc/self/status").unwrap();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:")).unwrap();

@@ -1,21 +1,21 @@
-//! A program that draws on a terminal: its last picture.
+//! Captures the last frame of a full-screen program.
 
 use std::sync::LazyLock;
 use std::time::Duration;
 
 use pty_process::{Command, Size};
 use regex::Regex;
-use tests::eventually::PATIENCE;
+use tests::eventually::TIMEOUT;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 static ESCAPES: LazyLock<Regex> = LazyLock::new(|| Regex::new("\u{1b}\\[[0-9;?]*[A-Za-z]").unwrap());
-/// A picture begins in the corner of the terminal, and ends with everything below it cleared.
+/// A frame starts by moving the cursor home and ends by clearing the rest of the screen.
 const CORNER: &str = "\u{1b}[H";
 const DRAWN: &str = "\u{1b}[J";
 const LINES: u16 = 40;
 const COLUMNS: u16 = 120;
 
-/// Runs it until it has drawn, types `q`, and answers the last picture.
+/// Runs the program until it has drawn a frame, types `q` and returns the last frame.
 pub(crate) async fn picture(words: &[String], env: &[(String, String)]) -> String {
     let (mut terminal, other_end) = pty_process::open().unwrap();
     terminal.resize(Size::new(LINES, COLUMNS)).unwrap();
@@ -34,7 +34,7 @@ pub(crate) async fn picture(words: &[String], env: &[(String, String)]) -> Strin
             }
         }
     };
-    tokio::time::timeout(PATIENCE, drawing).await.expect("a program on a terminal ends with q");
+    tokio::time::timeout(TIMEOUT, drawing).await.expect("a program on a terminal ends with q");
     let status = tokio::time::timeout(Duration::from_secs(10), child.wait()).await.unwrap().unwrap();
     assert!(status.success(), "{words:?} ended with {status}");
     let text = String::from_utf8(drawn).unwrap();

@@ -1,81 +1,94 @@
-//! One evaluation, as `server/leader/worker.rs` processes it: snapshot, decision, plan, and what became of it.
+//! Processes one evaluation like `server/leader/worker.rs`: snapshot, decision, plan, result.
 
 use controllers::evaluations;
 use controllers::plan_check::{self, Step};
 use model::{Evaluation, PlanResult};
 use state::{Command, Outcome, State};
 
-use super::Desk;
-use crate::server::Miss;
+use super::LeaderContext;
+use crate::server::NoOutcome;
 
 const FOLLOW_UP_WAIT_NS: i64 = 5_000_000_000;
-/// While there is trouble one attempt in so many comes to nothing.
+/// During the fault phase, one in this many attempts fails.
 const FAILS_ONE_IN: u64 = 30;
-/// The longest thought of a scheduler, ms.
-const THINKS_MS: u64 = 12;
+/// Maximum simulated scheduling time.
+const SCHEDULING_MS: u64 = 12;
 
-/// What a worker says of its evaluation.
+/// The result of processing an evaluation.
 pub(super) enum Verdict {
-    /// It has been dealt with.
     Done,
-    /// It has to be delivered again.
+    /// The evaluation must be redelivered.
     Again,
 }
 
-pub(super) async fn process(desk: &Desk, tenure: u64, eval: &Evaluation) -> Verdict {
-    let calm = desk.world.calm.load(std::sync::atomic::Ordering::Acquire);
-    if !calm && desk.world.draw().is_multiple_of(FAILS_ONE_IN) {
+pub(super) async fn process(leader_context: &LeaderContext, tenure: u64, eval: &Evaluation) -> Verdict {
+    let calm = leader_context.world.calm.load(std::sync::atomic::Ordering::Acquire);
+    if !calm && leader_context.world.draw().is_multiple_of(FAILS_ONE_IN) {
         return Verdict::Again;
     }
-    match attempt_all(desk, tenure, eval).await {
+    match attempt_all(leader_context, tenure, eval).await {
         Ok(()) => Verdict::Done,
         Err(_) => Verdict::Again,
     }
 }
 
-async fn attempt_all(desk: &Desk, tenure: u64, eval: &Evaluation) -> Result<(), Miss> {
+async fn attempt_all(
+    leader_context: &LeaderContext,
+    tenure: u64,
+    eval: &Evaluation,
+) -> Result<(), NoOutcome> {
     for _ in 0..evaluations::attempts(&eval.kind) {
-        let state = desk.raft.state();
+        let state = leader_context.raft.state();
         let Some(newest) = state.eval(eval.id).filter(|eval| !eval.terminal()).cloned() else {
             return Ok(());
         };
-        if attempt(desk, tenure, &state, &newest).await? {
+        if attempt(leader_context, tenure, &state, &newest).await? {
             return Ok(());
         }
     }
-    let evals = evaluations::given_up(eval, desk.world.seed().eval_id(0), desk.raft.state().index());
-    let (_, outcome) = desk.propose(Command::UpdateEvals { tenure, evals }).await?;
+    let evals = evaluations::given_up(
+        eval,
+        leader_context.world.seed().eval_id(0),
+        leader_context.raft.state().index(),
+    );
+    let (_, outcome) = leader_context.propose(Command::UpdateEvals { tenure, evals }).await?;
     done(outcome, 0).map(|_done| ())
 }
 
-/// One decision on one snapshot; false when the plan was trimmed and a newer snapshot has to be looked at.
-async fn attempt(desk: &Desk, tenure: u64, state: &State, eval: &Evaluation) -> Result<bool, Miss> {
-    let context = scheduler::Context { now_ns: desk.now_ns(), seed: desk.world.seed() };
+/// Schedules on one snapshot. Returns `false` if the plan was trimmed and needs a retry on a newer snapshot.
+async fn attempt(
+    leader_context: &LeaderContext,
+    tenure: u64,
+    state: &State,
+    eval: &Evaluation,
+) -> Result<bool, NoOutcome> {
+    let context = scheduler::Context { now_ns: leader_context.now_ns(), seed: leader_context.world.seed() };
     let decision = scheduler::process(state, eval, &context);
     // Meanwhile another worker decides on the same snapshot.
-    let thinks = desk.world.draw() % THINKS_MS;
-    tokio::time::sleep(std::time::Duration::from_millis(thinks)).await;
+    let scheduling_ms = leader_context.world.draw() % SCHEDULING_MS;
+    tokio::time::sleep(std::time::Duration::from_millis(scheduling_ms)).await;
     let (plan, evals) = decision.into_parts();
-    let Some(Step { command, trimmed }) = plan_check::step(&desk.raft.state(), tenure, plan, evals) else {
+    let Some(Step { command, trimmed }) = plan_check::step(&leader_context.raft.state(), tenure, plan, evals)
+    else {
         return Ok(false);
     };
-    desk.keep_for_stragglers(&command);
-    let (_, outcome) = desk.propose(command).await?;
+    leader_context.keep_for_stragglers(&command);
+    let (_, outcome) = leader_context.propose(command).await?;
     if let Outcome::Plan(PlanResult { trimmed: late, .. }) = &outcome {
-        desk.world.fault(|faults| faults.trimmed += u64::from(!late.is_empty()));
+        leader_context.world.fault(|faults| faults.trimmed += u64::from(!late.is_empty()));
     }
     done(outcome, trimmed)
 }
 
-fn done(outcome: Outcome, trimmed: usize) -> Result<bool, Miss> {
-    plan_check::done(outcome, trimmed).map_err(|_refusal| Miss::Nothing)
+fn done(outcome: Outcome, trimmed: usize) -> Result<bool, NoOutcome> {
+    plan_check::done(outcome, trimmed).map_err(|_refusal| NoOutcome::Nothing)
 }
 
 /// Fails an evaluation that no worker could finish, and makes one that tries again later.
-pub(super) async fn fail(desk: &Desk, tenure: u64, eval: &Evaluation) -> Verdict {
-    let due_ns = desk.now_ns().saturating_add(FOLLOW_UP_WAIT_NS);
-    let evals = evaluations::undeliverable(eval, desk.world.seed().eval_id(0), due_ns);
-    match desk.propose(Command::UpdateEvals { tenure, evals }).await {
+pub(super) async fn fail(leader_context: &LeaderContext, tenure: u64, eval: &Evaluation) -> Verdict {
+    let due_ns = leader_context.now_ns().saturating_add(FOLLOW_UP_WAIT_NS);
+    let evals = evaluations::undeliverable(eval, leader_context.world.seed().eval_id(0), due_ns);
+    match leader_context.propose(Command::UpdateEvals { tenure, evals }).await {
         Ok(_) => Verdict::Done,
         Err(_) => Verdict::Again,
     }

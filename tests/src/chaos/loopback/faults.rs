@@ -1,4 +1,4 @@
-//! How each fault of this level is brought about and ended.
+//! Injects and heals each fault of the processes and namespaces levels.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,8 +9,8 @@ use tokio::time::sleep;
 
 use super::Loopback;
 use super::net::Net;
-use crate::chaos::site::Scene;
-use crate::chaos::whole::{self, id_of};
+use crate::chaos::health::{self, id_of};
+use crate::chaos::site::FaultContext;
 use crate::chaos::{Kind, Step};
 use crate::fault::damage;
 use crate::fault::host::Disk;
@@ -19,9 +19,9 @@ use crate::fault::proxy::{End, Link};
 use crate::invariant::restarts::{self, Files};
 use crate::invariant::{Promise, minority};
 
-/// After this long a leader that is cut off knows it: longer than a lease and an election.
+/// Time after which a partitioned leader must have noticed: longer than a lease and an election.
 const LEASE: Duration = Duration::from_secs(2);
-/// A clock is wrong by less than this: what is kept for an hour is still there.
+/// Maximum clock error. It must not expire objects that are kept for an hour.
 const CLOCK_MINUTES: u64 = 30;
 /// Longest delay of one direction.
 const DELAY_MAX: Duration = Duration::from_millis(40);
@@ -32,29 +32,29 @@ fn both(one: usize, other: usize) -> [Link; 2] {
 }
 
 impl Loopback {
-    pub(super) async fn fault(&mut self, scene: &Scene, step: &Step) -> anyhow::Result<()> {
-        let (leader, mut followers) = whole::roles(&scene.http, &self.cluster.addresses()).await?;
-        let first = scene.choose(followers.len());
+    pub(super) async fn fault(&mut self, context: &FaultContext, step: &Step) -> anyhow::Result<()> {
+        let (leader, mut followers) = health::roles(&context.http, &self.cluster.addresses()).await?;
+        let first = context.choose(followers.len());
         followers.rotate_left(first);
         let follower = followers[0];
         let length = step.length;
         match step.kind {
-            Kind::KillLeader => self.kill(scene, &[leader], length, &Files::Whole).await,
-            Kind::KillFollower => self.kill(scene, &[follower], length * 2, &Files::Whole).await,
+            Kind::KillLeader => self.kill(context, &[leader], length, &Files::Intact).await,
+            Kind::KillFollower => self.kill(context, &[follower], length * 2, &Files::Intact).await,
             Kind::KillAll => {
                 let all: Vec<usize> = (0..self.servers).collect();
-                self.kill(scene, &all, length / 4, &Files::Whole).await
+                self.kill(context, &all, length / 4, &Files::Intact).await
             }
-            Kind::Rolling => self.roll(scene).await,
+            Kind::Rolling => self.roll(context).await,
             Kind::PauseLeader => self.pause(leader, length).await,
             Kind::PauseFollower => self.pause(follower, length).await,
             Kind::MinorityLeads => {
                 let minority = followers.iter().take(self.minority() - 1).chain([&leader]).copied().collect();
-                self.split(scene, &minority, length).await
+                self.split(context, &minority, length).await
             }
             Kind::MajorityLeads => {
                 let minority = followers.iter().take(self.minority()).copied().collect();
-                self.split(scene, &minority, length).await
+                self.split(context, &minority, length).await
             }
             Kind::OneWay => self.cut([(End::Server(leader), End::Server(follower))], length).await,
             Kind::Bridge => {
@@ -62,29 +62,29 @@ impl Loopback {
                 let links = left.iter().flat_map(|one| right.iter().flat_map(|other| both(*one, *other)));
                 self.cut(links.collect::<Vec<_>>(), length).await
             }
-            Kind::Delay => self.delay(scene, length).await,
+            Kind::Delay => self.delay(context, length).await,
             Kind::Reset => self.reset(length).await,
-            Kind::SlowDisk => self.disk(scene, follower, Disk::IsSlow(length / 20), length).await,
-            Kind::HangingDisk => self.disk(scene, leader, Disk::Hangs, length).await,
-            Kind::FailingDisk => self.disk(scene, leader, Disk::Fails, length / 2).await,
-            Kind::Wipe => self.wipe(scene, follower, length).await,
-            Kind::Replace => self.replace(scene, leader, follower).await,
+            Kind::SlowDisk => self.disk(context, follower, Disk::IsSlow(length / 20), length).await,
+            Kind::HangingDisk => self.disk(context, leader, Disk::Hangs, length).await,
+            Kind::FailingDisk => self.disk(context, leader, Disk::Fails, length / 2).await,
+            Kind::Wipe => self.wipe(context, follower, length).await,
+            Kind::Replace => self.replace(context, leader, follower).await,
             Kind::Transfer => {
                 let leads = self.cluster.address(leader);
-                whole::transfer(&scene.http, &leads, &Self::name(follower)).await;
+                health::transfer(&context.http, &leads, &Self::name(follower)).await;
                 Ok(())
             }
             Kind::TornTail | Kind::FlipLog | Kind::FlipTables => {
-                self.damage(scene, step.kind, follower, length).await
+                self.damage(context, step.kind, follower, length).await
             }
-            Kind::KillAgent => self.kill_agent(scene, length).await,
-            Kind::LoseQuorum => self.lose_quorum(scene, &followers).await,
-            Kind::AgentAway => self.agent_away(scene).await,
-            Kind::Restore => self.restore(scene, leader).await,
+            Kind::KillAgent => self.kill_agent(context, length).await,
+            Kind::LoseQuorum => self.lose_quorum(context, &followers).await,
+            Kind::AgentAway => self.agent_away(context).await,
+            Kind::Restore => self.restore(context, leader).await,
             Kind::RestartSwarm => self.restart_swarm(length).await,
-            Kind::ClockJump => self.wrong_clock(scene, leader, length).await,
+            Kind::ClockJump => self.wrong_clock(context, leader, length).await,
             Kind::FullDisk => match &self.net {
-                Net::Proxy(_) => self.disk(scene, leader, Disk::IsFull, length).await,
+                Net::Proxy(_) => self.disk(context, leader, Disk::IsFull, length).await,
                 Net::Kernel(hosts) => {
                     hosts.fill(leader)?;
                     sleep(length).await;
@@ -96,7 +96,7 @@ impl Loopback {
 
     pub(super) async fn kill(
         &mut self,
-        scene: &Scene,
+        context: &FaultContext,
         servers: &[usize],
         away: Duration,
         files: &Files,
@@ -106,23 +106,23 @@ impl Loopback {
         }
         sleep(away).await;
         if let [one] = servers {
-            return self.start_again(scene, *one, files).await;
+            return self.start_again(context, *one, files).await;
         }
-        // All of them at once: none of them may need another one to answer.
+        // Start all at once. Each must respond without depending on the others.
         for server in servers {
             self.spawn(*server)?;
         }
         for server in servers {
             let start = self.started(*server).await;
-            restarts::judge(&scene.verdict, &Self::name(*server), files, &start);
+            restarts::judge(&context.verdict, &Self::name(*server), files, &start);
         }
         Ok(())
     }
 
-    async fn roll(&mut self, scene: &Scene) -> anyhow::Result<()> {
+    async fn roll(&mut self, context: &FaultContext) -> anyhow::Result<()> {
         for server in 0..self.servers {
             self.cluster.stop(server).await?;
-            self.start_again(scene, server, &Files::Whole).await?;
+            self.start_again(context, server, &Files::Intact).await?;
         }
         Ok(())
     }
@@ -141,15 +141,15 @@ impl Loopback {
         Ok(())
     }
 
-    /// As many servers as may be missing.
+    /// The largest number of servers that is still a minority.
     fn minority(&self) -> usize {
         (self.servers - 1) / 2
     }
 
-    /// Cuts a minority off from the others, and asks it what it must not answer.
+    /// Partitions off a minority and sends it requests that it must refuse.
     async fn split(
         &mut self,
-        scene: &Scene,
+        context: &FaultContext,
         minority: &BTreeSet<usize>,
         length: Duration,
     ) -> anyhow::Result<()> {
@@ -158,12 +158,12 @@ impl Loopback {
         self.net.cut(links.collect())?;
         sleep(LEASE).await;
         let addresses = self.cluster.addresses();
-        let mark = scene.mint.below(1 << 30);
-        let (verdict, http) = (&scene.verdict, &scene.http);
-        // Asked now: who led before may not have done so any more when the links were cut. One that does not say
-        // might.
+        let mark = context.mint.below(1 << 30);
+        let (verdict, http) = (&context.verdict, &context.http);
+        // Query leadership now, because it may have changed just before the partition. A server that does not respond
+        // may be the leader.
         let leads = minority.iter().map(async |server| {
-            let says = whole::leads(http, &addresses[*server]).await;
+            let says = health::leads(http, &addresses[*server]).await;
             says.unwrap_or(true).then_some(*server)
         });
         let leads: BTreeSet<usize> = join_all(leads).await.into_iter().flatten().collect();
@@ -171,24 +171,24 @@ impl Loopback {
             let led = leads.iter().any(|leader| leader != server);
             minority::probe(verdict, http, &addresses[*server], led, mark)
         };
-        // The cut lasts until the last of these answers is there, or given up.
+        // The partition lasts until every probe has finished or timed out.
         join_all(minority.iter().map(probe)).await;
         sleep(length.saturating_sub(LEASE)).await;
         self.net.heal()?;
         Ok(())
     }
 
-    /// Two halves without the one between them.
+    /// Splits the servers other than `bridge` into two halves.
     fn halves(&self, bridge: usize) -> (Vec<usize>, Vec<usize>) {
         let others: Vec<usize> = (0..self.servers).filter(|server| *server != bridge).collect();
         let (left, right) = others.split_at(others.len() / 2);
         (left.to_vec(), right.to_vec())
     }
 
-    async fn delay(&mut self, scene: &Scene, length: Duration) -> anyhow::Result<()> {
+    async fn delay(&mut self, context: &FaultContext, length: Duration) -> anyhow::Result<()> {
         for one in 0..self.servers {
             for other in (0..self.servers).filter(|other| *other != one) {
-                let by = scene.between(Duration::ZERO, DELAY_MAX);
+                let by = context.between(Duration::ZERO, DELAY_MAX);
                 self.net.delay((End::Server(one), End::Server(other)), by);
             }
         }
@@ -208,7 +208,7 @@ impl Loopback {
 
     async fn disk(
         &mut self,
-        scene: &Scene,
+        context: &FaultContext,
         server: usize,
         how: Disk,
         length: Duration,
@@ -218,51 +218,56 @@ impl Loopback {
         hosts.disk(&name, how)?;
         sleep(length).await;
         hosts.heal(&name)?;
-        // A sync that failed ends the server, and it has to: nobody knows what is on the disk.
+        // A server must exit after a failed sync, because the disk's contents are unknown.
         if how == Disk::Fails {
             self.cluster.kill(server)?;
-            return self.start_again(scene, server, &Files::Whole).await;
+            return self.start_again(context, server, &Files::Intact).await;
         }
         Ok(())
     }
 
-    /// The leader's clock jumps, there and back. It must not fall over it, and what it decides stays right.
-    async fn wrong_clock(&mut self, scene: &Scene, server: usize, length: Duration) -> anyhow::Result<()> {
+    /// Makes the leader's clock jump and return. The leader must neither crash nor decide wrongly.
+    async fn wrong_clock(
+        &mut self,
+        context: &FaultContext,
+        server: usize,
+        length: Duration,
+    ) -> anyhow::Result<()> {
         let Some(hosts) = self.hosts.clone() else { return Ok(()) };
         let name = Self::name(server);
-        let minutes = i64::try_from(scene.mint.below(2 * CLOCK_MINUTES))? - CLOCK_MINUTES.cast_signed();
+        let minutes = i64::try_from(context.mint.below(2 * CLOCK_MINUTES))? - CLOCK_MINUTES.cast_signed();
         hosts.clock(&name, minutes * 60)?;
         sleep(length).await;
         hosts.heal(&name)?;
         let lives = self.cluster.ended(server).is_none();
-        scene.verdict.expect(Promise::DamageTolerance, lives, || {
-            format!("{name} ended over a clock wrong by {minutes} min")
+        context.verdict.expect(Promise::DamageTolerance, lives, || {
+            format!("{name} exited after a clock jump of {minutes} min")
         });
-        if lives { Ok(()) } else { self.start_again(scene, server, &Files::Whole).await }
+        if lives { Ok(()) } else { self.start_again(context, server, &Files::Intact).await }
     }
 
-    async fn wipe(&mut self, scene: &Scene, server: usize, away: Duration) -> anyhow::Result<()> {
+    async fn wipe(&mut self, context: &FaultContext, server: usize, away: Duration) -> anyhow::Result<()> {
         self.cluster.kill(server)?;
         self.cluster.wipe(server)?;
         sleep(away / 2).await;
-        self.start_again(scene, server, &Files::Whole).await
+        self.start_again(context, server, &Files::Intact).await
     }
 
-    /// Takes a follower out of the membership under load, and lets it come back with nothing.
-    async fn replace(&mut self, scene: &Scene, leader: usize, server: usize) -> anyhow::Result<()> {
+    /// Removes a follower from the membership under load, then lets it rejoin with an empty disk.
+    async fn replace(&mut self, context: &FaultContext, leader: usize, server: usize) -> anyhow::Result<()> {
         let configuration = self.cluster.get(leader, "/v1/operator/raft/configuration").await;
         let id = configuration.ok().and_then(|known| id_of(&known, &Self::name(server)));
         if let Some(id) = id {
             let url = format!("{}/v1/operator/raft/peer?id={id}", self.cluster.address(leader));
-            // An answer that is lost or says busy leaves a member that is wiped and replaced: good as well.
-            let _ = scene.http.ask(Method::DELETE, url, None).await;
+            // If the removal fails, the member is wiped and replaced instead, which is also a valid test.
+            let _ = context.http.ask(Method::DELETE, url, None).await;
         }
-        self.wipe(scene, server, Duration::from_millis(500)).await
+        self.wipe(context, server, Duration::from_millis(500)).await
     }
 
     async fn damage(
         &mut self,
-        scene: &Scene,
+        context: &FaultContext,
         kind: Kind,
         server: usize,
         away: Duration,
@@ -271,37 +276,37 @@ impl Loopback {
         let data = self.cluster.data_dir(server);
         let files = match kind {
             Kind::TornTail => {
-                let (path, at) = damage::tear_tail(&damage::log_dir(&data), &scene.mint)?;
+                let (path, at) = damage::tear_tail(&damage::log_dir(&data), &context.mint)?;
                 Files::Torn(format!("{} at {at}", path.display()))
             }
-            Kind::FlipLog => match damage::flip_bit(&damage::log_dir(&data), &scene.mint)? {
+            Kind::FlipLog => match damage::flip_bit(&damage::log_dir(&data), &context.mint)? {
                 Some((path, at)) => Files::LogFlipped(format!("{} at {at}", path.display())),
-                None => Files::Whole,
+                None => Files::Intact,
             },
             _ => {
-                let dir = match scene.choose(2) {
+                let dir = match context.choose(2) {
                     0 => damage::tables_dir(&data),
                     _ => damage::snapshots_dir(&data),
                 };
-                match damage::flip_bit(&dir, &scene.mint)? {
+                match damage::flip_bit(&dir, &context.mint)? {
                     Some((path, at)) => Files::CopyFlipped(format!("{} at {at}", path.display())),
-                    None => Files::Whole,
+                    None => Files::Intact,
                 }
             }
         };
         sleep(away / 4).await;
-        self.start_again(scene, server, &files).await
+        self.start_again(context, server, &files).await
     }
 
-    async fn kill_agent(&mut self, scene: &Scene, away: Duration) -> anyhow::Result<()> {
+    async fn kill_agent(&mut self, context: &FaultContext, away: Duration) -> anyhow::Result<()> {
         self.tasks.hold().await?;
         self.cluster.kill(self.agent)?;
-        self.tasks.let_go()?;
-        // Not so long that its node is given up: that is another promise.
+        self.tasks.release()?;
+        // Short enough that the node is not marked down, which a different promise covers.
         sleep(away / 8).await;
         self.spawn(self.agent)?;
-        self.tasks.told(&scene.verdict).await;
-        self.tasks.check(&scene.verdict).await;
+        self.tasks.check_exit_code(&context.verdict).await;
+        self.tasks.check(&context.verdict).await;
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! What lies between servers: a proxy of this process, or the kernel with a namespace for each of them.
+//! The network between servers: an in-process proxy, or network namespaces.
 
 use std::time::Duration;
 
@@ -6,17 +6,17 @@ use crate::fault::namespace::Hosts;
 use crate::fault::proxy::{End, Link, Links};
 
 pub(super) enum Net {
-    /// Level B.
+    /// The processes level.
     Proxy(Links),
-    /// Level C.
+    /// The namespaces level.
     Kernel(Hosts),
 }
 
 impl Net {
-    /// A process is at that end from now on.
-    pub(super) fn belongs(&self, process: u32, end: End) {
+    /// Assigns a process to a link endpoint.
+    pub(super) fn assign(&self, process: u32, end: End) {
         if let Net::Proxy(links) = self {
-            links.belongs(process, end);
+            links.assign(process, end);
         }
     }
 
@@ -36,7 +36,7 @@ impl Net {
         Ok(())
     }
 
-    /// The kernel of this level delays nothing.
+    /// Has no effect at the namespaces level.
     pub(super) fn delay(&self, link: Link, by: Duration) {
         if let Net::Proxy(links) = self {
             links.delay([link], by);

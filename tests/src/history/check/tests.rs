@@ -1,4 +1,4 @@
-//! Histories that one register could have made, and histories that none could.
+//! Linearizable and non-linearizable histories.
 
 use super::*;
 
@@ -17,18 +17,18 @@ fn faults(operations: &[Operation]) -> Vec<String> {
 }
 
 #[test]
-fn what_a_register_may_answer() {
+fn linearizable_histories_pass() {
     let good: [&[Operation]; 8] = [
         &[],
         &[read(0, 1, 0, None), write(2, 3, "a", Some(0), Outcome::Written(7)), read(4, 5, 7, Some("a"))],
-        // Side by side either order will do.
+        // Concurrent operations may take either order.
         &[write(0, 9, "a", None, Outcome::Written(7)), read(1, 2, 7, Some("a")), read(1, 3, 0, None)],
         &[write(0, 9, "b", None, Outcome::Written(8)), write(1, 8, "a", None, Outcome::Written(7))],
         // Unknown, and seen long after its client gave up.
         &[write(0, 1, "a", None, Outcome::Unknown), read(2, 3, 0, None), read(4, 5, 9, Some("a"))],
-        // Unknown, and seen by nobody.
+        // Unknown and never observed.
         &[write(0, 1, "a", Some(0), Outcome::Unknown), write(2, 3, "b", Some(0), Outcome::Written(5))],
-        // A check-and-set behind an unknown write whose index somebody saw.
+        // A check-and-set after an unknown write whose index was observed.
         &[
             write(0, 1, "a", None, Outcome::Unknown),
             read(2, 3, 4, Some("a")),
@@ -43,7 +43,7 @@ fn what_a_register_may_answer() {
 }
 
 #[test]
-fn what_no_register_answers() {
+fn non_linearizable_histories_fail() {
     let a = || write(0, 1, "a", None, Outcome::Written(7));
     let b = || write(2, 3, "b", Some(7), Outcome::Written(9));
     let bad: [(&str, &[Operation]); 12] = [
@@ -65,7 +65,7 @@ fn what_no_register_answers() {
         ("refused at the right index", &[a(), write(2, 3, "c", Some(7), Outcome::Refused(7))]),
         ("refused at an index of the past", &[a(), b(), write(4, 5, "c", Some(9), Outcome::Refused(7))]),
         ("another value at that index", &[a(), read(2, 3, 7, Some("b"))]),
-        ("an index that nobody wrote", &[a(), read(2, 3, 8, Some("c"))]),
+        ("an index without a write", &[a(), read(2, 3, 8, Some("c"))]),
         ("one index twice", &[a(), write(2, 3, "b", None, Outcome::Written(7))]),
         (
             "indexes against the clock",
@@ -82,7 +82,7 @@ fn what_no_register_answers() {
 fn an_unknown_write_takes_effect_after_it_was_sent() {
     let early = [read(0, 1, 7, Some("a")), write(2, 3, "a", None, Outcome::Unknown)];
     assert!(!faults(&early).is_empty(), "seen before it was sent");
-    // It named an index that was not the one before it.
+    // The write expected an index other than its predecessor's.
     let wrong = [
         write(0, 1, "x", None, Outcome::Written(3)),
         write(2, 3, "a", Some(2), Outcome::Unknown),
@@ -92,7 +92,7 @@ fn an_unknown_write_takes_effect_after_it_was_sent() {
 }
 
 #[test]
-fn keys_are_registers_of_their_own_and_everything_is_counted() {
+fn keys_are_independent_and_all_operations_are_counted() {
     let mut other = read(4, 5, 0, None);
     other.key = "other".into();
     let history = [
