@@ -122,7 +122,7 @@ async fn register(overview: &Overview, screen: &mut Screen) -> Result<(), Failur
             .put::<_, Value>("/v1/jobs", &[], &body)
             .await
             .map_err(|e| Failure::because(&format!("Error registering {id} through {name}"), &e))?;
-        screen.say(&format!("Registered job {id} through {name}, which follows."));
+        screen.say(&format!("Registered job {id} through {name}, a follower."));
     }
     Ok(())
 }

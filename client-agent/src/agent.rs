@@ -18,7 +18,7 @@ use crate::alloc_registry::Listing;
 use crate::driver::{Drivers, NodeFacts};
 use crate::host::Host;
 use crate::http::responder::Responder;
-use crate::http::{HttpAnswer, answer, converse};
+use crate::http::{HttpAnswer, answer, open_stream};
 use crate::identity::{Identity, IdentityError};
 use crate::metrics::ClientMetrics;
 use crate::network::Networks;
@@ -172,7 +172,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         tracker.spawn(cancel_parts.clone().run_until_cancelled_owned(collecting));
     }
     let looking =
-        disk_usage::watch(Arc::clone(&allocs.registry), Duration::from_millis(options.disk_look_ms));
+        disk_usage::watch(Arc::clone(&allocs.registry), Duration::from_millis(options.disk_scan_interval_ms));
     let cancelled = cancel_parts.clone();
     tracker.spawn(async move {
         let _ = cancelled.run_until_cancelled(looking).await;
@@ -255,12 +255,12 @@ impl ClientAgent {
     }
 
     /// Opens a bidirectional stream on a `/v1/client` path. The caller must have authorized it.
-    pub fn converse<'a>(
+    pub fn open_stream<'a>(
         &'a self,
         target: &'a str,
         input: mpsc::Receiver<bytes::Bytes>,
     ) -> BoxFuture<'a, HttpAnswer> {
-        converse(&self.inner.responder, target, input).boxed()
+        open_stream(&self.inner.responder, target, input).boxed()
     }
 
     pub fn stats(&self) -> Stats {

@@ -159,7 +159,7 @@ async fn begin(
     let cancel = responder.cancel.clone();
     tokio::spawn(async move {
         // Cancellation drops the process, which kills it.
-        let _ = cancel.run_until_cancelled(converse(process, listing, task, input, sender)).await;
+        let _ = cancel.run_until_cancelled(relay(process, listing, task, input, sender)).await;
     });
     let body = ReceiverStream::new(messages).boxed();
     Ok(HttpAnswer { status: 200, content_type: String::new(), body })
@@ -200,7 +200,7 @@ async fn feed(mut input: Input, mut process: Box<dyn Inlet>) {
     }
 }
 
-async fn converse(
+async fn relay(
     process: ExecProcess,
     listing: Arc<Listing>,
     task: String,

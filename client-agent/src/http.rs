@@ -97,7 +97,7 @@ pub(crate) async fn answer(
 }
 
 /// Opens a bidirectional stream. Each input item and each chunk of the response body is one message.
-pub(crate) async fn converse(responder: &Arc<Responder>, target: &str, input: exec::Input) -> HttpAnswer {
+pub(crate) async fn open_stream(responder: &Arc<Responder>, target: &str, input: exec::Input) -> HttpAnswer {
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
     let parts: Vec<&str> = path.strip_prefix("/v1/client/").unwrap_or_default().split('/').collect();
     match parts.as_slice() {

@@ -110,7 +110,7 @@ impl Session {
                         .allocations
                         .send(allocations::Message::Epoch(established.welcome.epoch.clone()))
                         .await;
-                    let why = self.converse(established, node).await;
+                    let why = self.serve_connection(established, node).await;
                     self.contact.send_replace(Some(now_ns()));
                     tracing::warn!(server = %address, why, "session ended");
                     // Reconnect at once, before the node's heartbeat expires.
@@ -140,7 +140,7 @@ impl Session {
     }
 
     /// Runs the session until the stream ends and returns the reason.
-    async fn converse(&self, established: Established, mut node: NodeWatch) -> &'static str {
+    async fn serve_connection(&self, established: Established, mut node: NodeWatch) -> &'static str {
         let Established { welcome, outgoing, mut incoming } = established;
         let _heartbeat =
             AbortOnDropHandle::new(tokio::spawn(heartbeat(outgoing.clone(), welcome.heartbeat_ttl_ms)));

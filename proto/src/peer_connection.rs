@@ -22,7 +22,7 @@ use tonic::{Code, Status};
 
 pub use self::accept::{Acceptor, incoming};
 pub use self::serve::serve;
-use self::wire::{ConnectError, Duplex};
+use self::wire::Duplex;
 use crate::v1::{Question, Reply, Subject};
 
 /// Maximum number of requests waiting to be sent.
@@ -42,13 +42,13 @@ pub enum Topic {
 /// A failed request.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{status}")]
-pub struct Unanswered {
+pub struct RequestError {
     pub status: Status,
     /// Whether the peer may have received the request.
     pub sent: bool,
 }
 
-type Answer = Result<Bytes, Unanswered>;
+type Answer = Result<Bytes, RequestError>;
 
 /// The client side of a connection.
 pub struct PeerConnection {
@@ -63,8 +63,6 @@ struct Shared {
     questions: Mutex<BTreeMap<u64, PendingRequest>>,
     /// The connection is closed.
     ended: AtomicBool,
-    /// The peer supports only gRPC.
-    unknown: AtomicBool,
 }
 
 struct PendingRequest {
@@ -123,11 +121,6 @@ impl PeerConnection {
         self.open.ended.load(Ordering::Acquire)
     }
 
-    /// True if the peer supports only gRPC.
-    pub fn unknown(&self) -> bool {
-        self.open.unknown.load(Ordering::Acquire)
-    }
-
     /// Sends a request and waits for the reply. The caller sets the timeout.
     ///
     /// # Errors
@@ -138,7 +131,7 @@ impl PeerConnection {
         let (answer, answered) = oneshot::channel();
         self.open.questions().insert(number, PendingRequest { question: Some(question), answer });
         let _guard = PendingGuard(&self.open, number);
-        let unsent = |status| Unanswered { status, sent: false };
+        let unsent = |status| RequestError { status, sent: false };
         if self.ended() {
             return Err(unsent(closed_status()));
         }
@@ -150,7 +143,7 @@ impl PeerConnection {
                 mpsc::error::TrySendError::Closed(_) => closed_status(),
             })
         })?;
-        answered.await.unwrap_or_else(|_closed| Err(Unanswered { status: closed_status(), sent: true }))
+        answered.await.unwrap_or_else(|_closed| Err(RequestError { status: closed_status(), sent: true }))
     }
 }
 
@@ -165,28 +158,20 @@ impl PeerConnections {
         PeerConnections { topic, open: Mutex::default() }
     }
 
-    /// Returns the connection to `address`, opening it if needed. `None` if the peer supports only gRPC.
-    pub fn get(&self, address: &str) -> Option<Arc<PeerConnection>> {
+    /// Returns the connection to `address`, opening it if needed.
+    pub fn get(&self, address: &str) -> Arc<PeerConnection> {
         let mut connections = self.connections();
         if let Some(connection) = connections.get(address)
-            && (!connection.ended() || connection.unknown())
+            && !connection.ended()
         {
-            return (!connection.unknown()).then(|| Arc::clone(connection));
+            return Arc::clone(connection);
         }
         let connection = Arc::new(PeerConnection::open(address.to_owned(), self.topic));
         if connections.len() >= CONNECTIONS_MAX {
             connections.clear();
         }
         connections.insert(address.to_owned(), Arc::clone(&connection));
-        Some(connection)
-    }
-
-    /// Forgets that a peer supports only gRPC. An unreachable peer may restart with another version.
-    pub fn forget_unknown(&self, address: &str) {
-        let mut connections = self.connections();
-        if connections.get(address).is_some_and(|connection| connection.unknown()) {
-            connections.remove(address);
-        }
+        connection
     }
 
     fn connections(&self) -> MutexGuard<'_, BTreeMap<String, Arc<PeerConnection>>> {
@@ -206,18 +191,14 @@ async fn run(address: String, topic: Topic, questions: Outgoing) {
     let open = Arc::clone(&questions.open);
     let why = match wire::connect(&address, topic).await {
         Ok(duplex) => exchange(duplex, questions, &open).await,
-        Err(ConnectError::Unknown) => {
-            open.unknown.store(true, Ordering::Release);
-            Status::unimplemented("the peer supports only gRPC")
-        }
-        Err(ConnectError::Io(error)) => Status::unavailable(format!("{address}: {error}")),
+        Err(error) => Status::unavailable(format!("{address}: {error}")),
     };
     // Set before draining the pending requests, so that a later caller sees it and does not wait forever.
     open.ended.store(true, Ordering::Release);
     for (_, waiting) in std::mem::take(&mut *open.questions()) {
         let sent = waiting.question.is_none();
         // The caller may have stopped waiting.
-        let _ = waiting.answer.send(Err(Unanswered { status: why.clone(), sent }));
+        let _ = waiting.answer.send(Err(RequestError { status: why.clone(), sent }));
     }
 }
 
@@ -244,7 +225,7 @@ fn deliver_reply(reply: Reply, open: &Shared) {
     let Some(waiting) = open.questions().remove(&reply.number) else { return };
     let answer = match Code::from_i32(reply.code) {
         Code::Ok => Ok(reply.body),
-        code => Err(Unanswered { status: Status::new(code, reply.text), sent: true }),
+        code => Err(RequestError { status: Status::new(code, reply.text), sent: true }),
     };
     // The caller may have stopped waiting.
     let _ = waiting.answer.send(answer);

@@ -31,7 +31,7 @@ impl Collector for App {
             }
             scrape.gauge(&format!("nomad.nomad.{name}"), &host, kept.value());
         }
-        let watched = if leads { state.nodes().filter(|node| !node.silent()).count() } else { 0 };
+        let watched = if leads { state.nodes().filter(|node| !node.is_unreachable()).count() } else { 0 };
         for (name, value) in [
             ("nomad.nomad.heartbeat.active", watched as u64),
             ("nomad.nomad.plan.queue_depth", stats.queue_commands),

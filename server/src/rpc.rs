@@ -36,7 +36,7 @@ pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: Cancella
 fn acceptor(app: Arc<App>, peers: peer::PeerService) -> Acceptor {
     Arc::new(move |topic, stream| match topic {
         Topic::Raft => {
-            app.raft.converse(stream);
+            app.raft.serve_connection(stream);
             Box::pin(std::future::ready(()))
         }
         Topic::Relay => Box::pin(peers.clone().serve_connection(stream)),

@@ -5,7 +5,7 @@ use model::id::{AllocId, NodeId, Seed};
 use model::job::{Constraint, EphemeralDisk, NetworkAsk, PortAsk, Resources};
 use model::node::{DriverInfo, NodeNetwork, NodeResources};
 use model::plan::Placement;
-use model::resources::{AllocatedPort, Given};
+use model::resources::{AllocatedPort, Assigned};
 use model::{EvalStatus, Evaluation, Job, Node, Plan, Task, TaskGroup};
 use state::{Command, Outcome, State};
 use uuid::Uuid;
@@ -55,14 +55,14 @@ pub(super) fn cluster(nodes: usize, allocs: usize) -> anyhow::Result<State> {
 }
 
 /// The resources of a background allocation. One in ten has a port.
-fn given(index: usize, turn: usize) -> Given {
+fn given(index: usize, turn: usize) -> Assigned {
     let port = || AllocatedPort {
         label: "http".into(),
         value: 20_000 + u16::try_from(turn).unwrap_or(0),
         host_ip: "10.0.0.1".into(),
         ..AllocatedPort::default()
     };
-    Given { ports: index.is_multiple_of(10).then(port).into_iter().collect(), ..Given::default() }
+    Assigned { ports: index.is_multiple_of(10).then(port).into_iter().collect(), ..Assigned::default() }
 }
 
 /// Scrambles a number, so that IDs are distributed like random ones.

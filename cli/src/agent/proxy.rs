@@ -135,14 +135,14 @@ impl Proxy for Local {
         async move { self.answer(&method, &target, &body).await }.boxed()
     }
 
-    fn converse(
+    fn open_stream(
         self: Arc<Self>,
         target: String,
         input: tokio::sync::mpsc::Receiver<Bytes>,
     ) -> BoxFuture<'static, Proxied> {
         async move {
             match self.agent.get() {
-                Some(agent) => proxied(agent.converse(&target, input).await),
+                Some(agent) => proxied(agent.open_stream(&target, input).await),
                 None => whole(500, &json!("the client agent has not started yet")),
             }
         }

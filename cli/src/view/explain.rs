@@ -132,7 +132,7 @@ mod tests {
             groups: vec![GroupExplanation {
                 name: text("g"),
                 summary: text(
-                    "1 of 2 are placed; no node has room, and the nearest, n2, lacks 40 MiB of memory",
+                    "1 of 2 are placed; no node has enough capacity, and the nearest, n2, lacks 40 MiB of memory",
                 ),
                 rules: vec![Rule { rule: text("datacenter is dc1"), ruled_out: 1, left: 2 }],
                 placements: vec![Placement {
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!(
             job(&explanation, false),
             "ID        = web\nNamespace = default\nStatus    = running\nVersion   = 3\n\n\
-             Task Group \"g\": 1 of 2 are placed; no node has room, and the nearest, n2, lacks 40 MiB of memory\n\n\
+             Task Group \"g\": 1 of 2 are placed; no node has enough capacity, and the nearest, n2, lacks 40 MiB of memory\n\n\
              Rules\nRule               Ruled Out  Left\ndatacenter is dc1  1          2\n\n\
              Placements\nAllocation  Name      Node  Why\nc678d685    web.g[0]  n1    best of 2\n\n\
              Nearest Nodes\nNode ID   Node  Missing\nb08ef1e9  n2    40 MiB of memory"

@@ -166,7 +166,7 @@ impl Driver for Docker {
 
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
         async move {
-            let info = fingerprint::look(&self.engine, &self.settings, now_ns).await;
+            let info = fingerprint::probe(&self.engine, &self.settings, now_ns).await;
             if info.healthy {
                 self.seen.store(true, Ordering::Relaxed);
             }

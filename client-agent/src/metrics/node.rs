@@ -1,6 +1,6 @@
 //! Metrics for allocations and tasks by status, and for allocated and free resources.
 
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 use model::{AllocUpdate, Allocation, ClientStatus, Node, TaskRunState};
 use runtime::metrics::{Labels, Scrape};
 
@@ -8,13 +8,13 @@ use crate::alloc_registry::AllocRegistry;
 
 pub(super) fn collect(node: &Node, registry: &AllocRegistry, labels: &Labels, scrape: &mut Scrape) {
     let (mut allocs, mut tasks) = (Vec::new(), Vec::new());
-    let (mut taken, mut max_memory_mb) = (Room::default(), 0);
+    let (mut taken, mut max_memory_mb) = (ResourceAmount::default(), 0);
     for (_, listing) in registry.all() {
         let (alloc, update) = (listing.alloc.borrow().clone(), listing.update.borrow().clone());
         allocs.push(status(&alloc, &update, registry));
         tasks.extend(update.task_states.values().map(|task| task.state));
         if !update.client_status.terminal() {
-            taken = taken.plus(Room::of_alloc(&alloc.resources));
+            taken = taken.plus(ResourceAmount::of_alloc(&alloc.resources));
             let limits = alloc.resources.tasks.values().map(|task| task.memory_max_mb.max(task.memory_mb));
             max_memory_mb = limits.fold(max_memory_mb, i64::saturating_add);
         }
@@ -26,7 +26,7 @@ pub(super) fn collect(node: &Node, registry: &AllocRegistry, labels: &Labels, sc
     for state in [TaskRunState::Pending, TaskRunState::Running, TaskRunState::Dead] {
         gauge(&format!("tasks.{}", state.as_str()), tasks.iter().filter(|own| **own == state).count() as f64);
     }
-    for (name, room) in [("allocated", taken), ("unallocated", Room::of_node(node).minus(taken))] {
+    for (name, room) in [("allocated", taken), ("unallocated", ResourceAmount::of_node(node).minus(taken))] {
         gauge(&format!("{name}.cpu"), room.cpu as f64);
         gauge(&format!("{name}.memory"), room.memory_mb as f64);
         gauge(&format!("{name}.disk"), room.disk_mb as f64);

@@ -13,7 +13,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{Outgoing, message, send};
 use crate::http::responder::Responder;
-use crate::http::{HttpAnswer, answer, converse};
+use crate::http::{HttpAnswer, answer, open_stream};
 
 /// Limit on concurrent requests; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
@@ -72,7 +72,7 @@ impl Requests {
                     (true, _) => HttpAnswer::text(429, "too many requests at this client agent"),
                     (false, true) => {
                         let input = acknowledged(said, outgoing.clone(), number);
-                        converse(&responder, &frame.target, input).await
+                        open_stream(&responder, &frame.target, input).await
                     }
                     (false, false) => answer(&responder, &frame.method, &frame.target, &frame.body).await,
                 };

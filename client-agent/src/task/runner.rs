@@ -192,7 +192,7 @@ impl TaskRunner {
         }
         match driver.recover(self.config(driver.as_ref())).await {
             Recovered::Attached { handle, generation, started_at_ns } => {
-                log!(info, self, generation, pid = handle.pid(), "task found again");
+                log!(info, self, generation, pid = handle.pid(), "reattached to task");
                 self.handle = Some(handle);
                 self.row.generation = generation;
                 if self.row.phase != Phase::Running {

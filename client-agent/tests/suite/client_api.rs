@@ -111,7 +111,7 @@ async fn exec_exchanges_input_and_output() {
     ];
     for (command, stdout, stderr, code) in cases {
         let (input, said) = tokio::sync::mpsc::channel(8);
-        let answer = agent.converse(&format!("{base}{command}"), said).await;
+        let answer = agent.open_stream(&format!("{base}{command}"), said).await;
         assert_eq!(answer.status, 200);
         // Resizing is asynchronous, so query the size afterwards.
         for message in [
@@ -153,7 +153,7 @@ async fn exec_exchanges_input_and_output() {
     ];
     for (query, status, text) in refusals {
         let target = format!("/v1/client/allocation/{id}/exec?x=y{query}");
-        let answer = agent.converse(&target, tokio::sync::mpsc::channel(1).1).await;
+        let answer = agent.open_stream(&target, tokio::sync::mpsc::channel(1).1).await;
         let chunks: Vec<bytes::Bytes> = answer.body.collect().await;
         assert_eq!((answer.status, String::from_utf8(chunks.concat()).unwrap()), (status, text.to_owned()));
     }

@@ -171,7 +171,7 @@ async fn beside(agent: &client_agent::ClientAgent, id: AllocId, words: &[&str]) 
         serde_json::to_string(words).unwrap().bytes().map(|byte| format!("%{byte:02x}")).collect();
     let (_input, said) = tokio::sync::mpsc::channel(1);
     let target = format!("/v1/client/allocation/{id}/exec?task=t&command={command}");
-    let mut answer = agent.converse(&target, said).await;
+    let mut answer = agent.open_stream(&target, said).await;
     let (mut text, mut code) = (String::new(), None);
     while let Some(message) = answer.body.next().await {
         let message: Value = serde_json::from_slice(&message).unwrap();

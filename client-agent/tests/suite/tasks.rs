@@ -18,7 +18,7 @@ fn kinds(state: &model::TaskState) -> Vec<&str> {
 #[tokio::test]
 async fn exceeding_ephemeral_disk_adds_an_event() {
     let (home, server) = (Home::new(), FakeServer::start().await);
-    let options = client_agent::Options { disk_look_ms: 20, ..home.options(&server) };
+    let options = client_agent::Options { disk_scan_interval_ms: 20, ..home.options(&server) };
     let agent = client_agent::start(options, tokio_util::sync::CancellationToken::new()).await.unwrap();
     let script = "head -c 3000000 /dev/zero | tr '\\0' x > $NOMAD_TASK_DIR/much; sleep 600";
     let mut job = (*batch("writes", vec![shell("main", script)])).clone();

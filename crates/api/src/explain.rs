@@ -88,7 +88,7 @@ impl GroupExplanation {
             let lacks =
                 if missing.is_empty() { "a port, core or device".to_owned() } else { missing.join(" and ") };
             return format!(
-                "{placed}; no node has room, and the nearest, {}, lacks {lacks}",
+                "{placed}; no node has enough capacity, and the nearest, {}, lacks {lacks}",
                 nearest.node_name
             );
         }

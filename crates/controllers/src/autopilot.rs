@@ -17,7 +17,7 @@ const STALL_MS: u64 = 5_000;
 
 /// A server as the leader sees it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Seen {
+pub struct ServerStatus {
     /// The raft id.
     pub id: u64,
     pub voter: bool,
@@ -34,7 +34,12 @@ pub struct Autopilot {
 
 impl Autopilot {
     /// Records which servers respond and returns the one to remove, if any: the longest unresponsive.
-    pub fn look(&mut self, now_ms: u64, servers: &[Seen], config: &AutopilotConfiguration) -> Option<u64> {
+    pub fn check(
+        &mut self,
+        now_ms: u64,
+        servers: &[ServerStatus],
+        config: &AutopilotConfiguration,
+    ) -> Option<u64> {
         if now_ms.saturating_sub(self.looked_ms) > STALL_MS {
             self.silent_since_ms.clear();
         }
@@ -48,17 +53,17 @@ impl Autopilot {
             return None;
         }
         let limit_ms = u64::try_from(config.server_stabilization_time_ns / 1_000_000).unwrap_or(0);
-        let gone = |server: &&Seen| {
+        let gone = |server: &&ServerStatus| {
             let since_ms = self.silent_since_ms.get(&server.id);
             since_ms.is_some_and(|since_ms| now_ms - since_ms >= limit_ms.max(GONE_MIN_MS))
         };
-        let spare = |server: &&Seen| !server.voter || can_do_without_one(servers, config);
+        let spare = |server: &&ServerStatus| !server.voter || can_do_without_one(servers, config);
         let gone = servers.iter().filter(gone).filter(spare);
         gone.min_by_key(|server| self.silent_since_ms[&server.id]).map(|server| server.id)
     }
 }
 
-fn can_do_without_one(servers: &[Seen], config: &AutopilotConfiguration) -> bool {
+fn can_do_without_one(servers: &[ServerStatus], config: &AutopilotConfiguration) -> bool {
     let voters = servers.iter().filter(|server| server.voter);
     let living = voters.clone().filter(|server| server.answers).count();
     let left = voters.count().saturating_sub(1);
@@ -71,16 +76,21 @@ fn can_do_without_one(servers: &[Seen], config: &AutopilotConfiguration) -> bool
 mod tests {
     use super::*;
 
-    fn servers(answers: &[bool]) -> Vec<Seen> {
-        let seen = |(id, answers): (usize, &bool)| Seen { id: id as u64, voter: true, answers: *answers };
+    fn servers(answers: &[bool]) -> Vec<ServerStatus> {
+        let seen =
+            |(id, answers): (usize, &bool)| ServerStatus { id: id as u64, voter: true, answers: *answers };
         answers.iter().enumerate().map(seen).collect()
     }
 
     /// Checks every second and returns when which server was removed.
-    fn given_up(servers: &[Seen], config: &AutopilotConfiguration, seconds: u64) -> Option<(u64, u64)> {
+    fn given_up(
+        servers: &[ServerStatus],
+        config: &AutopilotConfiguration,
+        seconds: u64,
+    ) -> Option<(u64, u64)> {
         let mut autopilot = Autopilot::default();
         (0..=seconds).find_map(|second| {
-            let id = autopilot.look(second * 1_000, servers, config)?;
+            let id = autopilot.check(second * 1_000, servers, config)?;
             Some((second, id))
         })
     }
@@ -109,22 +119,22 @@ mod tests {
         let mut autopilot = Autopilot::default();
         for second in 0..30 {
             let now = if second % 8 == 0 { &alive } else { &dead };
-            assert_eq!(autopilot.look(second * 1_000, now, &config), None);
+            assert_eq!(autopilot.check(second * 1_000, now, &config), None);
         }
         let mut autopilot = Autopilot::default();
-        autopilot.look(0, &dead, &config);
-        assert_eq!(autopilot.look(40_000, &dead, &config), None, "it was asleep itself");
-        assert_eq!(autopilot.look(45_000, &dead, &config), None);
-        assert_eq!(autopilot.look(50_000, &dead, &config), Some(3));
+        autopilot.check(0, &dead, &config);
+        assert_eq!(autopilot.check(40_000, &dead, &config), None, "it was asleep itself");
+        assert_eq!(autopilot.check(45_000, &dead, &config), None);
+        assert_eq!(autopilot.check(50_000, &dead, &config), Some(3));
     }
 
     #[test]
     fn longest_unresponsive_server_is_removed_first() {
         let config = AutopilotConfiguration::initial();
         let mut autopilot = Autopilot::default();
-        autopilot.look(0, &servers(&[true, true, true, true, true, true, false]), &config);
+        autopilot.check(0, &servers(&[true, true, true, true, true, true, false]), &config);
         let two = servers(&[true, true, true, true, true, false, false]);
-        let first = (1..=10).find_map(|second| autopilot.look(second * 1_000, &two, &config));
+        let first = (1..=10).find_map(|second| autopilot.check(second * 1_000, &two, &config));
         assert_eq!(first, Some(6));
     }
 }

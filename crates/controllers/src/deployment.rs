@@ -203,7 +203,7 @@ mod tests {
             require_progress_by_ns: 7_210,
             ..GroupDeployment::default()
         };
-        // Seen when it was set, or by a new leader whose clock is far behind the one that set it.
+        // ServerStatus when it was set, or by a new leader whose clock is far behind the one that set it.
         for first_wall_ns in [7_200, 0] {
             let mut deployments = Deployments::default();
             for (wall_ns, now_ns) in [(first_wall_ns, 50), (14_400, 52), (0, 54)] {

@@ -103,7 +103,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     });
     collect.jobs = dead.map(|(key, ..)| key.clone()).take(COLLECT_MAX).collect();
     let gone = state.nodes().filter(|node| {
-        node.gone()
+        node.is_down()
             && !node.volume_claims.iter().any(|claim| state.claim_holds(claim))
             && old(
                 node.status_updated_at.saturating_mul(1_000_000_000),

@@ -17,7 +17,7 @@ pub const LAUNCH_AGAIN_NS: i64 = 5_000_000_000;
 
 /// The timers of all enabled periodic jobs.
 #[derive(Debug, Default)]
-pub struct Clocks {
+pub struct PeriodicJobs {
     clocks: BTreeMap<JobKey, Clock>,
     due: BTreeSet<(i64, JobKey)>,
     /// The latest time passed in, ns since 1970.
@@ -44,11 +44,11 @@ pub struct Launch {
     pub launch_ns: i64,
 }
 
-impl Clocks {
+impl PeriodicJobs {
     /// Loads all periodic jobs from the state.
     pub fn new(state: &State, now_ns: i64) -> Self {
-        let mut clocks = Clocks::default();
-        for (key, _, _) in state.jobs().filter(|(_, job, _)| job.is_clocked()) {
+        let mut clocks = PeriodicJobs::default();
+        for (key, _, _) in state.jobs().filter(|(_, job, _)| job.has_active_schedule()) {
             clocks.note(state, key, now_ns);
         }
         clocks
@@ -112,7 +112,7 @@ impl Clocks {
         launches
     }
 
-    /// When [`Clocks::tick`] has something to do next, ns since 1970.
+    /// When [`PeriodicJobs::tick`] has something to do next, ns since 1970.
     pub fn next_tick(&self) -> Option<i64> {
         self.due.first().map(|(at, _)| *at)
     }

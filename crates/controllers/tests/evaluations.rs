@@ -23,7 +23,7 @@ enum Step {
     /// A worker ends.
     Finish { worker: usize, how: How },
     /// A node gains capacity.
-    Room { node: u64 },
+    ResourceAmount { node: u64 },
     /// The leader writes what its controllers want; the command may get lost.
     Settle { lost: bool },
     /// The controllers receive the pending events.
@@ -106,7 +106,7 @@ impl Cluster {
                 self.finish(out, how);
             }
             Step::Finish { .. } => {}
-            Step::Room { node } => {
+            Step::ResourceAmount { node } => {
                 let index = self.apply(Command::Noop);
                 self.blocked.freed("v1:1", NodeId(Uuid::from_u64_pair(2, node)), index);
             }
@@ -211,7 +211,7 @@ impl Cluster {
         self.unheard.clear();
         self.workers.clear();
         self.broker = EvalBroker::default();
-        self.blocked = BlockedEvals::new(self.state.room_freed(), self.state.index());
+        self.blocked = BlockedEvals::new(self.state.capacity_freed(), self.state.index());
         let evals: Vec<Arc<Evaluation>> = self.state.evals().cloned().collect();
         for eval in &evals {
             self.broker.note(eval, self.now_ns());
@@ -223,7 +223,7 @@ impl Cluster {
     fn calm_down(&mut self) -> usize {
         for round in 0..64 {
             self.hear();
-            self.run(&Step::Room { node: round % 2 });
+            self.run(&Step::ResourceAmount { node: round % 2 });
             self.run(&Step::Pass { ms: 61_000 });
             for _ in 0..64 {
                 self.settle(false);
@@ -255,7 +255,7 @@ fn step() -> impl Strategy<Value = Step> {
             .prop_map(|(job, priority, wait_ms)| Step::Ask { job, priority, wait_ms }),
         6 => Just(Step::Deliver),
         6 => (0..8_usize, how()).prop_map(|(worker, how)| Step::Finish { worker, how }),
-        2 => (0..2_u64).prop_map(|node| Step::Room { node }),
+        2 => (0..2_u64).prop_map(|node| Step::ResourceAmount { node }),
         4 => any::<bool>().prop_map(|lost| Step::Settle { lost }),
         6 => Just(Step::Hear),
         3 => prop_oneof![0..3_000_u64, Just(61_000)].prop_map(|ms| Step::Pass { ms }),

@@ -124,12 +124,12 @@ impl Node {
     }
 
     /// True if the node is down.
-    pub fn gone(&self) -> bool {
+    pub fn is_down(&self) -> bool {
         self.status == NodeStatus::Down
     }
 
     /// True if the node is down or disconnected.
-    pub fn silent(&self) -> bool {
+    pub fn is_unreachable(&self) -> bool {
         matches!(self.status, NodeStatus::Down | NodeStatus::Disconnected)
     }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::alloc::ClientStatus;
 use crate::deployment::{Deployment, DeploymentStatusUpdate};
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
-use crate::resources::Given;
+use crate::resources::Assigned;
 
 /// The changes proposed by one evaluation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
@@ -86,7 +86,7 @@ pub struct Placement {
     /// The index in the allocation's name.
     pub index: u64,
     /// The ports, cores and devices that the scheduler assigned.
-    pub given: Given,
+    pub given: Assigned,
     pub deployment_id: DeploymentId,
     /// The allocation that it replaces.
     pub previous: AllocId,

@@ -65,7 +65,7 @@ impl Span {
 /// The scheduler's assignments for one allocation, beyond what its group specifies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
-pub struct Given {
+pub struct Assigned {
     pub ports: Vec<AllocatedPort>,
     /// Reserved cores by task.
     pub cores: BTreeMap<String, Vec<u16>>,
@@ -106,7 +106,7 @@ pub struct AllocatedPort {
 
 impl AllocatedResources {
     /// Combines a group's requests with the scheduler's assignments.
-    pub fn of_group(group: &TaskGroup, given: &Given) -> Self {
+    pub fn of_group(group: &TaskGroup, given: &Assigned) -> Self {
         let tasks = group.tasks.iter().map(|task| {
             let resources = &task.resources;
             let cores = given.cores.get(&task.name).cloned().unwrap_or_default();

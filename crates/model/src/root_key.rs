@@ -9,9 +9,6 @@ use serde::{Deserialize, Serialize};
 pub struct RootKey {
     /// Key id (`kid`).
     pub id: String,
-    /// A legacy Ed25519 public key, no longer used for signing.
-    #[serde(with = "serde_bytes")]
-    pub public: Vec<u8>,
     /// Modulus of the RSA public key, big-endian.
     #[serde(with = "serde_bytes")]
     pub modulus: Vec<u8>,

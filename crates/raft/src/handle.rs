@@ -81,8 +81,8 @@ impl Raft {
     }
 
     /// Serves raft requests on a [`proto::peer_connection`].
-    pub fn converse(&self, peer: TcpStream) {
-        RaftService::new(Arc::clone(&self.inner)).converse(peer);
+    pub fn serve_connection(&self, peer: TcpStream) {
+        RaftService::new(Arc::clone(&self.inner)).serve_connection(peer);
     }
 
     /// The newest state here. Not linearizable by itself: see [`Raft::read_barrier`].

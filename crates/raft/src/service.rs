@@ -8,7 +8,7 @@ use std::sync::Arc;
 use disk::host;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, VoteRequest};
 use proto::peer_connection;
-use proto::v1::raft_server::{self, Raft as _};
+use proto::v1::raft_server;
 use proto::v1::{Payload, Question, Subject};
 use serde::de::DeserializeOwned;
 use tokio::net::TcpStream;
@@ -75,6 +75,55 @@ impl RaftService {
         }
     }
 
+    async fn append_entries(&self, request: Request<Payload>) -> Answer {
+        let rpc: AppendEntriesRequest<TypeConfig> = self.admit(&request)?;
+        self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
+        // Take the time before the write, which may be slow.
+        let came = Instant::now();
+        let answered = self.inner.core.append_entries(rpc).await;
+        // Entries that this server appended as a leader may be unsynced, and the reply may confirm them.
+        let written = self.inner.unsynced.written(u64::MAX).await;
+        written.map_err(|error| Status::unavailable(error.to_string()))?;
+        // A deposed leader does not count as contact.
+        if matches!(&answered, Ok(answer) if !matches!(answer, AppendEntriesResponse::HigherVote(_))) {
+            self.inner.contact.heard_at(came);
+        }
+        Ok(Response::new(encode(&answered)?))
+    }
+
+    async fn vote(&self, request: Request<Payload>) -> Answer {
+        let rpc: VoteRequest<u64> = self.admit(&request)?;
+        // Saving the vote may take longer than the election timer.
+        if election::would_vote(&self.inner, rpc.last_log_id) {
+            self.inner.election_timer.voted();
+        }
+        let answered = self.inner.core.vote(rpc).await;
+        if answered.as_ref().is_ok_and(|answer| answer.vote_granted) {
+            self.inner.election_timer.voted();
+        }
+        Ok(Response::new(encode(&answered)?))
+    }
+
+    async fn read_index(&self, request: Request<Payload>) -> Answer {
+        let (): () = self.admit(&request)?;
+        let handing_over = self.inner.handing_over.load(std::sync::atomic::Ordering::Acquire);
+        // Only the leader answers. A forwarded request could loop.
+        let leads = self.inner.core.server_metrics().borrow().current_leader == Some(self.inner.me.id);
+        let point = match leads && !handing_over {
+            true => self.inner.reads.point().await,
+            false => Err(ReadError::NoLeader),
+        };
+        let reply = match point {
+            Ok(log_index) => {
+                self.inner.machine.interest.want(log_index.unwrap_or_default());
+                ReadReply::Point { log_index, index: self.inner.machine.publisher.state().index() }
+            }
+            Err(ReadError::NoQuorum) => ReadReply::NoQuorum,
+            Err(_) => ReadReply::NotLeader,
+        };
+        Ok(Response::new(encode(&reply)?))
+    }
+
     /// Confirms a leader unless this server has voted for a later candidate.
     pub(crate) fn confirm(&self, request: &Request<Payload>) -> Answer {
         let vote: Vote = self.admit(request)?;
@@ -98,7 +147,7 @@ impl RaftService {
     }
 
     /// Serves a peer connection until either server stops.
-    pub(crate) fn converse(&self, peer: TcpStream) {
+    pub(crate) fn serve_connection(&self, peer: TcpStream) {
         let service = self.clone();
         let conversation = async move {
             let answer = move |question| {
@@ -132,35 +181,6 @@ impl RaftService {
 
 #[tonic::async_trait]
 impl raft_server::Raft for RaftService {
-    async fn append_entries(&self, request: Request<Payload>) -> Answer {
-        let rpc: AppendEntriesRequest<TypeConfig> = self.admit(&request)?;
-        self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
-        // Take the time before the write, which may be slow.
-        let came = Instant::now();
-        let answered = self.inner.core.append_entries(rpc).await;
-        // Entries that this server appended as a leader may be unsynced, and the reply may confirm them.
-        let written = self.inner.unsynced.written(u64::MAX).await;
-        written.map_err(|error| Status::unavailable(error.to_string()))?;
-        // A deposed leader does not count as contact.
-        if matches!(&answered, Ok(answer) if !matches!(answer, AppendEntriesResponse::HigherVote(_))) {
-            self.inner.contact.heard_at(came);
-        }
-        Ok(Response::new(encode(&answered)?))
-    }
-
-    async fn vote(&self, request: Request<Payload>) -> Answer {
-        let rpc: VoteRequest<u64> = self.admit(&request)?;
-        // Saving the vote may take longer than the election timer.
-        if election::would_vote(&self.inner, rpc.last_log_id) {
-            self.inner.election_timer.voted();
-        }
-        let answered = self.inner.core.vote(rpc).await;
-        if answered.as_ref().is_ok_and(|answer| answer.vote_granted) {
-            self.inner.election_timer.voted();
-        }
-        Ok(Response::new(encode(&answered)?))
-    }
-
     async fn install_snapshot(&self, request: Request<Payload>) -> Answer {
         let rpc: InstallSnapshotRequest<TypeConfig> = self.admit(&request)?;
         self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
@@ -173,26 +193,6 @@ impl raft_server::Raft for RaftService {
             self.inner.contact.heard_at(came);
         }
         Ok(Response::new(encode(&answered)?))
-    }
-
-    async fn read_index(&self, request: Request<Payload>) -> Answer {
-        let (): () = self.admit(&request)?;
-        let handing_over = self.inner.handing_over.load(std::sync::atomic::Ordering::Acquire);
-        // Only the leader answers. A forwarded request could loop.
-        let leads = self.inner.core.server_metrics().borrow().current_leader == Some(self.inner.me.id);
-        let point = match leads && !handing_over {
-            true => self.inner.reads.point().await,
-            false => Err(ReadError::NoLeader),
-        };
-        let reply = match point {
-            Ok(log_index) => {
-                self.inner.machine.interest.want(log_index.unwrap_or_default());
-                ReadReply::Point { log_index, index: self.inner.machine.publisher.state().index() }
-            }
-            Err(ReadError::NoQuorum) => ReadReply::NoQuorum,
-            Err(_) => ReadReply::NotLeader,
-        };
-        Ok(Response::new(encode(&reply)?))
     }
 
     async fn greet(&self, request: Request<Payload>) -> Answer {
@@ -228,6 +228,8 @@ impl RaftService {
         method: crate::simulation::Method,
         payload: Payload,
     ) -> Result<Payload, Status> {
+        use raft_server::Raft as _;
+
         use crate::network::method::Method;
         let request = Request::new(payload);
         let answer = match method {

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use model::id::Seed;
 use model::job::canonicalize::ALL_NODE_POOL;
 use model::metric::NodeScore;
-use model::resources::Given;
-use model::resources::fit::Room;
+use model::resources::Assigned;
+use model::resources::fit::ResourceAmount;
 use model::{AllocMetric, AllocatedResources, ClientStatus, DesiredStatus, Job, JobType, Node, TaskGroup};
 use state::State;
 use uuid::Uuid;
@@ -144,11 +144,11 @@ impl Funnel {
 
 /// Feasible nodes, ordered by the share of their capacity that is missing.
 fn nearest(state: &State, job: &Job, group: &TaskGroup, nodes: &[&Node]) -> Vec<Nearest> {
-    let asked = Room::of_alloc(&AllocatedResources::of_group(group, &Given::default()));
+    let asked = ResourceAmount::of_alloc(&AllocatedResources::of_group(group, &Assigned::default()));
     let checker = Checker::new(job, group);
     let mut lacking = Vec::new();
     for node in nodes.iter().filter(|node| checker.reason_against(node).is_none()) {
-        let room = Room::of_node(node);
+        let room = ResourceAmount::of_node(node);
         let used = state.used_of_node(node.id).map(|used| used.room).unwrap_or_default();
         let free = room.minus(used);
         let dimensions = [

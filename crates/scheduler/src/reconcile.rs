@@ -160,7 +160,7 @@ pub(crate) fn update_limit<'a>(max_parallel: i64, watched: impl Iterator<Item = 
 pub(crate) fn stop_all(state: &State, name: &str, allocs: &[&Arc<Allocation>]) -> GroupChanges {
     let mut group = GroupChanges { name: name.to_owned(), ..GroupChanges::default() };
     for alloc in allocs.iter().filter(|alloc| !alloc.terminal()) {
-        match state.node(alloc.node_id).is_none_or(|node| node.gone()) {
+        match state.node(alloc.node_id).is_none_or(|node| node.is_down()) {
             true => group.stop(alloc, LOST, Some(ClientStatus::Lost)),
             false => group.stop(alloc, NOT_NEEDED, None),
         }

@@ -19,7 +19,7 @@ mod volumes;
 use std::collections::BTreeMap;
 
 use model::id::{AllocId, NodeId, Seed};
-use model::resources::Given;
+use model::resources::Assigned;
 use model::{AllocMetric, Job, TaskGroup};
 use state::State;
 
@@ -47,7 +47,7 @@ pub struct PlacementHints {
 pub struct Choice {
     pub node_id: NodeId,
     /// Ports, cores and devices assigned on the node.
-    pub given: Given,
+    pub given: Assigned,
     /// Allocations to evict from the node.
     pub preempted: Vec<AllocId>,
 }

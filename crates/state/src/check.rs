@@ -59,12 +59,12 @@ impl State {
                 return Err(format!("allocation {} refers to a version of {key} that is gone", alloc.id));
             }
         }
-        let clocked = |key: &JobKey| self.job(key).is_some_and(|job| job.is_clocked());
+        let clocked = |key: &JobKey| self.job(key).is_some_and(|job| job.has_active_schedule());
         if let Some(key) = self.jobs.launches.keys().find(|key| !clocked(key)) {
             return Err(format!("job {key} has a launch record but no active schedule"));
         }
         for (key, job, _) in self.jobs() {
-            if job.is_clocked() && self.periodic_launch(key).is_none() {
+            if job.has_active_schedule() && self.periodic_launch(key).is_none() {
                 return Err(format!("periodic job {key} has no launch record"));
             }
             if self.job_version(key, job.create_index, job.version).is_none() {

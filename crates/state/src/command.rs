@@ -139,7 +139,7 @@ pub enum Command {
 impl Command {
     /// True for the leader's background work. No client waits for it, so it may be delayed to share a log entry with
     /// the next urgent command.
-    pub fn patient(&self) -> bool {
+    pub fn is_background(&self) -> bool {
         match self {
             Command::UpdateEvals { .. }
             | Command::ApplyPlan { .. }

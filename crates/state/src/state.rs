@@ -103,7 +103,7 @@ impl State {
     }
 
     /// Each node class with the index at which it last gained capacity.
-    pub fn room_freed(&self) -> impl Iterator<Item = (&str, u64)> {
+    pub fn capacity_freed(&self) -> impl Iterator<Item = (&str, u64)> {
         self.room_freed.iter().map(|(class, &index)| (class.as_str(), index))
     }
 

@@ -1,4 +1,4 @@
-//! Tests of peer connections: matching replies, broken connections and gRPC-only peers.
+//! Tests of peer connections: matching replies and broken connections.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -91,30 +91,13 @@ async fn an_abandoned_request_is_not_sent() {
 }
 
 #[tokio::test]
-async fn a_grpc_only_peer_receives_nothing_and_is_retried_after_a_restart() {
+async fn a_failed_connection_sends_nothing_and_is_replaced() {
     let (listener, address) = listener().await;
-    let accepted = tokio_stream_of(listener);
-    let earlier = tonic::transport::Server::builder()
-        .add_routes(tonic::service::Routes::default())
-        .serve_with_incoming(accepted);
-    let earlier = tokio::spawn(earlier);
+    drop(listener);
     let connections = PeerConnections::new(Topic::Raft);
-    let first = connections.get(&address).unwrap();
+    let first = connections.get(&address);
     assert!(!ask(&first, "one").await.unwrap_err().sent);
-    assert!(first.unknown() && connections.get(&address).is_none());
-    earlier.abort();
-    connections.forget_unknown(&address);
-    let second = connections.get(&address).unwrap();
-    assert!(!ask(&second, "two").await.unwrap_err().sent);
-    assert!(!Arc::ptr_eq(&second, &connections.get(&address).unwrap()), "a closed connection is replaced");
-}
-
-/// Passes every connection to gRPC, like a server without peer connections.
-fn tokio_stream_of(listener: TcpListener) -> impl Stream<Item = io::Result<TcpStream>> {
-    futures::stream::unfold(listener, |listener| async move {
-        let accepted = listener.accept().await.map(|(stream, _)| stream);
-        Some((accepted, listener))
-    })
+    assert!(!Arc::ptr_eq(&first, &connections.get(&address)));
 }
 
 #[tokio::test]

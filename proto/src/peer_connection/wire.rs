@@ -46,22 +46,8 @@ impl<I: Message + Default, O: Message> Duplex<I, O> {
     }
 }
 
-/// Why connecting failed.
-#[derive(Debug)]
-pub(super) enum ConnectError {
-    /// The peer responded, but does not speak this protocol.
-    Unknown,
-    Io(io::Error),
-}
-
-impl From<io::Error> for ConnectError {
-    fn from(error: io::Error) -> ConnectError {
-        ConnectError::Io(error)
-    }
-}
-
 /// Connects to the server at `address` and exchanges greetings.
-pub(super) async fn connect<I, O>(address: &str, topic: Topic) -> Result<Duplex<I, O>, ConnectError>
+pub(super) async fn connect<I, O>(address: &str, topic: Topic) -> io::Result<Duplex<I, O>>
 where
     I: Message + Default,
     O: Message,
@@ -72,10 +58,9 @@ where
         let greeting = greeting(topic);
         stream.write_all(&greeting).await?;
         let mut answer = Greeting::default();
-        // A gRPC-only peer replies with an HTTP/2 settings frame, which is longer than a greeting.
         stream.read_exact(&mut answer).await?;
         if answer != greeting {
-            return Err(ConnectError::Unknown);
+            return Err(io::Error::other("the peer is not a Drover server"));
         }
         Ok(Duplex::over(stream))
     };

@@ -80,19 +80,13 @@ pub(crate) async fn forward_to_address(
 ) -> Result<ForwardResult, ApiError> {
     let internal = |error: tonic::transport::Error| ApiError::Internal(error.to_string());
     let message = wire(request, hops);
-    if is_small_write(request)
-        && let Some(connection) = peers.connection(address)
-    {
-        let answer = connection.ask(Subject::Unspecified, message.encode_to_vec().into()).await;
-        if !connection.unknown() {
-            return match answer {
-                Ok(body) => decode_response(body),
-                Err(unanswered) if !unanswered.sent || had_no_effect(&unanswered.status) => {
-                    Ok(ForwardResult::NoEffect)
-                }
-                Err(unanswered) => Err(ApiError::OutcomeUnknown(unanswered.status.message().to_owned())),
-            };
-        }
+    if is_small_write(request) {
+        return match peers.connection(address).ask(Subject::Unspecified, message.encode_to_vec().into()).await
+        {
+            Ok(body) => decode_response(body),
+            Err(error) if !error.sent || had_no_effect(&error.status) => Ok(ForwardResult::NoEffect),
+            Err(error) => Err(ApiError::OutcomeUnknown(error.status.message().to_owned())),
+        };
     }
     let mut client = peers.client(address).map_err(internal)?;
     let answer = match &request.upload {

@@ -74,7 +74,6 @@ async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
     let mut client = app.peers.client(&server.rpc_addr).map_err(|_| Fault::Silent)?;
     let nothing = AliveBatch { server_id: app.raft.server_id(), ..AliveBatch::default() };
     let Ok(Ok(answer)) = tokio::time::timeout(PROBE, client.alive(nothing)).await else {
-        app.peers.forget_version(&server.rpc_addr);
         return Err(Fault::Silent);
     };
     Ok(answer.into_inner().condition)

@@ -56,7 +56,7 @@ impl App {
     /// Waits up to [`FIRST_KEY_LIMIT`] for the first key of a new cluster.
     pub(crate) async fn await_root_key(&self) {
         let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
-        let none = || !self.state().root_keys().any(|key| !key.modulus.is_empty());
+        let none = || self.state().root_keys().next().is_none();
         while none() && tokio::time::Instant::now() < deadline {
             tokio::time::sleep(POLL).await;
         }

@@ -27,13 +27,8 @@ impl Default for Peers {
 }
 
 impl Peers {
-    /// Forgets that an unreachable server supports only gRPC, because it may restart with another version.
-    pub(crate) fn forget_version(&self, address: &str) {
-        self.connections.forget_unknown(address);
-    }
-
-    /// The connection for small writes to `address`. `None` if that server supports only gRPC.
-    pub(crate) fn connection(&self, address: &str) -> Option<Arc<PeerConnection>> {
+    /// The connection for small writes to `address`.
+    pub(crate) fn connection(&self, address: &str) -> Arc<PeerConnection> {
         self.connections.get(address)
     }
 

@@ -35,7 +35,7 @@ fn preempted<'a>(state: &'a State, decision: &'a Decision) -> impl Iterator<Item
 
 /// The first launch time of a periodic job, in the job's time zone.
 fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
-    let schedule = job.periodic.as_ref().filter(|_| job.is_clocked())?.schedule()?;
+    let schedule = job.periodic.as_ref().filter(|_| job.has_active_schedule())?.schedule()?;
     schedule.next(now_ns).map(|at_ns| schedule.local_text(at_ns))
 }
 

@@ -108,7 +108,7 @@ fn placement(state: &State, alloc: &Allocation) -> Placement {
             let evaluated_nodes = metric.nodes_evaluated;
             let left = evaluated_nodes.saturating_sub(metric.nodes_filtered + metric.nodes_exhausted);
             let rank = match (evaluated_nodes, left, best) {
-                (1, ..) => "the only node that was looked at".to_owned(),
+                (1, ..) => "the only node that was evaluated".to_owned(),
                 (_, 0 | 1, _) => format!("the only feasible node of {evaluated_nodes}"),
                 (_, left, true) => format!("the best of {left} nodes"),
                 (_, left, false) => format!("one of the best of {left} nodes"),

@@ -16,15 +16,10 @@ use crate::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::RootKeys];
 
-/// Keys without an RSA part are never used, so they are not listed.
-fn usable(key: &&Arc<model::RootKey>) -> bool {
-    !key.modulus.is_empty()
-}
-
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     app.await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
-        let keys: Vec<RootKey> = state.root_keys().filter(usable).map(|key| shown(key)).collect();
+        let keys: Vec<RootKey> = state.root_keys().map(|key| shown(key)).collect();
         Found::new(keys, state.table_index(Table::RootKeys))
     })
     .await
@@ -82,7 +77,7 @@ pub(super) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, 
             modulus: URL_SAFE_NO_PAD.encode(&key.modulus),
             purpose: "sig".to_owned(),
         };
-        let keys: Vec<Jwk> = state.root_keys().filter(usable).map(key).collect();
+        let keys: Vec<Jwk> = state.root_keys().map(key).collect();
         let index = state.table_index(Table::RootKeys);
         if keys.is_empty() {
             let value = Err(ApiError::Server("no signing key yet".to_owned()));

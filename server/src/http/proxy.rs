@@ -44,8 +44,11 @@ pub trait Proxy: Send + Sync + 'static {
     /// Answers a path below `/v1/client`, and the agent's own `/v1/agent` paths.
     fn own(self: Arc<Self>, method: String, target: String, body: Bytes) -> BoxFuture<'static, Proxied>;
     /// Opens an exec stream at a path under `/v1/client`. Each part of the response body is one message.
-    fn converse(self: Arc<Self>, target: String, input: mpsc::Receiver<Bytes>)
-    -> BoxFuture<'static, Proxied>;
+    fn open_stream(
+        self: Arc<Self>,
+        target: String,
+        input: mpsc::Receiver<Bytes>,
+    ) -> BoxFuture<'static, Proxied>;
     /// RPC addresses of servers, best first.
     fn servers(&self) -> Vec<String>;
 }
@@ -69,7 +72,7 @@ struct ProxyState {
 
 async fn answer(State(state): State<ProxyState>, request: AxumRequest) -> AxumResponse {
     if socket::wanted(&request) {
-        return socket::answer(request, |request| converse(state, request)).await;
+        return socket::answer(request, |request| open_stream(state, request)).await;
     }
     let target = request.uri().path().to_owned();
     let answered = guard::catch_panic(Metrics::global(), &target, ask(&state, request)).await;
@@ -129,9 +132,9 @@ async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
 }
 
 /// Opens an exec stream to a local task, or through a server if the allocation is on another node.
-async fn converse(state: ProxyState, request: Request) -> Result<ExecStream, ApiError> {
+async fn open_stream(state: ProxyState, request: Request) -> Result<ExecStream, ApiError> {
     let (input, incoming) = mpsc::channel(MESSAGES_MAX);
-    let mut here = state.proxy.clone().converse(request.target(), incoming).await;
+    let mut here = state.proxy.clone().open_stream(request.target(), incoming).await;
     if here.status != StatusCode::NOT_FOUND.as_u16() {
         let (sender, output) = mpsc::channel(MESSAGES_MAX);
         tokio::spawn(async move {

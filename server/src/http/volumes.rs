@@ -80,7 +80,7 @@ fn users<'a>(
 
 /// A volume with its current state, taken from its node.
 fn shown(node: &Node, volume: &DynamicVolume) -> DynamicVolume {
-    let ready = !node.silent() && node.host_volumes.contains_key(&volume.name);
+    let ready = !node.is_unreachable() && node.host_volumes.contains_key(&volume.name);
     let state = if ready { "ready" } else { "unavailable" }.to_owned();
     DynamicVolume { state, node_pool: node.node_pool.clone(), ..volume.clone() }
 }

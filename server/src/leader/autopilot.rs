@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::autopilot::{Autopilot, Seen};
+use controllers::autopilot::{Autopilot, ServerStatus};
 
 use crate::app::App;
 
@@ -18,19 +18,19 @@ pub(crate) async fn run(app: Arc<App>) {
     loop {
         interval.tick().await;
         let now_ms = u64::try_from(app.clock.ticks().as_ns() / 1_000_000).unwrap_or(0);
-        let seen = |member: &raft::Member| Seen {
+        let seen = |member: &raft::Member| ServerStatus {
             id: member.id,
             voter: member.voter,
             answers: app.reachable(member.id),
         };
         let members = app.raft.members();
-        let servers: Vec<Seen> = members.iter().map(seen).collect();
-        let gone = autopilot.look(now_ms, &servers, &app.state().autopilot_configuration());
+        let servers: Vec<ServerStatus> = members.iter().map(seen).collect();
+        let gone = autopilot.check(now_ms, &servers, &app.state().autopilot_configuration());
         for member in members.iter().filter(|member| Some(member.id) == gone) {
             tracing::warn!(
                 server = member.name,
                 id = member.id,
-                "a server is gone and leaves the membership"
+                "removing a dead server from the membership"
             );
             if let Err(error) = app.raft.drop_member(member.id).await {
                 tracing::warn!(server = member.name, %error, "failed to remove dead server");

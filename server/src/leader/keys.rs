@@ -11,7 +11,7 @@ const RETRY: Duration = Duration::from_secs(1);
 /// Runs until there is a key, or until it is dropped with its tenure.
 pub(crate) async fn run(app: Arc<App>) {
     loop {
-        let active = app.state().root_keys().find(|key| key.active && !key.modulus.is_empty()).cloned();
+        let active = app.state().root_keys().find(|key| key.active).cloned();
         if let Some(key) = active
             && app.key(&key.id).await.is_some()
         {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::periodic::{Clocks, Launch};
+use controllers::periodic::{Launch, PeriodicJobs};
 use futures::StreamExt;
 use model::id::EvalId;
 use state::{Command, Event, JobOperation, Outcome};
@@ -31,7 +31,7 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
 /// Runs until the subscription has missed a batch.
 async fn follow(app: &Arc<App>, tenure: u64) {
     let mut batches = app.raft.subscribe(CAPACITY);
-    let mut clocks = Clocks::new(batches.start(), app.clock.now_ns());
+    let mut clocks = PeriodicJobs::new(batches.start(), app.clock.now_ns());
     // A fixed deadline, so that a steady flow of batches cannot postpone the check.
     let mut next_check = Instant::now() + IDLE;
     loop {

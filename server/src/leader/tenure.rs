@@ -182,12 +182,13 @@ impl<'a> Tenure<'a> {
     ) -> Self {
         let _timing = timers::REBUILD.start();
         app.liveness.clear();
-        let ids = |down: bool| state.nodes().filter(move |node| node.silent() == down).map(|node| node.id);
+        let ids =
+            |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
         let mut tenure = Tenure {
             app,
             tenure: number,
             broker: EvalBroker::default(),
-            blocked: BlockedEvals::new(state.room_freed(), state.index()),
+            blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
             heartbeats: Heartbeats::default(),
             cut_off: false,
             deployments: Deployments::default(),
@@ -255,7 +256,7 @@ impl<'a> Tenure<'a> {
 
     fn on_node(&mut self, node: &Node, index: u64) {
         let now_ms = self.now_ms();
-        self.heartbeats.note(node.id, node.silent(), now_ms);
+        self.heartbeats.note(node.id, node.is_unreachable(), now_ms);
         if node.ready() {
             self.blocked.freed(&node.computed_class, node.id, index);
         }

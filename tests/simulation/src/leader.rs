@@ -138,12 +138,13 @@ impl<'a> Tenure<'a> {
         done: mpsc::UnboundedSender<(Delivery, Verdict)>,
     ) -> Self {
         lock(&leader_context.world.slots[leader_context.number].heard).clear();
-        let ids = |down: bool| state.nodes().filter(move |node| node.silent() == down).map(|node| node.id);
+        let ids =
+            |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
         let mut tenure = Tenure {
             leader_context,
             tenure: number,
             broker: EvalBroker::default(),
-            blocked: BlockedEvals::new(state.room_freed(), state.index()),
+            blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
             heartbeats: Heartbeats::new(
                 // Short, so that nodes come and go many times in a run.
                 HeartbeatTimes { ttl_ms: 1_000, grace_ms: 2_000, failover_ms: 5_000 },
@@ -174,7 +175,7 @@ impl<'a> Tenure<'a> {
                     self.blocked.note(eval);
                 }
                 Event::Node(node) => {
-                    self.heartbeats.note(node.id, node.silent(), self.now_ms());
+                    self.heartbeats.note(node.id, node.is_unreachable(), self.now_ms());
                     if node.ready() {
                         self.blocked.freed(&node.computed_class, node.id, *index);
                     }

@@ -62,7 +62,7 @@ fn heal(world: &World) {
     world.network.set(0, 0, 3);
     lock(&world.muted).clear();
     for server_slot in &world.slots {
-        server_slot.disk.mend();
+        server_slot.disk.heal();
         if let Some(process) = &*lock(&server_slot.process) {
             process.spare();
         }

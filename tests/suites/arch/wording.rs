@@ -36,3 +36,11 @@ fn cited_pages_exist() {
     });
     assert!(dangling.is_empty(), "{dangling:#?}");
 }
+
+#[test]
+fn the_paths_of_the_architecture_page_exist() {
+    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    for path in page.split('`').skip(1).step_by(2).filter(|code| code.contains("/src")) {
+        assert!(root().join(path).exists(), "{path}");
+    }
+}

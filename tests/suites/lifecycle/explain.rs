@@ -15,7 +15,7 @@ async fn placements_and_failures_are_explained() {
     let group = &response["Groups"][0];
     assert_eq!(group["Summary"], "2 of 2 are placed", "{response}");
     let why = group["Placements"][0]["Why"].as_str().unwrap();
-    assert!(why.starts_with("the only node that was looked at, with a score of "), "{response}");
+    assert!(why.starts_with("the only node that was evaluated, with a score of "), "{response}");
     let eval = running[0]["EvalID"].as_str().unwrap();
     let evaluated = cluster.get(0, &format!("/v1/evaluation/{eval}/explain")).await.unwrap();
     assert_eq!(evaluated["Groups"]["g"]["Placements"].as_array().unwrap().len(), 2, "{evaluated}");
@@ -28,7 +28,8 @@ async fn placements_and_failures_are_explained() {
     let response = cluster.get(0, "/v1/job/large/explain").await.unwrap();
     let summary = response["Groups"][0]["Summary"].as_str().unwrap();
     assert!(
-        summary.starts_with("0 of 2 are placed; no node has room, and the nearest, client1, lacks "),
+        summary
+            .starts_with("0 of 2 are placed; no node has enough capacity, and the nearest, client1, lacks "),
         "{response}"
     );
     assert!(summary.ends_with(" MiB of memory"), "{response}");

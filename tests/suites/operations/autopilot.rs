@@ -46,7 +46,7 @@ async fn one_dead_server_of_three_stays_until_it_is_replaced() {
     voters(&cluster, &left).await;
     let said: String = left.iter().map(|server| cluster.log(*server)).collect();
     let position = |what: &str| said.find(what).unwrap_or_else(|| panic!("not in the log: {what}"));
-    position("a server is gone and leaves the membership");
+    position("removing a dead server from the membership");
     let health = cluster.get(left[0], "/v1/operator/autopilot/health").await.unwrap();
     assert_eq!((&health["Healthy"], &health["FailureTolerance"]), (&json!(true), &json!(1)), "{health}");
 }

@@ -62,7 +62,7 @@ async fn run(args: &VarList, console: Console) -> Result<u8, Failure> {
         _ => {
             let all: Vec<VariableDecrypted> = decode(error_prefix, &answer)?;
             console.line(if all.is_empty() {
-                "No variables found".to_owned()
+                "No matching variables found".to_owned()
             } else {
                 view::var::list(&all)
             });

@@ -18,7 +18,7 @@ pub(crate) const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local"
 pub(crate) const PLUGIN_VERSION: &str = "1.0.0";
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) async fn look(engine: &Engine, settings: &Settings, now_ns: i64) -> DriverInfo {
+pub(super) async fn probe(engine: &Engine, settings: &Settings, now_ns: i64) -> DriverInfo {
     let asked = tokio::time::timeout(TIMEOUT, ask(engine, settings)).await;
     let (detected, why) = match asked {
         Ok(Ok(attributes)) => return DriverInfo { attributes, ..healthy_info(NAME, now_ns) },

@@ -98,13 +98,13 @@ impl ImageGc {
             if self.lock().is_empty() {
                 continue;
             }
-            if let Err(error) = self.look(engine, delay_ns).await {
+            if let Err(error) = self.collect(engine, delay_ns).await {
                 tracing::debug!(error = explain(&error), "cannot check for unused images");
             }
         }
     }
 
-    async fn look(&self, engine: &Engine, delay_ns: i64) -> Result<(), Error> {
+    async fn collect(&self, engine: &Engine, delay_ns: i64) -> Result<(), Error> {
         let options = ListContainersOptions { all: true, ..Default::default() };
         let containers = engine.client()?.list_containers(Some(options)).await?;
         let now = now_ns();

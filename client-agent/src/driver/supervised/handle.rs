@@ -147,7 +147,7 @@ impl SupervisorLink {
     async fn run(mut self, mut requests: mpsc::Receiver<Request>) {
         loop {
             if let Ok((lines, writer)) = connect(&self.dir).await
-                && matches!(self.converse(lines, writer, &mut requests).await, Ended::Finished)
+                && matches!(self.serve_connection(lines, writer, &mut requests).await, Ended::Finished)
             {
                 return;
             }
@@ -181,7 +181,7 @@ impl SupervisorLink {
         });
     }
 
-    async fn converse(
+    async fn serve_connection(
         &mut self,
         mut lines: Reader,
         mut writer: OwnedWriteHalf,

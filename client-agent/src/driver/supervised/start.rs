@@ -37,7 +37,7 @@ enum OnDisk {
     Nothing,
 }
 
-fn look(dir: &Path, generation: u64) -> std::io::Result<OnDisk> {
+fn read_on_disk(dir: &Path, generation: u64) -> std::io::Result<OnDisk> {
     if files::held(dir)? {
         return Ok(OnDisk::Held);
     }
@@ -62,7 +62,7 @@ pub(super) async fn start(
     let io = |error: std::io::Error| StartFailure::recoverable(format!("cannot prepare the task: {error}"));
     let mut why = String::new();
     for _ in 0..SPAWNS_MAX {
-        match look(&task.dirs.control, task.generation).map_err(io)? {
+        match read_on_disk(&task.dirs.control, task.generation).map_err(io)? {
             OnDisk::Nothing | OnDisk::Rebooted => {}
             OnDisk::Held => match handle::settle(&task.dirs.control, task.generation).await {
                 Some(start) => return started(task, start).await,
@@ -138,7 +138,7 @@ pub(super) async fn recover(task: &TaskConfig) -> Recovered {
         started_at_ns,
     };
     for _ in 0..SPAWNS_MAX {
-        match look(&task.dirs.control, task.generation) {
+        match read_on_disk(&task.dirs.control, task.generation) {
             Ok(OnDisk::Held) => {
                 if let Some(start) = handle::settle(&task.dirs.control, task.generation).await {
                     let (generation, since) = (start.generation, start.started_at_ns);

@@ -13,7 +13,7 @@ const MINUTE: i64 = 60 * SECOND;
 /// One leader with one job, `p`.
 struct Leader {
     state: State,
-    clocks: Clocks,
+    clocks: PeriodicJobs,
     now_ns: i64,
     tenure: u64,
 }
@@ -21,7 +21,7 @@ struct Leader {
 impl Leader {
     fn new() -> Self {
         let mut leader =
-            Leader { state: State::new(), clocks: Clocks::default(), now_ns: MINUTE / 2, tenure: 0 };
+            Leader { state: State::new(), clocks: PeriodicJobs::default(), now_ns: MINUTE / 2, tenure: 0 };
         leader.succeed();
         leader
     }
@@ -41,7 +41,7 @@ impl Leader {
     fn succeed(&mut self) {
         self.tenure += 1;
         self.apply(Command::BeginTenure { tenure: self.tenure });
-        self.clocks = Clocks::new(&self.state, self.now_ns);
+        self.clocks = PeriodicJobs::new(&self.state, self.now_ns);
     }
 
     fn register(&mut self, change: impl FnOnce(&mut PeriodicConfig)) {

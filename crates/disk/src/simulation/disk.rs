@@ -102,7 +102,7 @@ impl SimulatedDisk {
     }
 
     /// Ends the full disk and failing syncs. Damage stays.
-    pub fn mend(&self) {
+    pub fn heal(&self) {
         let mut contents = lock(&self.contents);
         (contents.full, contents.sync_fails) = (false, false);
     }

@@ -82,7 +82,7 @@ impl PeriodicConfig {
 
 impl Job {
     /// True for a periodic job that is enabled and not stopped.
-    pub fn is_clocked(&self) -> bool {
+    pub fn has_active_schedule(&self) -> bool {
         !self.stop && self.periodic.as_ref().is_some_and(PeriodicConfig::is_enabled)
     }
 

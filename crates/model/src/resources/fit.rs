@@ -9,7 +9,7 @@ use crate::node::Node;
 
 /// An amount of CPU, memory and disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Room {
+pub struct ResourceAmount {
     /// CPU, MHz.
     pub cpu: i64,
     /// Memory, MiB.
@@ -18,10 +18,10 @@ pub struct Room {
     pub disk_mb: i64,
 }
 
-impl Room {
+impl ResourceAmount {
     /// A node's resources minus its reserved ones.
     pub fn of_node(node: &Node) -> Self {
-        Room {
+        ResourceAmount {
             cpu: node.resources.cpu_shares - node.reserved.cpu_shares,
             memory_mb: node.resources.memory_mb - node.reserved.memory_mb,
             disk_mb: node.resources.disk_mb - node.reserved.disk_mb,
@@ -30,10 +30,10 @@ impl Room {
 
     /// An allocation's peak demand. Reserved cores always count, because they stay exclusive for its whole life.
     pub fn of_alloc(resources: &AllocatedResources) -> Self {
-        let [mut before, mut main, mut after] = [Room::default(); 3];
-        let mut fixed = Room { disk_mb: resources.disk_mb, ..Room::default() };
+        let [mut before, mut main, mut after] = [ResourceAmount::default(); 3];
+        let mut fixed = ResourceAmount { disk_mb: resources.disk_mb, ..ResourceAmount::default() };
         for task in resources.tasks.values() {
-            let mut needs = Room { cpu: task.cpu_shares, memory_mb: task.memory_mb, disk_mb: 0 };
+            let mut needs = ResourceAmount { cpu: task.cpu_shares, memory_mb: task.memory_mb, disk_mb: 0 };
             if !task.cores.is_empty() {
                 fixed.cpu = fixed.cpu.saturating_add(std::mem::take(&mut needs.cpu));
             }
@@ -51,24 +51,24 @@ impl Room {
     }
 
     /// The maximum in each dimension.
-    fn max(self, other: Room) -> Room {
-        Room {
+    fn max(self, other: ResourceAmount) -> ResourceAmount {
+        ResourceAmount {
             cpu: self.cpu.max(other.cpu),
             memory_mb: self.memory_mb.max(other.memory_mb),
             disk_mb: self.disk_mb.max(other.disk_mb),
         }
     }
 
-    pub fn plus(self, other: Room) -> Room {
-        Room {
+    pub fn plus(self, other: ResourceAmount) -> ResourceAmount {
+        ResourceAmount {
             cpu: self.cpu.saturating_add(other.cpu),
             memory_mb: self.memory_mb.saturating_add(other.memory_mb),
             disk_mb: self.disk_mb.saturating_add(other.disk_mb),
         }
     }
 
-    pub fn minus(self, other: Room) -> Room {
-        Room {
+    pub fn minus(self, other: ResourceAmount) -> ResourceAmount {
+        ResourceAmount {
             cpu: self.cpu.saturating_sub(other.cpu),
             memory_mb: self.memory_mb.saturating_sub(other.memory_mb),
             disk_mb: self.disk_mb.saturating_sub(other.disk_mb),
@@ -76,7 +76,7 @@ impl Room {
     }
 
     /// The first dimension in which `wanted` exceeds this amount, in Nomad's order.
-    pub fn lacking(self, wanted: Room) -> Option<Dimension> {
+    pub fn lacking(self, wanted: ResourceAmount) -> Option<Dimension> {
         if wanted.cpu > self.cpu {
             Some(Dimension::Cpu)
         } else if wanted.memory_mb > self.memory_mb {
@@ -124,12 +124,12 @@ pub fn all_fit<'a>(
     node: &Node,
     allocs: impl Iterator<Item = &'a AllocatedResources>,
 ) -> Result<(), Dimension> {
-    let mut used = Room::default();
+    let mut used = ResourceAmount::default();
     let mut ports: BTreeMap<(&str, u16), bool> = BTreeMap::new();
     let mut held_cores: BTreeSet<u16> = BTreeSet::new();
     let mut held_devices: BTreeSet<Instance> = BTreeSet::new();
     for resources in allocs {
-        used = used.plus(Room::of_alloc(resources));
+        used = used.plus(ResourceAmount::of_alloc(resources));
         for port in &resources.ports {
             let other = ports.insert((&port.host_ip, port.value), port.shared);
             if other.is_some_and(|other_shared| !other_shared && !port.shared) {
@@ -147,7 +147,7 @@ pub fn all_fit<'a>(
             held_devices.insert(instance);
         }
     }
-    Room::of_node(node).lacking(used).map_or(Ok(()), Err)
+    ResourceAmount::of_node(node).lacking(used).map_or(Ok(()), Err)
 }
 
 /// The incremental form of [`all_fit`]: checks that one more allocation fits and adds it to `used`. A shared port still
@@ -173,7 +173,7 @@ pub fn admit(node: &Node, used: &mut Used, resources: &AllocatedResources) -> Re
         return Err(Dimension::Devices(device_name(&instance)));
     }
     used.add(resources);
-    Room::of_node(node).lacking(used.room).map_or(Ok(()), Err)
+    ResourceAmount::of_node(node).lacking(used.room).map_or(Ok(()), Err)
 }
 
 fn device_name(instance: &Instance) -> String {
@@ -209,7 +209,10 @@ mod tests {
         ];
         let tasks = tasks.map(|(name, task)| (name.to_owned(), task)).into();
         let resources = AllocatedResources { tasks, disk_mb: 7, ports: Vec::new() };
-        assert_eq!(Room::of_alloc(&resources), Room { cpu: 600, memory_mb: 300, disk_mb: 7 });
+        assert_eq!(
+            ResourceAmount::of_alloc(&resources),
+            ResourceAmount { cpu: 600, memory_mb: 300, disk_mb: 7 }
+        );
     }
 
     #[test]

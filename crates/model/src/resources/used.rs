@@ -1,6 +1,6 @@
 //! The total resources used on a node, maintained incrementally.
 
-use super::fit::Room;
+use super::fit::ResourceAmount;
 use super::ports::PortsInUse;
 use super::{AllocatedDevice, AllocatedResources};
 
@@ -8,7 +8,7 @@ use super::{AllocatedDevice, AllocatedResources};
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Used {
     /// CPU, memory and disk.
-    pub room: Room,
+    pub room: ResourceAmount,
     pub allocs: u32,
     pub ports: PortsInUse,
     /// Sorted. A core held twice appears twice.
@@ -28,7 +28,7 @@ pub struct Instance {
 
 impl Used {
     pub fn add(&mut self, resources: &AllocatedResources) {
-        self.room = self.room.plus(Room::of_alloc(resources));
+        self.room = self.room.plus(ResourceAmount::of_alloc(resources));
         self.ports.take(resources);
         self.allocs += 1;
         for core in cores(resources) {
@@ -41,7 +41,7 @@ impl Used {
 
     /// Removes an allocation that was added before.
     pub fn remove(&mut self, resources: &AllocatedResources) {
-        self.room = self.room.minus(Room::of_alloc(resources));
+        self.room = self.room.minus(ResourceAmount::of_alloc(resources));
         self.ports.give_back(resources);
         self.allocs = self.allocs.saturating_sub(1);
         for core in cores(resources) {
@@ -114,7 +114,7 @@ mod tests {
         used.add(&second);
         assert_eq!((used.cores.clone(), used.devices.len()), (vec![1, 3], 1));
         used.remove(&first);
-        assert_eq!(used.room, Room { disk_mb: 1, ..Room::default() });
+        assert_eq!(used.room, ResourceAmount { disk_mb: 1, ..ResourceAmount::default() });
         used.remove(&second);
         assert_eq!(used, Used::default());
     }

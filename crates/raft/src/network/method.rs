@@ -1,7 +1,5 @@
 //! The kinds of message between raft peers.
 
-use proto::v1::Subject;
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(
     not(feature = "simulation"),
@@ -28,18 +26,4 @@ pub enum Method {
     Elect,
     /// A server is told that it was removed.
     Leave,
-}
-
-impl Method {
-    /// The subject on a peer connection; `None` for rare or large messages, which use gRPC.
-    pub(super) fn subject(self) -> Option<Subject> {
-        match self {
-            Method::AppendEntries => Some(Subject::AppendEntries),
-            Method::Vote => Some(Subject::Vote),
-            Method::ReadIndex => Some(Subject::ReadIndex),
-            Method::Confirm => Some(Subject::Confirm),
-            Method::PreVote => Some(Subject::PreVote),
-            _ => None,
-        }
-    }
 }

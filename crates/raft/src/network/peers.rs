@@ -6,14 +6,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use disk::lock;
-use openraft::network::RaftNetwork;
 use proto::peer_connection::{PeerConnections, Topic};
-use proto::v1::Payload;
 use proto::v1::raft_client::RaftClient;
+use proto::v1::{Payload, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
-use tonic::{Code, Response, Status};
 
 use crate::identity::Identity;
 use crate::network::frame::{Frame, decode, encode};
@@ -138,34 +137,26 @@ pub(crate) async fn call<T: Serialize, R: DeserializeOwned>(
     decode(&answer.map_err(late)??)
 }
 
-/// Sends over the peer connection if the method has a subject, and over gRPC otherwise.
+/// Sends frequent messages over the peer connection, and rare or large ones over gRPC.
 async fn ask(peers: &Peers, addr: &str, method: Method, payload: Payload) -> Result<Payload, Status> {
     #[cfg(feature = "simulation")]
     if let Some(carrier) = &peers.carrier {
         return carrier(addr.to_owned(), method, payload).await;
     }
-    if let Some(subject) = method.subject()
-        && let Some(connection) = peers.connections.get(addr)
-    {
-        let answer = connection.ask(subject, payload.body.clone()).await;
-        if !connection.unknown() {
-            return answer.map(|body| Payload { body }).map_err(|unanswered| unanswered.status);
+    let subject = match method {
+        Method::AppendEntries => Subject::AppendEntries,
+        Method::Vote => Subject::Vote,
+        Method::ReadIndex => Subject::ReadIndex,
+        Method::Confirm => Subject::Confirm,
+        Method::PreVote => Subject::PreVote,
+        Method::InstallSnapshot => {
+            return Ok(peers.client(addr)?.install_snapshot(payload).await?.into_inner());
         }
-    }
-    let mut client = peers.client(addr)?;
-    let answer = match method {
-        Method::AppendEntries => client.append_entries(payload).await,
-        Method::Vote => client.vote(payload).await,
-        Method::InstallSnapshot => client.install_snapshot(payload).await,
-        Method::ReadIndex => client.read_index(payload).await,
-        Method::Confirm | Method::PreVote => Err(Status::unimplemented("the peer is of an earlier version")),
-        Method::Greet => client.greet(payload).await,
-        Method::Join => client.join(payload).await,
-        Method::Elect => client.elect(payload).await,
-        Method::Leave => client.leave(payload).await,
+        Method::Greet => return Ok(peers.client(addr)?.greet(payload).await?.into_inner()),
+        Method::Join => return Ok(peers.client(addr)?.join(payload).await?.into_inner()),
+        Method::Elect => return Ok(peers.client(addr)?.elect(payload).await?.into_inner()),
+        Method::Leave => return Ok(peers.client(addr)?.leave(payload).await?.into_inner()),
     };
-    if answer.as_ref().is_err_and(|status| status.code() == Code::Unavailable) {
-        peers.connections.forget_unknown(addr);
-    }
-    answer.map(Response::into_inner)
+    let answer = peers.connections.get(addr).ask(subject, payload.body).await;
+    answer.map(|body| Payload { body }).map_err(|error| error.status)
 }

@@ -41,8 +41,8 @@ struct Proposal {
 
 impl Proposal {
     /// Whether the command may wait for [`LINGER`].
-    fn patient(&self) -> bool {
-        self.envelope.command.patient()
+    fn is_background(&self) -> bool {
+        self.envelope.command.is_background()
     }
 }
 
@@ -187,9 +187,9 @@ impl Gatherer {
             }
         };
         let mut bytes = first.bytes.len();
-        let patient = first.patient();
+        let background = first.is_background();
         let mut group = vec![first];
-        if patient {
+        if background {
             self.linger(&mut group, &mut bytes).await;
         }
         // A command that did not fit goes first in the next entry, which keeps the order.
@@ -225,9 +225,9 @@ impl Gatherer {
                 return;
             }
             *bytes += proposal.bytes.len();
-            let patient = proposal.patient();
+            let background = proposal.is_background();
             group.push(proposal);
-            if !patient {
+            if !background {
                 return;
             }
         }

@@ -101,7 +101,7 @@ impl Server {
     pub(crate) async fn listen(&mut self) {
         let (service, peers) = (self.raft().service(), self.raft().clone());
         let door: Acceptor = Arc::new(move |_topic, stream| {
-            peers.converse(stream);
+            peers.serve_connection(stream);
             Box::pin(std::future::ready(()))
         });
         let listener = TcpListener::bind(&self.addr).await.unwrap();
@@ -175,8 +175,8 @@ pub(crate) fn put_key(id: &str, size: usize) -> Envelope {
     let mix = |number: u64| {
         (number + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29).wrapping_mul(number | 1)
     };
-    let public = (0..size as u64).map(|number| (mix(number) >> 56) as u8).collect();
-    let key = RootKey { id: id.into(), public, active: true, ..RootKey::default() };
+    let modulus = (0..size as u64).map(|number| (mix(number) >> 56) as u8).collect();
+    let key = RootKey { id: id.into(), modulus, active: true, ..RootKey::default() };
     Envelope { trace: String::new(), now_ns: 1, command: Command::PutRootKey { key } }
 }
 

@@ -107,7 +107,7 @@ impl<'a> SystemReconciler<'a> {
             return;
         }
         let node = self.input.state.node(alloc.node_id);
-        let Some(node) = node.filter(|node| !node.gone()) else {
+        let Some(node) = node.filter(|node| !node.is_down()) else {
             self.changes.stop(alloc, LOST, Some(ClientStatus::Lost));
             self.changes.updates.stop += 1;
             return;

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use model::operator::SchedulerAlgorithm;
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 
 /// Best raw score: nothing left at all, or nothing taken.
 const BEST: f64 = 18.0;
@@ -20,13 +20,13 @@ static POWERS: LazyLock<[f64; STEPS + 1]> =
 
 /// A score from 0 to 1. `binpack` uses Nomad's BestFit v3 formula, `20 − 10^free_cpu − 10^free_memory`, on the
 /// remaining free shares; `spread` uses its reverse. The value is clamped to 0..18 and normalised.
-pub fn score(algorithm: SchedulerAlgorithm, room: Room, free_after: Room) -> f64 {
+pub fn score(algorithm: SchedulerAlgorithm, room: ResourceAmount, free_after: ResourceAmount) -> f64 {
     let (cpu, memory) = shares(room, free_after);
     normalised(algorithm, 10f64.powf(cpu) + 10f64.powf(memory))
 }
 
 /// A tight, much cheaper upper bound of [`score`], for nodes that may never reach the top of the ranking.
-pub fn at_most(algorithm: SchedulerAlgorithm, room: Room, free_after: Room) -> f64 {
+pub fn at_most(algorithm: SchedulerAlgorithm, room: ResourceAmount, free_after: ResourceAmount) -> f64 {
     let (cpu, memory) = shares(room, free_after);
     let both = chord(cpu) + chord(memory);
     let both = match algorithm {
@@ -36,7 +36,7 @@ pub fn at_most(algorithm: SchedulerAlgorithm, room: Room, free_after: Room) -> f
     normalised(algorithm, both) + ROUNDING
 }
 
-fn shares(room: Room, free: Room) -> (f64, f64) {
+fn shares(room: ResourceAmount, free: ResourceAmount) -> (f64, f64) {
     let share = |free: i64, all: i64| if all <= 0 { 0.0 } else { free as f64 / all as f64 };
     (share(free.cpu, room.cpu), share(free.memory_mb, room.memory_mb))
 }
@@ -63,18 +63,18 @@ mod tests {
 
     #[test]
     fn a_fuller_node_scores_higher_or_lower() {
-        let room = Room { cpu: 1000, memory_mb: 1000, disk_mb: 0 };
-        let half = Room { cpu: 500, memory_mb: 500, disk_mb: 0 };
+        let room = ResourceAmount { cpu: 1000, memory_mb: 1000, disk_mb: 0 };
+        let half = ResourceAmount { cpu: 500, memory_mb: 500, disk_mb: 0 };
         let pack = |free| score(SchedulerAlgorithm::Binpack, room, free);
         let spread = |free| score(SchedulerAlgorithm::Spread, room, free);
         assert!(pack(half) > pack(room) && spread(half) < spread(room));
         for share in 0..=1000 {
-            let free = Room { cpu: share, memory_mb: (share * 7) % 1001, disk_mb: 0 };
+            let free = ResourceAmount { cpu: share, memory_mb: (share * 7) % 1001, disk_mb: 0 };
             for algorithm in [SchedulerAlgorithm::Binpack, SchedulerAlgorithm::Spread] {
                 let above = at_most(algorithm, room, free) - score(algorithm, room, free);
                 assert!((0.0..1e-4).contains(&above), "{above}");
             }
         }
-        assert!((pack(Room::default()) - 1.0).abs() < 1e-9 && (spread(room) - 1.0).abs() < 1e-9);
+        assert!((pack(ResourceAmount::default()) - 1.0).abs() < 1e-9 && (spread(room) - 1.0).abs() < 1e-9);
     }
 }

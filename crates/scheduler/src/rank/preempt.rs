@@ -1,7 +1,7 @@
 //! Chooses the allocations to preempt on a node: as few as possible, lowest priority first.
 
 use model::Allocation;
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 
 /// Minimum priority difference for preemption.
@@ -12,7 +12,7 @@ pub const PRIORITY_GAP: i64 = 10;
 pub fn choose<'a>(
     victims: &[&'a Allocation],
     used: &Used,
-    missing: impl Fn(&Used) -> Room,
+    missing: impl Fn(&Used) -> ResourceAmount,
     fits: impl Fn(&Used) -> bool,
 ) -> Option<Vec<&'a Allocation>> {
     let mut waiting = victims.to_vec();
@@ -23,7 +23,7 @@ pub fn choose<'a>(
         let need = missing(&left);
         let closest = waiting.iter().enumerate().filter(|(_, alloc)| alloc.job.priority == lowest).min_by(
             |(_, one), (_, other)| {
-                let of = |alloc: &Allocation| distance(need, Room::of_alloc(&alloc.resources));
+                let of = |alloc: &Allocation| distance(need, ResourceAmount::of_alloc(&alloc.resources));
                 of(one).total_cmp(&of(other)).then_with(|| one.id.cmp(&other.id))
             },
         );
@@ -52,7 +52,7 @@ fn spare(chosen: &mut Vec<&Allocation>, mut left: Used, fits: impl Fn(&Used) -> 
 }
 
 /// How far an allocation's size is from what is missing, each dimension in proportion.
-fn distance(need: Room, size: Room) -> f64 {
+fn distance(need: ResourceAmount, size: ResourceAmount) -> f64 {
     let part = |need: i64, size: i64| if need > 0 { (need - size) as f64 / need as f64 } else { 0.0 };
     let parts =
         [part(need.cpu, size.cpu), part(need.memory_mb, size.memory_mb), part(need.disk_mb, size.disk_mb)];
@@ -90,7 +90,10 @@ mod tests {
         let mut used = Used::default();
         allocs.iter().for_each(|alloc| used.add(&alloc.resources));
         let victims: Vec<&Allocation> = allocs.iter().collect();
-        let missing = |used: &Used| Room { cpu: wanted - (room - used.room.cpu), ..Room::default() };
+        let missing = |used: &Used| ResourceAmount {
+            cpu: wanted - (room - used.room.cpu),
+            ..ResourceAmount::default()
+        };
         let fits = |used: &Used| used.room.cpu + wanted <= room;
         let found = choose(&victims, &used, missing, fits)?;
         Some(found.iter().map(|alloc| alloc.id.0.as_u128()).collect())

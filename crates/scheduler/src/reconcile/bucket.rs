@@ -98,7 +98,7 @@ impl<'a> View<'a> {
     fn living(&self, alloc: &Allocation) -> Bucket {
         let node = self.state.node(alloc.node_id);
         match node {
-            Some(node) if !node.silent() => self.reachable(alloc),
+            Some(node) if !node.is_unreachable() => self.reachable(alloc),
             _ => self.unreachable(alloc, node.map(|node| &**node)),
         }
     }

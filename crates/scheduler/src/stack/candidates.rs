@@ -5,7 +5,7 @@ use std::ops::{Index, IndexMut, Range};
 
 use model::Node;
 use model::id::{NodeId, Seed};
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 use state::table::capacity::{Class, Slot};
 
 /// A computed node class within the job's pool and datacenters.
@@ -21,7 +21,7 @@ pub(super) struct NodeClass<'a> {
 pub(super) struct Candidate<'a> {
     pub(super) id: NodeId,
     slot: &'a Slot,
-    pub(super) free: Room,
+    pub(super) free: ResourceAmount,
     /// Decides between nodes of equal score.
     pub(super) tie_break: u64,
     /// Affinity score; 0 when no affinity applies.
@@ -56,7 +56,7 @@ impl<'a> Candidate<'a> {
     }
 
     /// The node's total capacity.
-    pub(super) fn capacity(&self) -> Room {
+    pub(super) fn capacity(&self) -> ResourceAmount {
         self.slot.room
     }
 
@@ -79,9 +79,9 @@ pub(super) struct Membership {
 /// CPU, memory and disk that one allocation needs.
 enum Asks {
     /// The same on every node.
-    One(Room),
+    One(ResourceAmount),
     /// One value per candidate.
-    Each(Vec<Room>),
+    Each(Vec<ResourceAmount>),
 }
 
 /// A pseudo-random number that is fixed for a node within one evaluation.
@@ -100,7 +100,7 @@ pub(super) struct Candidates<'a> {
 
 impl<'a> Candidates<'a> {
     /// Reserves space for `most` candidates. `ask` is `None` when the need depends on the node.
-    pub(super) fn new(most: usize, ask: Option<Room>) -> Self {
+    pub(super) fn new(most: usize, ask: Option<ResourceAmount>) -> Self {
         let asks = ask.map_or_else(|| Asks::Each(Vec::with_capacity(most)), Asks::One);
         Candidates { list: Vec::with_capacity(most), asks, ranges: BTreeMap::new() }
     }
@@ -113,14 +113,14 @@ impl<'a> Candidates<'a> {
     }
 
     /// Records the need on the next candidate to be added, if it depends on the node.
-    pub(super) fn ask_next(&mut self, ask: Room) {
+    pub(super) fn ask_next(&mut self, ask: ResourceAmount) {
         if let Asks::Each(asks) = &mut self.asks {
             asks.push(ask);
         }
     }
 
     /// CPU, memory and disk that one allocation needs on this candidate.
-    pub(super) fn ask(&self, at: usize) -> Room {
+    pub(super) fn ask(&self, at: usize) -> ResourceAmount {
         match &self.asks {
             Asks::One(ask) => *ask,
             Asks::Each(asks) => asks[at],

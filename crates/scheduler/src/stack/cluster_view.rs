@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::{AllocId, NodeId, Seed};
 use model::job::VolumeRequest;
-use model::resources::Given;
-use model::resources::fit::Room;
+use model::resources::Assigned;
+use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 use model::{AllocMetric, AllocatedResources, Allocation, Job, TaskGroup};
 use state::State;
@@ -115,9 +115,9 @@ impl<'a> ClusterView<'a> {
         &mut self,
         node: NodeId,
         group: &'a TaskGroup,
-        given: &Given,
+        given: &Assigned,
         preempted: &[&Allocation],
-    ) -> Room {
+    ) -> ResourceAmount {
         let state = self.state;
         let used =
             self.changed.entry(node).or_insert_with(|| state.used_of_node(node).cloned().unwrap_or_default());

@@ -3,8 +3,8 @@
 //! Throughout the stack, `at` is an index into these candidates.
 
 use model::id::NodeId;
-use model::resources::Given;
-use model::resources::fit::{Dimension, Room};
+use model::resources::Assigned;
+use model::resources::fit::{Dimension, ResourceAmount};
 use model::resources::used::Used;
 use model::{AllocMetric, Node, TaskGroup};
 
@@ -111,7 +111,7 @@ impl<'a> FeasibleNodes<'a> {
     }
 
     /// Assigns ports, cores and devices on a candidate with the given usage, or names the exhausted dimension.
-    pub(super) fn assign(&self, at: usize, node: &Node, used: &Used) -> Result<Given, Dimension> {
+    pub(super) fn assign(&self, at: usize, node: &Node, used: &Used) -> Result<Assigned, Dimension> {
         self.request.assign(
             node,
             used,
@@ -121,7 +121,7 @@ impl<'a> FeasibleNodes<'a> {
     }
 
     /// Like [`Self::assign`] with the current usage, but skips the node lookup when there is nothing to assign.
-    pub(super) fn try_fit(&self, cluster: &ClusterView<'_>, at: usize) -> Option<Given> {
+    pub(super) fn try_fit(&self, cluster: &ClusterView<'_>, at: usize) -> Option<Assigned> {
         if !self.candidates.has_capacity(at) {
             return None;
         }
@@ -137,7 +137,7 @@ impl<'a> FeasibleNodes<'a> {
     }
 
     /// Records a placement that leaves the node with this usage. Returns whether another one may fit there.
-    pub(super) fn place(&mut self, at: usize, used: Room, preempted: bool) -> bool {
+    pub(super) fn place(&mut self, at: usize, used: ResourceAmount, preempted: bool) -> bool {
         let candidate = &mut self.candidates[at];
         candidate.free = candidate.capacity().minus(used);
         candidate.colocated += 1;

@@ -2,7 +2,7 @@
 //! Each search falls back to preemption.
 
 use model::id::NodeId;
-use model::resources::Given;
+use model::resources::Assigned;
 use model::{AllocMetric, Allocation, Node, TaskGroup};
 
 use super::candidates::find_class;
@@ -230,7 +230,7 @@ impl<'a> GroupPlacement<'a> {
         &mut self,
         cluster: &mut ClusterView<'a>,
         at: usize,
-        given: Given,
+        given: Assigned,
         preempted: &[&Allocation],
     ) -> Choice {
         let node_id = self.nodes.candidates()[at].id;

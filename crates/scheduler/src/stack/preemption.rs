@@ -1,7 +1,7 @@
 //! Finds the nodes on which evicting lower-priority allocations would free enough capacity, and ranks them.
 
 use model::Allocation;
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 
 use super::cluster_view::ClusterView;
@@ -65,7 +65,7 @@ pub(super) fn victims<'a>(
     if evictable.is_empty() {
         return None;
     }
-    let (capacity, ask) = (Room::of_node(node), nodes.candidates().ask(at));
+    let (capacity, ask) = (ResourceAmount::of_node(node), nodes.candidates().ask(at));
     let missing = |used: &Used| ask.minus(capacity.minus(used.room));
     let fits = |used: &Used| nodes.assign(at, node, used).is_ok();
     preempt::choose(&evictable, &cluster.used(node.id), missing, fits)
@@ -75,7 +75,9 @@ pub(super) fn victims<'a>(
 fn entry<'a>(cluster: &ClusterView<'a>, nodes: &FeasibleNodes<'a>, at: usize) -> Option<Entry> {
     let victims = victims(cluster, nodes, at)?;
     let candidate = &nodes.candidates()[at];
-    let freed = victims.iter().fold(Room::default(), |sum, alloc| sum.plus(Room::of_alloc(&alloc.resources)));
+    let freed = victims
+        .iter()
+        .fold(ResourceAmount::default(), |sum, alloc| sum.plus(ResourceAmount::of_alloc(&alloc.resources)));
     let before = candidate.free.minus(nodes.candidates().ask(at));
     let fit = |free| binpack::score(cluster.settings().algorithm, candidate.capacity(), free);
     let mut local = Scorer::new(cluster, nodes).local(at);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::AllocMetric;
-use model::resources::fit::{Dimension, Room};
+use model::resources::fit::{Dimension, ResourceAmount};
 
 use super::candidates::NodeClass;
 use super::cluster_view::ClusterView;
@@ -66,7 +66,7 @@ impl Exhaustion {
         Exhaustion(vec![[0; 3]; classes])
     }
 
-    pub(super) fn count(&mut self, class: usize, free: Room, ask: Room) {
+    pub(super) fn count(&mut self, class: usize, free: ResourceAmount, ask: ResourceAmount) {
         let dimension = match free.lacking(ask) {
             Some(Dimension::Cpu) => 0,
             Some(Dimension::Memory) => 1,

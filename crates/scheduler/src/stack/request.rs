@@ -1,9 +1,9 @@
 //! The resources that one allocation of a task group requests, and their assignment on a node.
 
 use model::job::TaskGroup;
-use model::resources::fit::{Dimension, Room};
+use model::resources::fit::{Dimension, ResourceAmount};
 use model::resources::used::Used;
-use model::resources::{Given, cores, ports};
+use model::resources::{Assigned, cores, ports};
 use model::{AllocatedResources, Node};
 
 use crate::feasible::device::Devices;
@@ -11,7 +11,7 @@ use crate::feasible::device::Devices;
 pub(super) struct GroupRequest<'a> {
     group: &'a TaskGroup,
     /// CPU, memory and disk, excluding the CPU of reserved cores.
-    room: Room,
+    room: ResourceAmount,
     /// Reserved cores of all tasks.
     cores: i64,
     ports: bool,
@@ -22,14 +22,14 @@ pub(super) struct GroupRequest<'a> {
 
 impl<'a> GroupRequest<'a> {
     pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool, limits_allocs: bool) -> Self {
-        let mut without_cores = AllocatedResources::of_group(group, &Given::default());
+        let mut without_cores = AllocatedResources::of_group(group, &Assigned::default());
         for task in group.tasks.iter().filter(|task| task.resources.cores > 0) {
             without_cores.tasks.entry(task.name.clone()).or_default().cpu_shares = 0;
         }
         GroupRequest {
             group,
             limits_allocs,
-            room: Room::of_alloc(&without_cores),
+            room: ResourceAmount::of_alloc(&without_cores),
             cores: group.tasks.iter().map(|task| task.resources.cores.max(0)).sum(),
             ports: ports::asked(group)
                 .any(|ask| !ask.reserved_ports.is_empty() || !ask.dynamic_ports.is_empty() || ask.mbits > 0),
@@ -48,14 +48,14 @@ impl<'a> GroupRequest<'a> {
     }
 
     /// The assignment for a request without ports, cores or devices.
-    pub(super) fn plain(&self) -> Given {
-        Given { oversubscribed: self.oversubscribed, ..Given::default() }
+    pub(super) fn plain(&self) -> Assigned {
+        Assigned { oversubscribed: self.oversubscribed, ..Assigned::default() }
     }
 
     /// CPU, memory and disk needed on a node. `node` matters only if [`Self::depends_on_node`].
-    pub(super) fn need_on(&self, node: Option<&Node>) -> Room {
+    pub(super) fn need_on(&self, node: Option<&Node>) -> ResourceAmount {
         let mhz = node.map_or(0, Node::core_mhz);
-        Room { cpu: self.room.cpu.saturating_add(self.cores.saturating_mul(mhz)), ..self.room }
+        ResourceAmount { cpu: self.room.cpu.saturating_add(self.cores.saturating_mul(mhz)), ..self.room }
     }
 
     /// Assigns ports, devices and cores, then checks CPU, memory and disk. The error is the first exhausted dimension,
@@ -66,7 +66,7 @@ impl<'a> GroupRequest<'a> {
         used: &Used,
         devices: &Devices<'_>,
         seed: u64,
-    ) -> Result<Given, Dimension> {
+    ) -> Result<Assigned, Dimension> {
         if used.fills(node) {
             return Err(Dimension::Allocs);
         }
@@ -77,11 +77,11 @@ impl<'a> GroupRequest<'a> {
             given_cores = cores::assign(node, used, self.group)?;
             core_mhz = node.core_mhz();
         }
-        let free = Room::of_node(node).minus(used.room);
+        let free = ResourceAmount::of_node(node).minus(used.room);
         if let Some(lacking) = free.lacking(self.need_on(Some(node))) {
             return Err(lacking);
         }
-        Ok(Given {
+        Ok(Assigned {
             ports,
             cores: given_cores,
             devices: by_task,

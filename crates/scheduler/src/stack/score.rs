@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::id::NodeId;
 use model::metric::NodeScore;
 use model::operator::SchedulerAlgorithm;
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 
 use super::cluster_view::ClusterView;
 use super::feasible_nodes::FeasibleNodes;
@@ -91,7 +91,11 @@ impl<'s, 'a> Scorer<'s, 'a> {
         NodeScore { node_id: candidate.id.text(), scores, norm_score }
     }
 
-    fn local_with(&self, at: usize, fit: impl Fn(SchedulerAlgorithm, Room, Room) -> f64) -> LocalScore {
+    fn local_with(
+        &self,
+        at: usize,
+        fit: impl Fn(SchedulerAlgorithm, ResourceAmount, ResourceAmount) -> f64,
+    ) -> LocalScore {
         let candidate = &self.nodes.candidates()[at];
         let free = candidate.free.minus(self.nodes.candidates().ask(at));
         let sum = fit(self.cluster.settings().algorithm, candidate.capacity(), free);

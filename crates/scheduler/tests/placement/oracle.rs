@@ -7,7 +7,7 @@ use model::id::NodeId;
 use model::job::{Affinity, Constraint, NetworkAsk, PortAsk, Resources, Spread, SpreadTarget};
 use model::node::{NodeNetwork, NodeResources};
 use model::operator::SchedulerAlgorithm;
-use model::resources::{Given, fit};
+use model::resources::{Assigned, fit};
 use model::{AllocatedResources, Job, Node, Task, TaskGroup};
 use scheduler::stack::{PlacementHints, Stack};
 
@@ -161,8 +161,10 @@ impl Seen<'_> {
         let there = self.on(node);
         let held =
             |port: u16| there.iter().any(|resources| resources.ports.iter().any(|own| own.value == port));
-        let mut given =
-            Given { core_mhz: node.resources.cpu_shares / node.resources.cpu_cores, ..Given::default() };
+        let mut given = Assigned {
+            core_mhz: node.resources.cpu_shares / node.resources.cpu_cores,
+            ..Assigned::default()
+        };
         let port = |value| model::resources::AllocatedPort {
             value,
             host_ip: "10.0.0.1".into(),

@@ -32,7 +32,7 @@ impl Tx<'_> {
     /// Restarts or stops a job's periodic schedule after its specification changed. Launches due earlier are dropped.
     pub(super) fn reset_schedule(&mut self, key: &JobKey) {
         match self.state.job(key) {
-            Some(job) if job.is_clocked() => {
+            Some(job) if job.has_active_schedule() => {
                 let changed = job.job_modify_index == self.index;
                 if changed || self.state.periodic_launch(key).is_none() {
                     self.put_launch(key, self.now_ns);

@@ -41,7 +41,7 @@ impl Tx<'_> {
             }
         }
         for &id in &what.nodes {
-            if self.state.node(id).is_some_and(|node| node.gone())
+            if self.state.node(id).is_some_and(|node| node.is_down())
                 && self.state.allocs_of_node(id).next().is_none()
             {
                 if let Some(node) = self.state.drop_node(id) {

@@ -80,7 +80,7 @@ impl Tx<'_> {
             return Outcome::Done;
         }
         let mut node = Node { status, status_updated_at: self.now_ns / 1_000_000_000, ..(**node).clone() };
-        if node.silent() {
+        if node.is_unreachable() {
             node.last_missed_heartbeat_index = self.index;
         }
         self.note_node_event(&mut node, event.clone());

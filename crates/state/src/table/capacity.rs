@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::id::NodeId;
-use model::resources::fit::Room;
+use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 use model::{Allocation, Node};
 
@@ -14,8 +14,8 @@ use model::{Allocation, Node};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Slot {
     /// The node's total capacity for tasks.
-    pub room: Room,
-    pub used: Room,
+    pub room: ResourceAmount,
+    pub used: ResourceAmount,
 }
 
 /// The ready nodes of one computed class.
@@ -116,8 +116,8 @@ impl Capacity {
             }
         }
         if let Some(new) = new {
-            let used = self.used.get(&new.id).map_or(Room::default(), |used| used.room);
-            let slot = Slot { room: Room::of_node(new), used };
+            let used = self.used.get(&new.id).map_or(ResourceAmount::default(), |used| used.room);
+            let slot = Slot { room: ResourceAmount::of_node(new), used };
             let class = new.computed_class.as_str();
             if !self.classes.contains_key(class) {
                 self.classes.insert(class.into(), Class::default());

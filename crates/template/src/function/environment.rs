@@ -5,20 +5,20 @@ use super::{Function, Outcome, RenderContext, function, string};
 use crate::value::Value;
 
 pub(super) const TABLE: &[Function] = &[
-    function("env", &[Text], |given, context| Ok(Value::text(look(given, context).unwrap_or_default()))),
+    function("env", &[Text], |given, context| Ok(Value::text(lookup(given, context).unwrap_or_default()))),
     function("mustEnv", &[Text], must_env),
     function("envOrDefault", &[Text, Text], |given, context| {
-        Ok(Value::text(look(given, context).unwrap_or_else(|| string(given, 1))))
+        Ok(Value::text(lookup(given, context).unwrap_or_else(|| string(given, 1))))
     }),
     function("file", &[Text], file),
 ];
 
-fn look(given: &[Value], context: &RenderContext<'_>) -> Option<String> {
+fn lookup(given: &[Value], context: &RenderContext<'_>) -> Option<String> {
     context.source?.environment(&string(given, 0))
 }
 
 fn must_env(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
-    match look(given, context).filter(|value| !value.is_empty()) {
+    match lookup(given, context).filter(|value| !value.is_empty()) {
         Some(value) => Ok(Value::text(value)),
         None => Err(format!("required environment variable {} is empty", string(given, 0))),
     }

@@ -7,7 +7,7 @@ use crate::value::Value;
 pub(super) const TABLE: &[Function] = &[
     function("key", &[Text], |given, context| {
         let path = string(given, 0);
-        let value = look(&path, context)?.flatten();
+        let value = lookup(&path, context)?.flatten();
         if value.is_none() && !path.is_empty() {
             context.missing.insert(format!("kv.block({path})"));
         }
@@ -34,7 +34,7 @@ fn plain(written: &str) -> String {
 }
 
 /// A key's value: `None` while the query is pending, `Some(None)` if the key does not exist.
-fn look(written: &str, context: &mut RenderContext<'_>) -> Result<Option<Option<String>>, String> {
+fn lookup(written: &str, context: &mut RenderContext<'_>) -> Result<Option<Option<String>>, String> {
     let path = plain(written);
     if path.is_empty() {
         return Ok(Some(None));
@@ -50,7 +50,7 @@ fn look(written: &str, context: &mut RenderContext<'_>) -> Result<Option<Option<
 
 fn get(given: &[Value], context: &mut RenderContext<'_>) -> Result<Option<String>, String> {
     let path = string(given, 0);
-    let value = look(&path, context)?;
+    let value = lookup(&path, context)?;
     if value.is_none() {
         context.missing.insert(format!("kv.get({path})"));
     }

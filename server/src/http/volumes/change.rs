@@ -50,7 +50,7 @@ pub(in crate::http) async fn delete(
     if !allocs.is_empty() {
         return Err(ApiError::Server(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));
     }
-    if node.silent() {
+    if node.is_unreachable() {
         return Err(ApiError::Server(format!(
             "the node of volume {id} is down; if it is gone for good, PUT /v1/node/{}/purge forgets its volumes",
             node.id

@@ -158,7 +158,10 @@ impl ServiceCheck {
         let known: &[&str] = if native { &["tcp", "http"] } else { &["grpc", "tcp", "http", "script"] };
         if !known.contains(&kind.as_str()) {
             let known = known.join(", ");
-            return Some(format!("invalid check type (\"{}\"), must be one of {known}", self.kind));
+            return Some(format!(
+                "invalid check type (\"{}\"), must be one of {known}",
+                self.kind.to_lowercase()
+            ));
         }
         match kind.as_str() {
             "http" if self.path.is_empty() => Some("http type must have http path".to_owned()),
