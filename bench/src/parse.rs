@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
-use jobspec::{Assigned, Options};
+use jobspec::{Given, Options};
 
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
@@ -104,7 +104,7 @@ fn parse(file: &JobFile) -> (Duration, bool) {
     let (mut best, mut good) = (Duration::MAX, false);
     for _ in 0..ROUNDS {
         let values = file.variables.iter();
-        let given = values.map(|text| Assigned::File { name: "variables".to_owned(), text: text.clone() });
+        let given = values.map(|text| Given::File { name: "variables".to_owned(), text: text.clone() });
         let options =
             Options { given: given.collect(), undeclared_is_error: false, files: None, mint: &|| [7; 16] };
         let start = Instant::now();
