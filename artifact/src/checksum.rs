@@ -1,5 +1,5 @@
 //! Verifies a download against the job's checksum: `sha256:…`, bare hex digits, or `file:` with the URL of a checksum
-//! list.
+//! list. A new type must also be accepted in `model/src/job/validate/artifact.rs`.
 
 use std::fs::File;
 use std::io::{self, Read};

@@ -1,7 +1,8 @@
 //! The driver interface. A driver starts, observes and kills tasks; it never decides about restarts.
 
 pub(crate) mod capabilities;
-pub(crate) mod config;
+pub(crate) mod config_reader;
+pub(crate) mod denied_users;
 pub(crate) mod docker;
 pub(crate) mod exec;
 mod installed;
@@ -10,7 +11,6 @@ pub(crate) mod mock;
 pub(crate) mod qemu;
 pub(crate) mod raw_exec;
 pub(crate) mod supervised;
-pub(crate) mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -26,14 +26,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::sync::mpsc;
 
-pub(crate) use config::ConfigError;
+pub(crate) use config_reader::ConfigError;
 
 use crate::alloc::dir::TaskDirs;
 use crate::exec::ExecProcess;
 use crate::options::Options;
-use crate::task::resolver::Dns;
+use crate::task::resolv_conf::Dns;
 use supervised::SupervisedDriver;
-use supervised::hierarchies::Hierarchies;
+use supervised::cgroup_hierarchies::Hierarchies;
 
 /// How a task ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]

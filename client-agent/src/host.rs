@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::cores::Cores;
-use crate::metrics::tally::Tallies;
+use crate::metrics::task_counters::Tallies;
 use crate::node::LiveNode;
 
 pub(crate) struct Host {

@@ -49,7 +49,7 @@ mod volumes;
 pub use agent::{ClientAgent, StartError, start};
 pub use artifact::Limits as ArtifactLimits;
 pub use cni::Settings as CniSettings;
-pub use driver::config::ConfigError;
+pub use driver::config_reader::ConfigError;
 pub use end_tasks::{EndTasksError, end_tasks};
 pub use gc::GcLimits;
 pub use http::HttpAnswer;

@@ -2,7 +2,7 @@
 
 mod host;
 mod node;
-pub(crate) mod tally;
+pub(crate) mod task_counters;
 mod tasks;
 
 use std::collections::BTreeMap;

@@ -15,7 +15,7 @@ use crate::driver::TaskNetwork;
 use crate::driver::docker::Docker;
 use crate::options::BridgeNetwork;
 use crate::task::interpolate::Variables;
-use crate::task::resolver::Dns;
+use crate::task::resolv_conf::Dns;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AllocNetwork {

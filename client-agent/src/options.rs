@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 
-pub use crate::driver::docker::settings::Settings as DockerSettings;
-pub use crate::driver::exec::settings::Settings as ExecSettings;
-pub use crate::driver::qemu::settings::Settings as QemuSettings;
-pub use crate::driver::raw_exec::settings::Settings as RawExecSettings;
-pub use crate::driver::users::UserRules;
+pub use crate::driver::denied_users::UserRules;
+pub use crate::driver::docker::plugin_config::Settings as DockerSettings;
+pub use crate::driver::exec::plugin_config::Settings as ExecSettings;
+pub use crate::driver::qemu::plugin_config::Settings as QemuSettings;
+pub use crate::driver::raw_exec::plugin_config::Settings as RawExecSettings;
 
 /// Port on which servers take agents' sessions unless an address names another.
 pub const DEFAULT_SERVER_PORT: u16 = 4647;

@@ -10,7 +10,7 @@ pub(crate) mod identities;
 pub(crate) mod interpolate;
 pub(crate) mod lifecycle;
 pub(crate) mod ports;
-pub(crate) mod resolver;
+pub(crate) mod resolv_conf;
 pub(crate) mod restart;
 pub(crate) mod runner;
 pub(crate) mod template_changes;

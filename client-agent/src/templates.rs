@@ -3,14 +3,14 @@
 //! This module does not control the task. [`Templates::prepare`] waits until every file exists, and
 //! [`Templates::follow`] then reports the actions that changes require.
 
+mod change_script;
 mod data;
 mod env_file;
 pub(crate) mod event;
+mod file_access;
 mod follow;
 mod render;
-mod script;
 mod site;
-mod tree;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,9 +24,9 @@ use tokio::time::{Instant, sleep_until};
 use crate::clock::now_ns;
 use crate::template_data::{Subscription, TemplateData};
 
+pub(crate) use change_script::Scripts;
 pub(crate) use follow::{Change, TemplateWatch};
 pub(crate) use render::{Fault, environment};
-pub(crate) use script::Scripts;
 pub(crate) use site::Site;
 
 /// How long data may be missing before the task's events say so.

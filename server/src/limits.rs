@@ -1,6 +1,6 @@
 //! Configurable limits on jobs, searches and the event stream.
 
-use model::job::canonicalize::DEFAULT_PRIORITY;
+use model::job::defaults::DEFAULT_PRIORITY;
 use model::job::submission::SOURCE_MAX;
 use model::job::validate::{JOB_MAX_COUNT, PRIORITY_MAX};
 

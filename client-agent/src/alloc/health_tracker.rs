@@ -1,13 +1,13 @@
-//! Applies the rules of `health.rs` once per deployment: stores the verdict and explains a bad one in task events.
+//! Applies the rules of `deployment_health.rs` once per deployment: stores the verdict and explains a bad one in task events.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use model::job::UpdateStrategy;
 
-use super::health::{self, Verdict};
-use super::order::Hook;
+use super::deployment_health::{self, Verdict};
 use super::record::AllocRecord;
+use super::task_order::Hook;
 use super::task_set::TaskSet;
 use crate::checks::{CheckHealth, Results};
 use crate::clock::now_ns;
@@ -58,7 +58,7 @@ impl HealthTracker {
             _ => self.checks.health(),
         };
         let since_ns = record.row().health.since_ns;
-        let verdict = health::judge(tasks.roles(), tasks.states(), update, since_ns, checks, now);
+        let verdict = deployment_health::judge(tasks.roles(), tasks.states(), update, since_ns, checks, now);
         if let Verdict::Undecided { recheck_at_ns } = verdict {
             return Some(Duration::from_nanos(
                 recheck_at_ns.saturating_sub(now).max(1_000_000).unsigned_abs(),
@@ -79,7 +79,7 @@ fn add_unhealthy_events(tasks: &TaskSet, update: &UpdateStrategy, since_ns: i64,
     let mut explained = false;
     for role in tasks.roles() {
         let Some(state) = tasks.states().get(&role.name) else { continue };
-        if let Some(why) = health::unhealthy_reason(role, state, update, since_ns) {
+        if let Some(why) = deployment_health::unhealthy_reason(role, state, update, since_ns) {
             explained = true;
             tasks.add_event(&role.name, event::alloc_unhealthy(now_ns, &why));
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use model::{Allocation, ServiceRegistration};
 
 use super::network_lease::NetworkLease;
-use super::order::Hook;
+use super::task_order::Hook;
 use super::task_set::TaskSet;
 use crate::checks::{Checks, Results};
 use crate::host::Host;

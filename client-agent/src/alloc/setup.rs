@@ -9,7 +9,7 @@ use model::Allocation;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::context::AllocContext;
-use super::{dir, disk};
+use super::{dir, sticky_disk};
 use crate::network::{self, AllocNetwork};
 use crate::services;
 
@@ -30,7 +30,8 @@ pub(super) struct Prepared {
 impl Setup {
     /// Starts as `Done` for an allocation that needs no setup, which is the common case.
     pub(super) fn of(alloc: &Allocation) -> Self {
-        let needed = network::needed(alloc) || disk::inherits(alloc) || services::check(alloc).is_err();
+        let needed =
+            network::needed(alloc) || sticky_disk::inherits(alloc) || services::check(alloc).is_err();
         if needed { Setup::Idle } else { Setup::Done }
     }
 
@@ -68,8 +69,9 @@ async fn prepare(
     let host = &context.tasks.host;
     services::check(&alloc).map_err(|why| failed("group_services", why))?;
     let (root, mut disk) = (dir::alloc_root(&context.alloc_dir, alloc.id), None);
-    if fresh && disk::inherits(&alloc) {
-        disk = disk::inherit(&context, &alloc, &root).await.map_err(|why| failed("migrate_disk", why))?;
+    if fresh && sticky_disk::inherits(&alloc) {
+        disk =
+            sticky_disk::inherit(&context, &alloc, &root).await.map_err(|why| failed("migrate_disk", why))?;
     }
     let network = context.networks.provide(&alloc, &root, &host.node.now(), &host.region).await;
     Ok(Prepared { network: network.map_err(|why| failed("network", why))?, disk })

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 use tracing::{Span, info_span};
 
 use super::task_set::TaskSet;
-use super::{max_run_duration, rollup};
+use super::{client_status, max_run_duration};
 use crate::clock::now_ns;
 use crate::outbox::Outbox;
 use crate::store::rows::AllocRow;
@@ -62,7 +62,7 @@ impl StatusReporter {
             false if row.overtime && tasks.all_dead() => {
                 (ClientStatus::Complete, max_run_duration::DESCRIPTION)
             }
-            false => rollup::rollup(tasks.states()),
+            false => client_status::rollup(tasks.states()),
         };
         let update = AllocUpdate {
             id: row.alloc.id,

@@ -6,7 +6,7 @@ use model::{TaskEvent, TaskRunState, TaskState};
 use nix::sys::signal::Signal;
 use tokio::sync::mpsc;
 
-use super::order::{Hook, Order, TaskRole};
+use super::task_order::{Hook, Order, TaskRole};
 use crate::task::runner::{Control, Report};
 
 const NOT_RUNNING: &str = "Task not running";

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::config::{ConfigError, ConfigReader};
+use super::config_reader::{ConfigError, ConfigReader};
 
 /// The default capabilities of isolated tasks, and the default of `allow_caps`.
 pub(crate) const DEFAULT_CAPABILITIES: &[&str] = &[

@@ -3,27 +3,27 @@
 //! The engine keeps output and exit code while the agent is down, so containers need no supervisor. A container is
 //! removed once its exit is stored.
 
-mod advice;
 mod bridge;
 mod capabilities;
-mod command;
-mod container;
+mod create_request;
 mod engine;
+mod exec_in_container;
 pub(crate) mod fingerprint;
 mod handle;
-mod image;
 mod image_gc;
+mod image_pull;
 mod infra;
 mod labels;
 mod launch;
-mod login;
+mod log_copy;
 mod mounts;
-mod options;
-mod output;
-mod pause;
+mod pause_image;
+pub(crate) mod plugin_config;
 mod ports;
+mod pull_errors;
+mod registry_auth;
 mod removal;
-pub(crate) mod settings;
+mod task_options;
 mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,7 +38,7 @@ use model::node::DriverInfo;
 use model::{AllocId, NodeId};
 use serde_json::Value;
 
-use super::config::ConfigError;
+use super::config_reader::ConfigError;
 use super::{
     Abilities, Driver, ExecCommand, HandleError, Progress, Recovered, ResourceUsage, Root, StartFailure,
     TaskConfig, TaskHandle,
@@ -48,10 +48,10 @@ use crate::exec::ExecProcess;
 use crate::task::event;
 use engine::{Engine, ListedContainer, explain};
 use handle::ContainerPolicy;
-use image::{Images, PullTimeouts};
 use image_gc::ImageGc;
+use image_pull::{Images, PullTimeouts};
+use plugin_config::Settings;
 use removal::Removal;
-use settings::Settings;
 
 const NAME: &str = "docker";
 /// Grace period when all containers of the node are stopped.
@@ -115,22 +115,23 @@ impl Docker {
 
     /// Ensures that the engine has the task's image.
     async fn fetch(&self, task: &TaskConfig, progress: &Progress) -> Result<(), StartFailure> {
-        let options = options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
+        let options =
+            task_options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
         let failed = |why: String| StartFailure::recoverable(why);
         let forced = options.reader.flag("force_pull").unwrap_or(false);
         self.collection.need(&options.image).await;
-        let before = image::find(&self.engine, &options.image).await.map_err(failed)?;
+        let before = image_pull::find(&self.engine, &options.image).await.map_err(failed)?;
         let present = before.is_some();
         let archive = options.reader.text("load").unwrap_or_default();
         if !archive.is_empty() {
-            return image::load(&self.engine, &task.dirs.local, &archive).await.map_err(failed);
+            return image_pull::load(&self.engine, &task.dirs.local, &archive).await.map_err(failed);
         }
-        if present && !forced && image::parts(&options.image).1 != "latest" {
+        if present && !forced && image_pull::parts(&options.image).1 != "latest" {
             return Ok(());
         }
         // If the receiver is gone, this preparation is being cancelled.
         let _ = progress.send(event::driver(now_ns(), "Downloading image"));
-        let login = match login::find(&options.image, options.login.as_ref(), &self.settings).await {
+        let login = match registry_auth::find(&options.image, options.login.as_ref(), &self.settings).await {
             Err(_) if options.reader.flag("auth_soft_fail").unwrap_or(false) => None,
             found => found.map_err(failed)?,
         };
@@ -149,7 +150,7 @@ impl Docker {
             pulled => {
                 pulled.map_err(failed)?;
                 if before.is_none_or(|id| self.collection.has(&id))
-                    && let Some(id) = image::find(&self.engine, &options.image).await.map_err(failed)?
+                    && let Some(id) = image_pull::find(&self.engine, &options.image).await.map_err(failed)?
                 {
                     self.collection.add(id, &options.image);
                 }
@@ -180,7 +181,7 @@ impl Driver for Docker {
     }
 
     fn validate(&self, config: &BTreeMap<String, Value>) -> Result<(), ConfigError> {
-        options::read(config).map(drop)
+        task_options::read(config).map(drop)
     }
 
     fn prepare<'a>(
@@ -196,7 +197,7 @@ impl Driver for Docker {
     }
 
     fn exec(&self, task: TaskConfig, exec: ExecCommand) -> BoxFuture<'_, Result<ExecProcess, HandleError>> {
-        async move { command::start(&self.engine, &container_name(&task), exec).await }.boxed()
+        async move { exec_in_container::start(&self.engine, &container_name(&task), exec).await }.boxed()
     }
 
     fn consumption<'a>(&'a self, alloc: AllocId, task: &'a str) -> BoxFuture<'a, Option<ResourceUsage>> {

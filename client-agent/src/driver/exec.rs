@@ -1,6 +1,6 @@
 //! The `exec` driver: runs an unprivileged command with its own root directory, namespaces and cgroups.
 
-pub(crate) mod settings;
+pub(crate) mod plugin_config;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,11 +12,11 @@ use model::node::DriverInfo;
 use serde_json::Value;
 
 use super::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
-use super::config::{ConfigError, ConfigReader};
+use super::config_reader::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info};
 use crate::supervisor::wire::{Launch, OwnRoot, RootSpec};
-use settings::Settings;
+use plugin_config::Settings;
 
 const NAME: &str = "exec";
 /// Options of every driver that isolates its tasks like this one.
@@ -72,7 +72,7 @@ impl Isolation {
             mounts: task.mounts.clone(),
             own_pids: self.own_pids.unwrap_or(settings.own_pids),
             own_ipc: self.own_ipc.unwrap_or(settings.own_ipc),
-            capabilities: settings::bits(&granted.map_err(StartFailure::fatal)?),
+            capabilities: plugin_config::bits(&granted.map_err(StartFailure::fatal)?),
         };
         Ok(Launch {
             env: task.env.clone(),

@@ -8,8 +8,8 @@ use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 
-use super::config::{ConfigError, ConfigReader};
-use super::exec::settings::Settings;
+use super::config_reader::{ConfigError, ConfigReader};
+use super::exec::plugin_config::Settings;
 use super::exec::{ISOLATION, Isolation, info};
 use super::installed::InstalledProgram;
 use super::supervised::{Plan, Program};

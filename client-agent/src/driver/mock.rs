@@ -14,7 +14,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use tokio::sync::watch;
 
-use super::config::{ConfigError, ConfigReader};
+use super::config_reader::{ConfigError, ConfigReader};
 use super::{Driver, ExitResult, HandleError, Recovered, StartFailure, TaskConfig, TaskHandle, healthy_info};
 use crate::clock;
 

@@ -1,6 +1,6 @@
 //! The `qemu` driver: runs a virtual machine as a supervised process.
 
-pub(crate) mod settings;
+pub(crate) mod plugin_config;
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path};
@@ -10,12 +10,12 @@ use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 
-use super::config::{ConfigError, ConfigReader};
+use super::config_reader::{ConfigError, ConfigReader};
 use super::installed::{InstalledProgram, find};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig, healthy_info};
 use crate::supervisor::wire::Launch;
-use settings::Settings;
+use plugin_config::Settings;
 
 const NAME: &str = "qemu";
 const EMULATOR: &str = "qemu-system-x86_64";

@@ -1,18 +1,18 @@
 //! The `raw_exec` driver: a command without isolation.
 
-pub(crate) mod settings;
+pub(crate) mod plugin_config;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::config::{ConfigError, ConfigReader};
+use super::config_reader::{ConfigError, ConfigReader};
 use super::supervised::{Plan, Program};
 use super::{Abilities, Root, StartFailure, TaskConfig};
 use crate::supervisor::cgroups::Cgroups;
 use crate::supervisor::wire::Launch;
-use settings::Settings;
+use plugin_config::Settings;
 
 const NAME: &str = "raw_exec";
 const OPTIONS: &[&str] = &[

@@ -3,9 +3,9 @@
 //! The supervisor's lock and records on disk show whether a task was started, so an agent crash never causes a second
 //! start.
 
+pub(crate) mod cgroup_hierarchies;
 mod exec_in_task;
 mod handle;
-pub(crate) mod hierarchies;
 mod orphan;
 mod start;
 
@@ -18,14 +18,14 @@ use futures::future::BoxFuture;
 use model::node::DriverInfo;
 use serde_json::Value;
 
-use super::config::ConfigError;
+use super::config_reader::ConfigError;
 use super::{Abilities, Driver, ExecCommand, HandleError, Recovered, StartFailure, TaskConfig, TaskHandle};
 use super::{TaskNetwork, healthy_info};
 use crate::exec::ExecProcess;
 use crate::supervisor::cgroups::{Cgroups, Limits};
 use crate::supervisor::wire::{Launch, LogSpec, Spec};
 
-use hierarchies::Hierarchies;
+use cgroup_hierarchies::Hierarchies;
 pub(crate) use orphan::end_all;
 
 const UNSEEN_NETWORK: &str =

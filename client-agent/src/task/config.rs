@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{Allocation, Node, Task};
 
-use super::resolver::Dns;
+use super::resolv_conf::Dns;
 use super::{env, identities, interpolate, ports, volumes};
 use crate::alloc::dir::TaskDirs;
 use crate::alloc_registry::Listing;

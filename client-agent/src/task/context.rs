@@ -6,7 +6,7 @@ use runtime::Mint;
 use tokio_util::sync::CancellationToken;
 
 use crate::driver::Drivers;
-use crate::driver::users::UserRules;
+use crate::driver::denied_users::UserRules;
 use crate::host::Host;
 use crate::signing::Signing;
 use crate::store::Store;

@@ -7,7 +7,7 @@ pub(crate) mod artifacts;
 mod directories;
 mod identity;
 mod payload;
-mod resolver;
+mod resolv_conf;
 mod templates;
 mod validation;
 mod volumes;
@@ -89,7 +89,7 @@ impl Preparation {
             self.done("payload");
         }
         volumes::check(&self, driver.as_ref())?;
-        resolver::write(&self)?;
+        resolv_conf::write(&self)?;
         if !self.furnished {
             artifacts::fetch(&self, driver.as_ref()).await?;
             self.done("artifacts");

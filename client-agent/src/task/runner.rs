@@ -9,8 +9,8 @@ macro_rules! log {
     };
 }
 
-mod change;
-mod delay;
+mod restart_and_signal;
+mod shutdown_delay;
 mod start;
 
 use std::sync::Arc;
@@ -27,7 +27,7 @@ use super::context::TaskContext;
 use super::lifecycle::{KillReason, Phase, Policy, TaskRow};
 use super::{event, identities, restart, template_changes};
 use crate::alloc::dir::TaskDirs;
-use crate::alloc::order::TaskRole;
+use crate::alloc::task_order::TaskRole;
 use crate::clock::now_ns;
 use crate::cores::CoreReservation;
 use crate::driver::{Driver, ExitResult, Recovered, TaskConfig, TaskHandle};

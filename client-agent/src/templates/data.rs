@@ -9,8 +9,8 @@ use jiff::Timestamp;
 use proto::v1::{self, Told};
 use sysinfo::Networks;
 
+use super::file_access::{self, Tree};
 use super::site::Site;
-use super::tree::{self, Tree};
 use crate::clock::now_ns;
 
 pub(super) struct Data<'a> {
@@ -33,7 +33,7 @@ impl Source for Data<'_> {
     fn file(&self, path: &str) -> Result<Vec<u8>, String> {
         let place = match self.site.locate_full(path) {
             Err(_) if self.site.settings.disable_file_sandbox => {
-                return tree::read_any(path.as_ref()).map_err(|error| format!("{path}: {error}"));
+                return file_access::read_any(path.as_ref()).map_err(|error| format!("{path}: {error}"));
             }
             place => place?,
         };

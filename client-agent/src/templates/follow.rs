@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::script::{Scripts, script_outcome};
+use super::change_script::{Scripts, script_outcome};
 use super::{Fault, Templates, render};
 
 /// Changes that wait for the task.

@@ -10,8 +10,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::data::Data;
 use super::env_file;
+use super::file_access::{Owner, Tree};
 use super::site::Site;
-use super::tree::{Owner, Tree};
 
 const MODE_DEFAULT: u32 = 0o644;
 

@@ -8,7 +8,7 @@ use model::Node;
 
 use runtime::config::Template as Settings;
 
-use super::tree::clean;
+use super::file_access::clean;
 use crate::task::config::TaskSite;
 use crate::task::interpolate::Variables;
 

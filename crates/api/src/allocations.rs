@@ -6,7 +6,7 @@ pub mod task_state;
 use std::collections::BTreeMap;
 
 use model::job::Dns;
-use model::job::canonicalize::DEFAULT_PORT_NETWORK;
+use model::job::defaults::DEFAULT_PORT_NETWORK;
 use serde_json::{Value, json};
 
 use crate::evaluations::Metric;

@@ -1,4 +1,4 @@
-//! The JSON form of a job. Conversion to the model fills omitted fields from `model::job::canonicalize`.
+//! The JSON form of a job. Conversion to the model fills omitted fields from `model::job::defaults`.
 
 pub mod block;
 mod group;
@@ -6,7 +6,7 @@ mod task;
 
 use model::JobType;
 use model::id::DEFAULT_NAMESPACE;
-use model::job::canonicalize::{
+use model::job::defaults::{
     DEFAULT_DATACENTER_GLOB, DEFAULT_NODE_POOL, DEFAULT_PRIORITY, DEFAULT_REGION, SECOND_NS,
 };
 use model::job::validate::Faults;

@@ -1,7 +1,7 @@
 //! The JSON types of the HTTP API, one file per area, and their conversions to and from the model.
 //!
 //! This crate defines only the format: field names, response shapes and optional fields. Defaults come from
-//! `model::job::canonicalize`.
+//! `model::job::defaults`.
 
 pub mod acl;
 pub mod actions;

@@ -79,7 +79,7 @@ fn warnings_match_nomads() {
             let job = case.get("new").or_else(|| case.get("job")).expect("a case has a job");
             let job: Job = api::json::from_value(job).expect("a job");
             let Ok(job) = job.into_model() else { continue };
-            let warnings = model::job::admission::warnings_text(&job.warnings(false));
+            let warnings = model::job::warnings::warnings_text(&job.warnings(false));
             assert_eq!(case["warnings"].as_str().unwrap_or_default(), warnings, "{}", case["name"]);
             seen += 1;
         }

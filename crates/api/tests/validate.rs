@@ -4,7 +4,7 @@
 mod compared;
 
 use api::validate::JobValidateRequest;
-use model::job::admission::warnings_text;
+use model::job::warnings::warnings_text;
 use serde_json::{Value, json};
 
 const CASES: &str = include_str!("../../../tests/vectors/validate.json");

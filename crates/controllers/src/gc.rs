@@ -1,39 +1,25 @@
 //! Finds terminal objects that are old enough to be garbage-collected and no longer needed.
 
-mod ages;
+mod row_clock;
 
 use model::{Allocation, ClientStatus, DesiredStatus, EvalStatus, Job, JobStatus, JobType};
 use state::{Collect, State};
 
-pub use ages::Ages;
+pub use row_clock::Ages;
 
 /// Retention times of terminal objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Thresholds {
     /// Dead jobs.
     pub job_ns: i64,
-    /// Evaluations and allocations of services.
+    /// Evaluations and allocations that `batch_eval_ns` does not cover.
     pub eval_ns: i64,
-    /// Evaluations and allocations of batch jobs.
+    /// Evaluations and allocations of batch jobs, and allocations of sysbatch jobs.
     pub batch_eval_ns: i64,
     /// Finished deployments.
     pub deployment_ns: i64,
     /// Nodes that are down and empty.
     pub node_ns: i64,
-}
-
-const HOUR_NS: i64 = 3_600_000_000_000;
-
-impl Default for Thresholds {
-    fn default() -> Self {
-        Thresholds {
-            job_ns: 4 * HOUR_NS,
-            eval_ns: HOUR_NS,
-            batch_eval_ns: 24 * HOUR_NS,
-            deployment_ns: HOUR_NS,
-            node_ns: 24 * HOUR_NS,
-        }
-    }
 }
 
 impl Thresholds {
@@ -60,7 +46,7 @@ fn needs(job: &Job, alloc: &Allocation) -> bool {
     }
 }
 
-/// Candidates in one command; the rest comes with the next round.
+/// The most objects of each kind in one raft command. The next round collects the rest.
 pub const COLLECT_MAX: usize = 4_096;
 
 /// The objects to collect now. Allocations go first; the objects that they reference go in a later round.

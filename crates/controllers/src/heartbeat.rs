@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::NodeId;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The keys `server.min_heartbeat_ttl`, `heartbeat_grace` and `failover_heartbeat_ttl`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct HeartbeatTimes {
     /// The heartbeat TTL given to nodes.
     pub ttl_ms: u64,
@@ -18,12 +19,6 @@ impl HeartbeatTimes {
     /// How long a connected node may be silent, ms.
     fn silence_ms(self) -> u64 {
         self.ttl_ms + self.grace_ms
-    }
-}
-
-impl Default for HeartbeatTimes {
-    fn default() -> Self {
-        HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 }
     }
 }
 
@@ -83,7 +78,8 @@ impl Heartbeats {
 
     /// Gives a node whose connection closed at `at_ms` the failover time, because its tasks keep running.
     ///
-    /// If the node had already been silent for half its limit, keepalive closed the connection, and the deadline stays.
+    /// A node that was already silent for half its limit gets no more time: then keepalive closed the connection, not
+    /// a restarting agent.
     pub fn ended(&mut self, node: NodeId, at_ms: u64) {
         let Some(&deadline) = self.deadline.get(&node) else { return };
         if deadline >= at_ms + self.times.silence_ms() / 2 {
@@ -145,7 +141,7 @@ mod tests {
 
     #[test]
     fn silence_marks_a_node_down_and_a_heartbeat_revives_it() {
-        let mut beats = one_node(HeartbeatTimes::default());
+        let mut beats = one_node(HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 });
         assert!(beats.tick(29_999).is_empty());
         assert_eq!(beats.alive(node(1), 29_999), None);
         assert!(beats.tick(39_998).is_empty());
@@ -166,7 +162,7 @@ mod tests {
 
     #[test]
     fn a_connection_that_ends_because_of_silence_gives_no_time() {
-        let mut beats = one_node(HeartbeatTimes::default());
+        let mut beats = one_node(HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 });
         beats.alive(node(1), 1_000);
         beats.ended(node(1), 9_000);
         assert_eq!(beats.tick(11_000), [HeartbeatEffect::Down(node(1))]);

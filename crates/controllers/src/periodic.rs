@@ -1,7 +1,7 @@
 //! Decides when periodic jobs launch their children.
 //!
 //! The last launch time is in the state. After a stall or a leader change, missed launches collapse into one, for the
-//! latest due time. The state machine enforces `prohibit_overlap`.
+//! latest due time. `state/src/apply/periodic_launch.rs` enforces `prohibit_overlap`.
 
 #[cfg(test)]
 mod tests;

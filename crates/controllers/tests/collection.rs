@@ -58,7 +58,10 @@ impl Leader {
     fn collect(&mut self) -> usize {
         let mut removed = 0;
         loop {
-            let what = candidates(&self.state, &Ages::at(self.now_ns), &Thresholds::default());
+            let [job_ns, eval_ns, batch_eval_ns, deployment_ns, node_ns] =
+                [4, 1, 24, 1, 24].map(|hours| hours * 3_600_000_000_000);
+            let thresholds = Thresholds { job_ns, eval_ns, batch_eval_ns, deployment_ns, node_ns };
+            let what = candidates(&self.state, &Ages::at(self.now_ns), &thresholds);
             if what.is_empty() {
                 return removed;
             }

@@ -1,18 +1,17 @@
 //! A job: the specification of a workload, as in Nomad's jobs API.
 
 pub mod action;
-pub mod admission;
 pub mod affinity;
-pub mod canonicalize;
 pub mod connect;
 pub mod constraint;
+pub mod defaults;
 pub mod device;
 pub mod disconnect;
-mod fill;
+mod fill_defaults;
 pub mod gateway;
 pub mod group;
 pub mod identity;
-mod implied;
+mod implied_constraints;
 mod mesh;
 pub mod network;
 pub mod periodic;
@@ -25,6 +24,7 @@ pub mod ui;
 pub mod update;
 pub mod validate;
 pub mod volume;
+pub mod warnings;
 mod without_consul;
 
 use std::collections::BTreeMap;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use model::id::Seed;
-use model::job::canonicalize::ALL_NODE_POOL;
+use model::job::defaults::ALL_NODE_POOL;
 use model::metric::NodeScore;
 use model::resources::Assigned;
 use model::resources::fit::ResourceAmount;

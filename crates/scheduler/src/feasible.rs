@@ -11,7 +11,7 @@ pub mod target;
 pub mod version;
 pub mod volume;
 
-use model::job::canonicalize::ALL_NODE_POOL;
+use model::job::defaults::ALL_NODE_POOL;
 use model::job::{Constraint, Operand};
 use model::{Allocation, Job, Node, TaskGroup};
 use state::State;

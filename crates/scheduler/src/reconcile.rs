@@ -1,10 +1,10 @@
 //! Compares a job with its existing allocations to decide what must change. It does not choose nodes.
 
-pub mod bucket;
+pub mod classify;
 pub mod group;
+pub mod in_place_update;
 pub mod names;
 pub mod reschedule;
-pub mod update;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -4,6 +4,7 @@
 //! of `Tx`, which keep indexes, tallies, summaries, dirty rows and events consistent.
 
 mod alloc;
+mod auto_revert;
 mod children;
 mod collect;
 mod deployment;
@@ -12,6 +13,7 @@ mod job;
 mod job_operation;
 mod node;
 mod operation;
+mod periodic_launch;
 mod plan;
 mod restore;
 mod root_key;

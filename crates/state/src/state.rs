@@ -140,14 +140,14 @@ impl State {
         self.jobs.count
     }
 
-    /// The versions of the current incarnation that clients may see, newest first.
+    /// The versions that the API lists, since the job was last purged, newest first.
     pub fn job_versions(&self, key: &JobKey) -> Vec<Arc<Job>> {
         let Some(current) = self.job(key) else {
             return Vec::new();
         };
         let mut versions: Vec<_> = self.jobs.versions_of(key, current.create_index).cloned().collect();
         versions.reverse();
-        // Older ones are kept only because an allocation still runs them; the newest stable one is always shown.
+        // Versions beyond the limit are stored while allocations run them; only tagged and the newest stable are shown.
         let stable = versions.iter().position(|job| job.stable);
         let tagged = |job: &Job| job.version_tag.is_some();
         let shown = versions

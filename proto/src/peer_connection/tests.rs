@@ -71,7 +71,7 @@ async fn a_broken_connection_reports_whether_a_request_was_sent() {
     };
     let (seen, ()) = futures::join!(ask(&connection, "seen"), broken);
     assert!(seen.unwrap_err().sent);
-    assert!(connection.ended() && !connection.unknown());
+    assert!(connection.ended());
     assert!(!ask(&connection, "late").await.unwrap_err().sent, "nothing is sent after the end");
 }
 

@@ -5,9 +5,9 @@
 
 use api::jobs::RegisterRequest;
 use model::job::JobSubmission;
-use model::job::admission::warnings_text;
 use model::job::submission::human_size;
 use model::job::validate::Faults;
+use model::job::warnings::warnings_text;
 use model::{Job, JobType};
 
 use super::App;
@@ -106,7 +106,7 @@ impl App {
     /// Sets the job's region, validates the job and adds its implied constraints.
     fn admit_canonical(&self, job: &mut Job) -> Result<(), ApiError> {
         let region = &self.options.raft.region;
-        if job.region == model::job::canonicalize::DEFAULT_REGION {
+        if job.region == model::job::defaults::DEFAULT_REGION {
             job.region.clone_from(region);
         } else if job.region != *region {
             return Err(ApiError::Server("No path to region".into()));

@@ -6,8 +6,8 @@ use api::job_actions::{RevertRequest, ScaleRequest, TagRequest};
 use model::alloc::DesiredTransition;
 use model::id::JobKey;
 use model::job::ScalingEvent;
-use model::job::admission::warnings_text;
 use model::job::validate::count_fault;
+use model::job::warnings::warnings_text;
 use model::{Allocation, ClientStatus, Job, JobType, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 

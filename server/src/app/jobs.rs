@@ -75,9 +75,7 @@ impl App {
         eval_priority: i64,
     ) -> Result<JobWriteResult, ApiError> {
         let priority = match eval_priority {
-            0 => {
-                self.state().job(&key).map_or(model::job::canonicalize::DEFAULT_PRIORITY, |job| job.priority)
-            }
+            0 => self.state().job(&key).map_or(model::job::defaults::DEFAULT_PRIORITY, |job| job.priority),
             priority => priority,
         };
         let launcher = self.state().job(&key).is_some_and(|job| job.launches_children());

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use api::evaluations::Annotations;
 use api::plan::{PlanRequest, PlanResponse, annotate};
 use model::id::JobKey;
-use model::job::admission::warnings_text;
+use model::job::warnings::warnings_text;
 use model::{Allocation, Job, Trigger};
 use scheduler::{Context, Decision, process};
 use state::State;

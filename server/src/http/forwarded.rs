@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use super::routes::{Access, Route};
-use super::{client, guard, router};
+use super::{catch_panic, client, router};
 use crate::app::App;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
@@ -19,7 +19,7 @@ pub(crate) fn needs_leader(request: &Request) -> bool {
 /// Answers a forwarded request with the same router as a direct one.
 pub(crate) async fn answer(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
     let target = request.target();
-    guard::catch_panic(app.metrics, &target, router::dispatch(app, request)).await
+    catch_panic::catch_panic(app.metrics, &target, router::dispatch(app, request)).await
 }
 
 /// Opens the exec stream that a forwarded request asks for.

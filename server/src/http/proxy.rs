@@ -14,9 +14,9 @@ use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use super::catch_panic;
 use super::client;
 use super::cross_site;
-use super::guard;
 use super::serve::{accept, outgoing, read};
 use super::socket;
 use crate::app::exec_stream::{ExecStream, open_via_server};
@@ -75,7 +75,7 @@ async fn answer(State(state): State<ProxyState>, request: AxumRequest) -> AxumRe
         return socket::answer(request, |request| open_stream(state, request)).await;
     }
     let target = request.uri().path().to_owned();
-    let answered = guard::catch_panic(Metrics::global(), &target, ask(&state, request)).await;
+    let answered = catch_panic::catch_panic(Metrics::global(), &target, ask(&state, request)).await;
     let mut answer = outgoing(answered.unwrap_or_else(ApiError::into_response));
     if cross_site::is_task_output(&target) {
         cross_site::sandbox(answer.headers_mut());

@@ -19,8 +19,8 @@ use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
 use super::cors::Cors;
-use super::encoding;
-use super::{client, cross_site, guard, router, socket};
+use super::gzip;
+use super::{catch_panic, client, cross_site, router, socket};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
@@ -117,7 +117,8 @@ async fn refuse(mut stream: TcpStream) {
 async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> AxumResponse {
     if socket::wanted(&request) {
         let begin = |request: Request| async move {
-            guard::catch_panic(app.metrics, &request.path, client::open_exec_stream(&app, &request)).await
+            catch_panic::catch_panic(app.metrics, &request.path, client::open_exec_stream(&app, &request))
+                .await
         };
         return socket::answer(request, begin).await;
     }
@@ -125,7 +126,7 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
     let parent =
         runtime::trace::extract(|name| request.headers().get(name).and_then(|value| value.to_str().ok()));
     runtime::trace::set_parent(&span, &parent);
-    let gzip = encoding::wanted(request.headers());
+    let gzip = gzip::wanted(request.headers());
     let is_task_output = cross_site::is_task_output(request.uri().path());
     let cors = match Cors::of(request.method(), request.uri().path(), request.headers()) {
         Cors::Preflight(answer) => return outgoing(answer),
@@ -137,7 +138,9 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
         match read(request, &app.options.raft.data_dir).await {
             Ok(request) => {
                 let (target, work) = (request.target(), router::dispatch(&app, request));
-                guard::catch_panic(app.metrics, &target, work).await.unwrap_or_else(ApiError::into_response)
+                catch_panic::catch_panic(app.metrics, &target, work)
+                    .await
+                    .unwrap_or_else(ApiError::into_response)
             }
             Err(error) => error.into_response(),
         }
@@ -145,7 +148,7 @@ async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> Ax
     .instrument(span)
     .await;
     summary.observe_duration(app.clock.ticks().since(started));
-    let mut response = outgoing(encoding::compressed(answered, gzip));
+    let mut response = outgoing(gzip::compressed(answered, gzip));
     cors.mark(response.headers_mut());
     for (name, value) in &app.options.http_headers {
         if let (Ok(name), Ok(value)) = (http::HeaderName::try_from(name), http::HeaderValue::try_from(value))

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::validate::{JobValidateRequest, JobValidateResponse};
-use model::job::admission::warnings_text;
+use model::job::warnings::warnings_text;
 
 use crate::app::App;
 use crate::error::ApiError;

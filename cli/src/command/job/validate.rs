@@ -10,7 +10,7 @@ use crate::http::HttpError;
 use crate::output::Color;
 use api::validate::JobValidateResponse;
 use clap::Args;
-use model::job::admission::warnings_text;
+use model::job::warnings::warnings_text;
 use serde_json::{Value, json};
 
 const ERROR_PREFIX: &str = "Error validating job";

@@ -6,7 +6,7 @@ use bollard::errors::Error;
 use bollard::models::{Ipam, IpamConfig, NetworkCreateRequest};
 use bollard::query_parameters::InspectNetworkOptions;
 
-use super::container::some;
+use super::create_request::some;
 use super::engine::status;
 use crate::options::BridgeNetwork;
 

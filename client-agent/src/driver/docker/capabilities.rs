@@ -1,9 +1,9 @@
 //! Computes a container's capabilities from Docker's defaults, `allow_caps`, `cap_add` and `cap_drop`.
 
-use super::container::{ContainerError, refused};
-use super::settings::Settings;
+use super::create_request::{ContainerError, refused};
+use super::plugin_config::Settings;
 use crate::driver::capabilities::{CapabilityRequest, DEFAULT_CAPABILITIES};
-use crate::driver::config::ConfigReader;
+use crate::driver::config_reader::ConfigReader;
 
 /// The capability lists sent to the engine.
 pub(super) struct Capabilities {

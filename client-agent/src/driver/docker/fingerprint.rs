@@ -8,7 +8,7 @@ use model::node::DriverInfo;
 
 use super::NAME;
 use super::engine::{Engine, explain};
-use super::settings::Settings;
+use super::plugin_config::Settings;
 use crate::driver::healthy_info;
 
 /// The CNI plugins that the scheduler requires for bridge networking. Docker does their work, so the node advertises

@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::engine::{End, Engine, explain, status};
-use super::output::{self, Output};
+use super::log_copy::{self, Output};
 use crate::driver::{ExitResult, HandleError, Owner, TaskConfig, TaskHandle};
 use crate::supervisor::wire::LogSpec;
 
@@ -222,7 +222,7 @@ impl TaskHandle for Container {
                     "cannot remove a container"
                 );
             }
-            output::forget(&self.control);
+            log_copy::forget(&self.control);
         }
         .boxed()
     }

@@ -12,7 +12,7 @@ use bollard::errors::Error;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
 
 use super::engine::{Engine, explain, status};
-use super::{image, nanos};
+use super::{image_pull, nanos};
 use crate::clock::now_ns;
 
 /// A file in the state directory that maps image ids to names.
@@ -139,7 +139,7 @@ impl ImageGc {
 /// longer tracked. Returns false if a container uses it.
 async fn remove(engine: &Engine, id: &str, name: &str) -> Result<bool, Error> {
     let client = engine.client()?;
-    let named = image::find(engine, name).await.ok().flatten().is_some_and(|found| found == id);
+    let named = image_pull::find(engine, name).await.ok().flatten().is_some_and(|found| found == id);
     let target = if named { name } else { id };
     if !named {
         match client.inspect_image(id).await {

@@ -8,11 +8,11 @@ use bollard::query_parameters::{CreateContainerOptions, CreateImageOptions, Star
 use futures::StreamExt;
 use model::{AllocId, Allocation};
 
-use super::container::some;
+use super::create_request::some;
 use super::engine::{explain, status, with_retry};
 use super::labels::{ALLOC_ID, NODE_ID};
 use super::ports::PortBindings;
-use super::{Docker, bridge, image, pause};
+use super::{Docker, bridge, image_pull, pause_image};
 use crate::driver::TaskNetwork;
 use crate::network::{AllocNetwork, NetworkPlan};
 
@@ -104,16 +104,16 @@ impl Docker {
     /// The configured infra image, or the built-in pause image.
     async fn infra_image(&self) -> Result<String, bollard::errors::Error> {
         let own = &self.settings.infra_image;
-        let name = if own.is_empty() { pause::IMAGE } else { own };
+        let name = if own.is_empty() { pause_image::IMAGE } else { own };
         let client = self.engine.long_poll_client()?;
         match client.inspect_image(name).await {
             Ok(_) => return Ok(name.to_owned()),
             Err(error) if status(&error) == Some(404) => {}
             Err(error) => return Err(error),
         }
-        let (repository, tag) = image::parts(name);
+        let (repository, tag) = image_pull::parts(name);
         let (from_image, from_src, body) = match own.is_empty() {
-            true => (None, Some("-".to_owned()), Some(bollard::body_full(pause::archive().into()))),
+            true => (None, Some("-".to_owned()), Some(bollard::body_full(pause_image::archive().into()))),
             false => (Some(repository.to_owned()), None, None),
         };
         let options = CreateImageOptions {
@@ -121,7 +121,11 @@ impl Docker {
             from_src,
             repo: own.is_empty().then(|| repository.to_owned()),
             tag: Some(tag.to_owned()),
-            changes: if own.is_empty() { vec![format!("CMD [\"/{}\"]", pause::PROGRAM)] } else { Vec::new() },
+            changes: if own.is_empty() {
+                vec![format!("CMD [\"/{}\"]", pause_image::PROGRAM)]
+            } else {
+                Vec::new()
+            },
             ..CreateImageOptions::default()
         };
         let mut steps = Box::pin(client.create_image(Some(options), body, None));

@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 
-use super::container::ContainerError;
-use super::settings::Settings;
+use super::create_request::ContainerError;
+use super::plugin_config::Settings;
 use crate::driver::TaskConfig;
-use crate::driver::config::ConfigReader;
+use crate::driver::config_reader::ConfigReader;
 
 /// Label with the allocation's id, as Nomad has it.
 pub(super) const ALLOC_ID: &str = "com.hashicorp.nomad.alloc_id";

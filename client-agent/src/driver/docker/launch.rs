@@ -8,7 +8,7 @@ use bollard::query_parameters::{CreateContainerOptions, InspectContainerOptions,
 use super::engine::{explain, status, with_retry};
 use super::handle::{Container, log_spec};
 use super::labels::START;
-use super::{Docker, container_name, image, options, output};
+use super::{Docker, container_name, image_pull, log_copy, task_options};
 use crate::driver::{Recovered, StartFailure, TaskConfig};
 
 /// How often a container of an earlier generation is removed before the start fails.
@@ -38,7 +38,7 @@ impl Docker {
         let engine = |error: bollard::errors::Error| explain(&error);
         let client = self.engine.client().map_err(|error| StartFailure::recoverable(engine(error)))?;
         if let Some(logs) = log_spec(task) {
-            output::touch(&logs, &task.task);
+            log_copy::touch(&logs, &task.task);
         }
         if let Err(error) = client.start_container(&id, None::<StartContainerOptions>).await {
             let why = format!("Failed to start container {id}: {}", engine(error));
@@ -52,12 +52,13 @@ impl Docker {
 
     /// Creates the container, or finds the one created for this generation before an agent restart.
     async fn create(&self, task: &TaskConfig) -> Result<String, StartFailure> {
-        let options = options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
+        let options =
+            task_options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
         let image = &options.image;
-        let found = image::find(&self.engine, image).await.map_err(StartFailure::recoverable)?;
+        let found = image_pull::find(&self.engine, image).await.map_err(StartFailure::recoverable)?;
         let image_id =
             found.ok_or_else(|| StartFailure::recoverable(format!("the image {image:?} is gone")))?;
-        let body = super::container::describe(task, &options, &self.settings, image, self.node_mhz);
+        let body = super::create_request::describe(task, &options, &self.settings, image, self.node_mhz);
         let body = body.map_err(|error| {
             let what = format!("container configuration for image {image:?} ({image_id:?})");
             StartFailure::recoverable(format!("Failed to create {what}: {error}"))

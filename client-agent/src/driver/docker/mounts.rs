@@ -7,11 +7,11 @@ use bollard::models::{
     MountVolumeOptions, MountVolumeOptionsDriverConfig,
 };
 
-use super::container::{ContainerError, refused};
-use super::options::{MountBlock, Options};
-use super::settings::Settings;
+use super::create_request::{ContainerError, refused};
+use super::plugin_config::Settings;
+use super::task_options::{MountBlock, Options};
 use crate::driver::TaskConfig;
-use crate::driver::config::ConfigReader;
+use crate::driver::config_reader::ConfigReader;
 
 /// Directories as `source:target[:options]`.
 pub(super) fn binds(

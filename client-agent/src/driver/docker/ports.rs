@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use bollard::models::{EndpointIpamConfig, EndpointSettings, NetworkingConfig, PortBinding};
 use model::resources::AllocatedPort;
 
-use super::container::{ContainerError, refused, some};
-use crate::driver::config::{ConfigError, ConfigReader};
+use super::create_request::{ContainerError, refused, some};
+use crate::driver::config_reader::{ConfigError, ConfigReader};
 use crate::driver::{TaskConfig, TaskNetwork};
 
 /// Host ports by container port (`80/tcp`).

@@ -1,7 +1,7 @@
 //! The JSON form of a task group.
 
 use model::JobType;
-use model::job::canonicalize::DEFAULT_PORT_NETWORK;
+use model::job::defaults::DEFAULT_PORT_NETWORK;
 use model::job::{
     Affinity, Cni, Constraint, Consul, Disconnect, Dns, EphemeralDisk, MigrateStrategy, NetworkAsk, PortAsk,
     ReschedulePolicy, RestartPolicy, ScalingPolicy, Service, Spread, UpdateStrategy, VolumeRequest,

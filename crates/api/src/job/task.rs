@@ -1,6 +1,6 @@
 //! The JSON form of a task.
 
-use model::job::canonicalize::DEFAULT_KILL_TIMEOUT_NS;
+use model::job::defaults::DEFAULT_KILL_TIMEOUT_NS;
 use model::job::{
     Action, Affinity, Artifact, Constraint, Consul, CsiPluginConfig, DispatchPayload, LogConfig, Numa,
     RequestedDevice, Resources, RestartPolicy, ScalingPolicy, Schedule, Secret, Service, TaskLifecycle,

@@ -6,7 +6,7 @@ use super::connect::SidecarTask;
 use super::{
     Constraint, LogConfig, NetworkAsk, PortAsk, Resources, Task, TaskGroup, TaskLifecycle, WorkloadIdentity,
 };
-use crate::job::canonicalize::{DEFAULT_KILL_TIMEOUT_NS, DEFAULT_PORT_NETWORK, SECOND_NS};
+use crate::job::defaults::{DEFAULT_KILL_TIMEOUT_NS, DEFAULT_PORT_NETWORK, SECOND_NS};
 use crate::wire::{Free, Ns};
 
 /// Prefix of the sidecar's task, port and kind.

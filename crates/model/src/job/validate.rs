@@ -1,15 +1,16 @@
 //! Job validation. Reports every error, using Nomad's messages where clients match on them.
 
-mod block;
+mod affinity_and_spread;
+mod artifact;
 mod constraint;
-mod licence;
+mod enterprise;
 mod mesh;
 mod network;
 mod policy;
-mod preference;
 mod resources;
 mod service;
 mod task;
+mod task_blocks;
 mod task_service;
 mod version;
 
@@ -117,8 +118,8 @@ impl Job {
             }
             return;
         }
-        preference::affinities(&self.affinities, faults);
-        preference::spreads(&self.spreads, faults);
+        affinity_and_spread::affinities(&self.affinities, faults);
+        affinity_and_spread::spreads(&self.spreads, faults);
     }
 
     /// Validates the fields of periodic and parameterized jobs and their children.
@@ -263,7 +264,7 @@ impl TaskGroup {
                 faults.add("System jobs may not have an affinity block");
             }
         } else {
-            preference::affinities(&self.affinities, faults);
+            affinity_and_spread::affinities(&self.affinities, faults);
         }
         self.restart_policy.collect(faults);
         if everywhere {
@@ -271,7 +272,7 @@ impl TaskGroup {
                 faults.add("System jobs may not have a spread block");
             }
         } else {
-            preference::spreads(&self.spreads, faults);
+            affinity_and_spread::spreads(&self.spreads, faults);
         }
         match &self.reschedule_policy {
             Some(_) if matches!(kind, JobType::System | JobType::Sysbatch) => {

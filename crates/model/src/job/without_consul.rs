@@ -1,7 +1,7 @@
 //! Finds the blocks that require Consul. Drover has its own service catalog, so only the mesh and partitions do.
 
 use super::identity::Consul;
-use super::implied::services;
+use super::implied_constraints::services;
 use super::{Job, Service, TaskGroup};
 
 impl Job {

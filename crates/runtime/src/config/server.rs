@@ -49,7 +49,7 @@ pub struct Server {
     /// Time that a node has to reconnect after its connection ended or the leader changed.
     #[serde(rename(serialize = "FailoverHeartbeatTTL"), with = "duration")]
     pub failover_heartbeat_ttl: Duration,
-    /// Nomad's cap on heartbeats.
+    /// Has no effect: heartbeats are not capped.
     pub max_heartbeats_per_second: f64,
 
     /// Pause between two collections of dead jobs.

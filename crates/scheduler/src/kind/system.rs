@@ -11,8 +11,8 @@ use state::State;
 
 use crate::feasible::{NodeFilter, in_reach};
 use crate::reconcile::{
-    GroupChanges, LOST, NOT_NEEDED, PlacementRequest, ReconcileInput, UPDATED, planned_stop, stop_all,
-    update, update_limit,
+    GroupChanges, LOST, NOT_NEEDED, PlacementRequest, ReconcileInput, UPDATED, in_place_update, planned_stop,
+    stop_all, update_limit,
 };
 
 const TAINTED: &str = "alloc not needed as node is tainted";
@@ -135,7 +135,7 @@ impl<'a> SystemReconciler<'a> {
     fn compare(&mut self, alloc: &'a Allocation) {
         let asks = || NodeFilter::new(self.input.state, self.job, self.group);
         let old = alloc.group().filter(|_| alloc.job_create_index == self.job.create_index);
-        match old.map(|old| update::destructive(&alloc.job, old, self.job, self.group)) {
+        match old.map(|old| in_place_update::destructive(&alloc.job, old, self.job, self.group)) {
             Some(false) if self.node_filter.get_or_init(asks).stays(alloc) => {
                 self.changes.in_place.push(alloc.id);
                 self.changes.updates.in_place_update += 1;

@@ -10,11 +10,11 @@ use model::{
     TaskGroup, Trigger,
 };
 
-use super::bucket::{Bucket, View};
+use super::classify::{Bucket, View};
 use super::names::Names;
 use super::{
     FollowUp, GroupChanges, LOST, MIGRATED, NOT_NEEDED, PlacementRequest, RECONNECTED, RESCHEDULED,
-    ReconcileInput, UNKNOWN, UPDATED, planned_stop, update, update_limit,
+    ReconcileInput, UNKNOWN, UPDATED, in_place_update, planned_stop, update_limit,
 };
 use crate::feasible::NodeFilter;
 
@@ -300,7 +300,7 @@ impl<'a> GroupReconciler<'a> {
             }
             let comparable = alloc.job_create_index == self.view.job.create_index;
             let old = alloc.group().filter(|_| comparable);
-            match old.map(|old| update::destructive(&alloc.job, old, self.view.job, self.group)) {
+            match old.map(|old| in_place_update::destructive(&alloc.job, old, self.view.job, self.group)) {
                 Some(false) if alloc.terminal() => {
                     same += 1;
                     self.stays.push(alloc);

@@ -1,8 +1,7 @@
 //! Deployment progress and completion. Deadlines are absolute times, based on the command's timestamp.
 
 use model::{
-    Allocation, ClientStatus, Deployment, DeploymentStatus, DeploymentStatusUpdate, DesiredStatus,
-    GroupDeployment, Job,
+    Allocation, ClientStatus, Deployment, DeploymentStatus, DeploymentStatusUpdate, DesiredStatus, Job,
 };
 
 use super::Tx;
@@ -37,20 +36,9 @@ impl Tx<'_> {
         Outcome::Done
     }
 
-    /// Fails a deployment, and reverts the job if an unfinished group has `auto_revert`.
-    fn fail_and_revert(&mut self, deployment: &Deployment, reason: &str) {
-        let open = |group: &&GroupDeployment| group.healthy_allocs < group.desired_total;
-        let revert = deployment.task_groups.values().filter(open).any(|group| group.auto_revert);
-        if self.fail_deployment(deployment, reason, revert).is_some() {
-            self.evaluate_ended(deployment);
-        } else {
-            self.evaluate_leftovers(deployment);
-        }
-    }
-
     /// Creates an evaluation if an ended deployment leaves work: failed allocations, whose reschedule policy now
     /// applies, or allocations of an older version on a node that joined meanwhile.
-    fn evaluate_leftovers(&mut self, deployment: &Deployment) {
+    pub(super) fn evaluate_leftovers(&mut self, deployment: &Deployment) {
         let waits = |alloc: &Allocation| {
             let failed = alloc.client_status == ClientStatus::Failed && alloc.next_allocation.is_nil();
             let outdated = !alloc.terminal() && alloc.job_version != deployment.job_version;
@@ -63,7 +51,7 @@ impl Tx<'_> {
         }
     }
 
-    fn evaluate_ended(&mut self, deployment: &Deployment) {
+    pub(super) fn evaluate_ended(&mut self, deployment: &Deployment) {
         // A deployment ends only once, so its id and this index give a unique evaluation id.
         let id = Seed(deployment.id.0).eval_id(self.index);
         self.evaluate_deployment(deployment, id);

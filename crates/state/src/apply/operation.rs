@@ -1,9 +1,9 @@
 //! Dispatches an `Operation` to its implementation.
 
-mod deployment;
+mod deployment_actions;
 mod drain;
 mod evals;
-mod pools;
+mod namespaces_and_pools;
 mod settings;
 mod variable;
 

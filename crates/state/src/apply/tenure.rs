@@ -1,4 +1,4 @@
-//! Begins a leader's tenure.
+//! Begins a tenure: one run of a leader's controllers. Unlike a raft term, it also ends with a restore.
 
 use super::Tx;
 use crate::event::Event;

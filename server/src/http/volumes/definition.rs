@@ -1,7 +1,7 @@
 //! Validates a host volume definition and chooses its node. Errors use Nomad's messages where they exist.
 
 use model::Node;
-use model::job::canonicalize::ALL_NODE_POOL;
+use model::job::defaults::ALL_NODE_POOL;
 use model::node::DynamicVolume;
 use model::node::volume::plugin_attribute;
 use scheduler::feasible::constraint::Condition;

@@ -2,7 +2,7 @@
 
 use super::{SidecarTask, add_port, apply, envoy};
 use crate::job::TaskGroup;
-use crate::job::canonicalize::SECOND_NS;
+use crate::job::defaults::SECOND_NS;
 use crate::job::gateway::{BindAddress, Gateway, GatewayProxy};
 use crate::wire::{Map, Ns};
 

@@ -3,7 +3,7 @@
 use super::Faults;
 use crate::cron::{Cron, Zone};
 use crate::go_duration::format as go;
-use crate::job::canonicalize::SECOND_NS;
+use crate::job::defaults::SECOND_NS;
 use crate::job::{
     Disconnect, MigrateStrategy, PeriodicConfig, ReschedulePolicy, RestartMode, RestartPolicy, ScalingPolicy,
     TaskGroup, UpdateStrategy,

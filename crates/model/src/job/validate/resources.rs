@@ -2,7 +2,7 @@
 
 use super::constraint::{self, Place};
 use super::task::nested;
-use super::{Faults, preference};
+use super::{Faults, affinity_and_spread};
 use crate::job::{RequestedDevice, Resources};
 
 impl Resources {
@@ -61,7 +61,7 @@ impl RequestedDevice {
             );
         }
         constraint::collect(&self.constraints, Place::Device, &mut faults);
-        preference::affinities(&self.affinities, &mut faults);
+        affinity_and_spread::affinities(&self.affinities, &mut faults);
         faults
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::Faults;
 use crate::go_duration::format as go;
-use crate::job::canonicalize::SECOND_NS;
-use crate::job::implied::services;
+use crate::job::defaults::SECOND_NS;
+use crate::job::implied_constraints::services;
 use crate::job::{CheckRestart, Service, ServiceCheck, TaskGroup};
 
 /// Maximum length of a service name.

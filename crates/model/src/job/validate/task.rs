@@ -1,7 +1,7 @@
 //! Validates a task's name, delays and log settings.
 
 use super::constraint::{self, Place};
-use super::{Faults, preference};
+use super::{Faults, affinity_and_spread};
 use crate::go_duration::format as go;
 use crate::job::{EphemeralDisk, JobType, LogConfig, Task, TaskGroup, UpdateStrategy};
 
@@ -33,7 +33,7 @@ impl Task {
                 faults.add("System jobs may not have an affinity block");
             }
             JobType::System => {}
-            _ => preference::affinities(&self.affinities, &mut faults),
+            _ => affinity_and_spread::affinities(&self.affinities, &mut faults),
         }
         nested(super::task_service::faults(self, group), &mut faults);
         self.validate_kind(group, &mut faults);

@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::context::AllocContext;
 use super::dir::CONTROL;
-use super::{archive, disk};
+use super::{archive, sticky_disk};
 use crate::api_client;
 
 /// The subdirectory that holds a download in progress.
@@ -48,7 +48,7 @@ pub(super) async fn fetch(context: &AllocContext, alloc: &Allocation, root: &Pat
     let fetched = tokio::time::timeout(TIMEOUT, transfer(address, alloc, &arriving)).await;
     let fetched = fetched.unwrap_or_else(|_| Err(format!("timed out after {} s", TIMEOUT.as_secs())));
     let taken = match fetched {
-        Ok(()) => disk::take_over_from(arriving.clone(), alloc, root).await,
+        Ok(()) => sticky_disk::take_over_from(arriving.clone(), alloc, root).await,
         Err(why) => Err(why),
     };
     // Remove the download directory, whether or not the migration succeeded.

@@ -1,6 +1,6 @@
 //! `ephemeral_disk` with `sticky` or `migrate`: an allocation inherits its predecessor's data.
 //!
-//! On the same node, `alloc/data` and each task's `local` are renamed. `migration.rs` fetches them from another node.
+//! On the same node, `alloc/data` and each task's `local` are renamed. `disk_migration.rs` fetches them from another node.
 
 use std::fs;
 use std::io;
@@ -10,7 +10,7 @@ use model::Allocation;
 
 use super::context::AllocContext;
 use super::dir::{TaskDirs, alloc_root, make_shared, valid_task_name};
-use super::migration;
+use super::disk_migration;
 
 /// True for an allocation that takes over the disk of the one before it.
 pub(super) fn inherits(alloc: &Allocation) -> bool {
@@ -29,7 +29,7 @@ pub(super) async fn inherit(
     if here || !alloc.group().is_some_and(|group| group.ephemeral_disk.migrate) {
         return take_over_from(before, alloc, root).await.map(|()| None);
     }
-    Ok(Some(migration::fetch(context, alloc, root).await.unwrap_or_else(|why| {
+    Ok(Some(disk_migration::fetch(context, alloc, root).await.unwrap_or_else(|why| {
         log_alloc!(warn, alloc, why, "disk migration failed; starting with empty directories");
         format!("Started with empty directories: {why}")
     })))

@@ -9,10 +9,10 @@ use bollard::query_parameters::CreateImageOptions;
 use futures::StreamExt;
 use tokio::sync::OnceCell;
 
-use super::advice::advised;
-use super::container::some;
+use super::create_request::some;
 use super::engine::{Engine, explain, status, with_retry};
-use super::options::Login;
+use super::pull_errors::advised;
+use super::task_options::Login;
 
 type Outcome = Result<(), String>;
 /// Image name and credentials.

@@ -8,8 +8,8 @@ use caps::Capability;
 use serde_json::Value;
 
 use crate::driver::capabilities::{allowed, usual};
-use crate::driver::config::{ConfigError, ConfigReader};
-use crate::driver::users::DeniedIds;
+use crate::driver::config_reader::{ConfigError, ConfigReader};
+use crate::driver::denied_users::DeniedIds;
 
 const KEYS: &[&str] = &[
     "allow_caps",

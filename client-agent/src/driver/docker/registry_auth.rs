@@ -10,8 +10,8 @@ use serde::Deserialize;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
 
-use super::options::Login;
-use super::settings::Settings;
+use super::plugin_config::Settings;
+use super::task_options::Login;
 
 /// The key of the default registry in credential files.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";

@@ -5,13 +5,9 @@ use std::sync::Arc;
 
 use model::alloc::DeploymentHealth;
 use model::id::{AllocId, DeploymentId, EvalId};
-use model::{
-    Allocation, Deployment, DeploymentStatus, DeploymentStatusUpdate, EvalStatus, Evaluation, Job, JobType,
-    Trigger,
-};
+use model::{Allocation, Deployment, DeploymentStatus, EvalStatus, Evaluation, JobType, Trigger};
 
 use crate::apply::Tx;
-use crate::command::Seed;
 use crate::command::operation::DeploymentAction;
 use crate::outcome::Refusal;
 use crate::outcome::answer::Answer;
@@ -63,44 +59,6 @@ impl Tx<'_> {
             group.require_progress_by_ns = self.now_ns.saturating_add(group.progress_deadline_ns);
         }
         self.put_deployment(held);
-    }
-
-    /// Fails a deployment. Returns the version that the job was reverted to, if any.
-    pub(in crate::apply) fn fail_deployment(
-        &mut self,
-        deployment: &Deployment,
-        reason: &str,
-        revert: bool,
-    ) -> Option<u64> {
-        let (target, description) = match self.revert_target(deployment).filter(|_| revert) {
-            None if revert => (None, format!("{reason} - no stable job version to auto revert to")),
-            None => (None, reason.to_owned()),
-            Some((job, true)) => {
-                let version = job.version;
-                (Some(job), format!("{reason} - rolling back to job version {version}"))
-            }
-            Some((job, false)) => {
-                let version = job.version;
-                let why = "as current job has same specification";
-                (None, format!("{reason} - not rolling back to stable job version {version} {why}"))
-            }
-        };
-        let status = DeploymentStatus::Failed;
-        self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
-        let job = target?;
-        let current = self.state.job(&job.key()).cloned();
-        self.write_registration((*job).clone(), current.as_deref(), false, Seed(deployment.id.0));
-        self.prune_versions(&job.key());
-        Some(job.version)
-    }
-
-    /// The newest stable version, and whether its specification differs from the current one.
-    fn revert_target(&self, deployment: &Deployment) -> Option<(Arc<Job>, bool)> {
-        let key = deployment.job_key();
-        let current = self.state.job(&key)?;
-        let stable = self.state.job_versions(&key).into_iter().find(|job| job.stable)?;
-        let differs = !stable.same_specification(current);
-        Some((stable, differs))
     }
 
     fn promote(&mut self, deployment: &Deployment, all: bool, groups: &[String]) -> Result<(), Refusal> {

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use nix::unistd::{Uid, User, getgrouplist};
 
-use super::config::{ConfigError, ConfigReader};
+use super::config_reader::{ConfigError, ConfigReader};
 
 /// The client options `user.denylist` and `user.checked_drivers`.
 #[derive(Debug, Clone)]

@@ -1,6 +1,6 @@
 //! Fills in Nomad's documented defaults for a job's nested blocks.
 
-use super::canonicalize::{DEFAULT_CLUSTER, DEFAULT_KILL_TIMEOUT_NS, SECOND_NS};
+use super::defaults::{DEFAULT_CLUSTER, DEFAULT_KILL_TIMEOUT_NS, SECOND_NS};
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
 use super::{
     Affinity, Artifact, CheckRestart, Job, Service, ServiceCheck, Spread, Task, TaskGroup, Template, Vault,

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::Faults;
-use crate::job::canonicalize::DEFAULT_CLUSTER;
-use crate::job::implied::services;
+use crate::job::defaults::DEFAULT_CLUSTER;
+use crate::job::implied_constraints::services;
 use crate::job::{Job, Task};
 
 /// Prefix of the identity that signs in to a Vault cluster.

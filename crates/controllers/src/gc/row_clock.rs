@@ -1,5 +1,5 @@
-//! Measures a row's age by its timestamp or by how long this leader has known its index. The latter covers future
-//! timestamps from a wrong clock.
+//! Measures a row's age: the longer of the time since its timestamp and since this leader saw its modify index.
+//! The second covers timestamps that a wrong clock put into the future.
 
 /// Indexes that are remembered; beyond that the older half is thinned out.
 const MARKS_MAX: usize = 2_048;

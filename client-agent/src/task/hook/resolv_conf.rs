@@ -1,7 +1,7 @@
 //! The task's own `/etc/resolv.conf`, where its group has one.
 
 use super::{HookFailure, Preparation};
-use crate::task::resolver::Dns;
+use crate::task::resolv_conf::Dns;
 
 pub(super) fn write(preparation: &Preparation) -> Result<(), HookFailure> {
     let (site, host) = (&preparation.site, &preparation.context.host);

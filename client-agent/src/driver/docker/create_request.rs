@@ -8,10 +8,10 @@ use bollard::models::{
     HostConfigLogConfig, ResourcesUlimits, RestartPolicy, RestartPolicyNameEnum,
 };
 
-use super::options::Options;
-use super::settings::Settings;
+use super::plugin_config::Settings;
+use super::task_options::Options;
 use super::{capabilities, labels, mounts, ports};
-use crate::driver::config::ConfigError;
+use crate::driver::config_reader::ConfigError;
 use crate::driver::{TaskConfig, TaskNetwork};
 
 const MIB: i64 = 1 << 20;
@@ -147,7 +147,7 @@ fn host_config(
 
 fn network_mode(
     task: &TaskConfig,
-    reader: &crate::driver::config::ConfigReader,
+    reader: &crate::driver::config_reader::ConfigReader,
 ) -> Result<String, ContainerError> {
     let asked = reader.text("network_mode")?;
     match &task.network {
@@ -209,7 +209,7 @@ fn limits(
     Ok(())
 }
 
-fn device(device: &super::options::Device) -> DeviceMapping {
+fn device(device: &super::task_options::Device) -> DeviceMapping {
     DeviceMapping {
         path_on_host: Some(device.host_path.clone()),
         path_in_container: Some(device.container_path.clone()),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::driver::config::{ConfigError, ConfigReader};
+use crate::driver::config_reader::{ConfigError, ConfigReader};
 
 const OPTIONS: &[&str] = &[
     "advertise_ipv6_address",

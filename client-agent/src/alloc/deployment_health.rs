@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use model::job::UpdateStrategy;
 use model::{TaskRunState, TaskState, go_duration};
 
-use super::order::{Hook, TaskRole};
+use super::task_order::{Hook, TaskRole};
 use crate::checks::CheckHealth;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

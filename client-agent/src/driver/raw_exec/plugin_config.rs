@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::driver::config::{ConfigError, ConfigReader};
-use crate::driver::users::DeniedIds;
+use crate::driver::config_reader::{ConfigError, ConfigReader};
+use crate::driver::denied_users::DeniedIds;
 
 const KEYS: &[&str] = &["enabled", "no_cgroups", "denied_envvars", "denied_host_uids", "denied_host_gids"];
 

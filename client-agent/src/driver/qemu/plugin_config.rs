@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
-use crate::driver::config::{ConfigError, ConfigReader};
+use crate::driver::config_reader::{ConfigError, ConfigReader};
 
 const KEYS: &[&str] = &["image_paths", "args_allowlist", "emulators_allowlist"];
 

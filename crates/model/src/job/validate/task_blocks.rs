@@ -1,13 +1,11 @@
-//! Validates a task's templates, artifacts, actions, secrets, identities and mounts, and its group's volumes.
+//! Validates a task's templates, actions, secrets, identities and mounts, and its group's volumes.
 
 use std::collections::BTreeSet;
 
 use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::identity::DEFAULT_IDENTITY;
-use crate::job::{
-    Action, Artifact, Secret, Task, TaskGroup, Template, VolumeMount, VolumeRequest, WorkloadIdentity,
-};
+use crate::job::{Action, Secret, Task, TaskGroup, Template, VolumeMount, VolumeRequest, WorkloadIdentity};
 
 const NAME_MAX: usize = 128;
 /// The access modes of host volumes.
@@ -17,8 +15,6 @@ const HOST_ACCESS: [&str; 4] = [
     "single-node-single-writer",
     "single-node-multi-writer",
 ];
-/// Artifact checksum types and their lengths in bytes.
-const CHECKSUMS: [(&str, usize); 4] = [("md5", 16), ("sha1", 20), ("sha256", 32), ("sha512", 64)];
 
 /// True for 1 to 128 characters that are letters, digits or in `more`.
 fn is_name(name: &str, more: &[char]) -> bool {
@@ -27,7 +23,7 @@ fn is_name(name: &str, more: &[char]) -> bool {
 }
 
 /// True if a task's path escapes the allocation directory.
-fn escapes(path: &str) -> bool {
+pub(super) fn escapes(path: &str) -> bool {
     // Paths start in the task directory, one level below the allocation directory.
     let mut depth = 1_i64;
     for part in path.split('/') {
@@ -152,48 +148,6 @@ impl Template {
         }
         faults
     }
-}
-
-impl Artifact {
-    fn faults(&self) -> Faults {
-        let mut faults = Faults::default();
-        if self.getter_source.is_empty() {
-            faults.add("source must be specified");
-        }
-        let mode = self.getter_mode.as_deref().unwrap_or_default();
-        if !["any", "file", "dir"].contains(&mode) {
-            faults.add(format!("invalid artifact mode \"{mode}\"; must be one of: any, file, dir"));
-        }
-        if self.relative_dest.as_deref().is_some_and(escapes) {
-            faults.add("destination escapes allocation directory");
-        }
-        faults.0.extend(self.getter_options.get("checksum").and_then(|sum| checksum_fault(sum)));
-        faults
-    }
-}
-
-/// Validates a `type:hex` checksum, unless it is interpolated on the node.
-fn checksum_fault(sum: &str) -> Option<String> {
-    if sum.is_empty() {
-        return Some("checksum value cannot be empty".to_owned());
-    }
-    if sum.contains("${") {
-        return None;
-    }
-    let Some((kind, digits)) = sum.split_once(':') else {
-        return Some(format!("checksum must be given as \"type:value\"; got \"{sum}\""));
-    };
-    let Some((_, size)) = CHECKSUMS.iter().find(|(name, _)| *name == kind) else {
-        return Some(format!("unsupported checksum type: {kind}"));
-    };
-    if let Some(odd) = digits.chars().find(|digit| !digit.is_ascii_hexdigit()) {
-        let number = u32::from(odd);
-        return Some(format!("invalid checksum: encoding/hex: invalid byte: U+{number:04X} '{odd}'"));
-    }
-    if digits.len() % 2 != 0 {
-        return Some("invalid checksum: encoding/hex: odd length hex string".to_owned());
-    }
-    (digits.len() != size * 2).then(|| format!("invalid {kind} checksum: {sum}"))
 }
 
 impl VolumeMount {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::driver::capabilities::{allowed, usual};
-use crate::driver::config::{ConfigError, ConfigReader};
+use crate::driver::config_reader::{ConfigError, ConfigReader};
 
 const KEYS: &[&str] = &[
     "enabled",

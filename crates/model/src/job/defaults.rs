@@ -1,4 +1,4 @@
-//! Nomad's documented defaults for jobs.
+//! The default values of jobs, as Nomad documents them.
 //!
 //! The `api` crate knows which fields a request omitted and fills them from here.
 

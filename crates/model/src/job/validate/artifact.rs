@@ -1,0 +1,50 @@
+//! Validates artifacts. `artifact/src/checksum.rs` computes the checksums that are accepted here.
+
+use super::Faults;
+use super::task_blocks::escapes;
+use crate::job::Artifact;
+
+/// Artifact checksum types and their lengths in bytes.
+const CHECKSUMS: [(&str, usize); 4] = [("md5", 16), ("sha1", 20), ("sha256", 32), ("sha512", 64)];
+
+impl Artifact {
+    pub(super) fn faults(&self) -> Faults {
+        let mut faults = Faults::default();
+        if self.getter_source.is_empty() {
+            faults.add("source must be specified");
+        }
+        let mode = self.getter_mode.as_deref().unwrap_or_default();
+        if !["any", "file", "dir"].contains(&mode) {
+            faults.add(format!("invalid artifact mode \"{mode}\"; must be one of: any, file, dir"));
+        }
+        if self.relative_dest.as_deref().is_some_and(escapes) {
+            faults.add("destination escapes allocation directory");
+        }
+        faults.0.extend(self.getter_options.get("checksum").and_then(|sum| checksum_fault(sum)));
+        faults
+    }
+}
+
+/// Validates a `type:hex` checksum, unless it is interpolated on the node.
+fn checksum_fault(sum: &str) -> Option<String> {
+    if sum.is_empty() {
+        return Some("checksum value cannot be empty".to_owned());
+    }
+    if sum.contains("${") {
+        return None;
+    }
+    let Some((kind, digits)) = sum.split_once(':') else {
+        return Some(format!("checksum must be given as \"type:value\"; got \"{sum}\""));
+    };
+    let Some((_, size)) = CHECKSUMS.iter().find(|(name, _)| *name == kind) else {
+        return Some(format!("unsupported checksum type: {kind}"));
+    };
+    if let Some(odd) = digits.chars().find(|digit| !digit.is_ascii_hexdigit()) {
+        let number = u32::from(odd);
+        return Some(format!("invalid checksum: encoding/hex: invalid byte: U+{number:04X} '{odd}'"));
+    }
+    if digits.len() % 2 != 0 {
+        return Some("invalid checksum: encoding/hex: odd length hex string".to_owned());
+    }
+    (digits.len() != size * 2).then(|| format!("invalid {kind} checksum: {sum}"))
+}

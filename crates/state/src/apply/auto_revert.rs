@@ -1,0 +1,59 @@
+//! Fails a deployment and, with `auto_revert`, returns its job to a stable version.
+
+use std::sync::Arc;
+
+use model::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment, Job};
+
+use crate::apply::Tx;
+use crate::command::Seed;
+
+impl Tx<'_> {
+    /// Fails a deployment, and reverts the job if an unfinished group has `auto_revert`.
+    pub(super) fn fail_and_revert(&mut self, deployment: &Deployment, reason: &str) {
+        let open = |group: &&GroupDeployment| group.healthy_allocs < group.desired_total;
+        let revert = deployment.task_groups.values().filter(open).any(|group| group.auto_revert);
+        if self.fail_deployment(deployment, reason, revert).is_some() {
+            self.evaluate_ended(deployment);
+        } else {
+            self.evaluate_leftovers(deployment);
+        }
+    }
+
+    /// Fails a deployment. Returns the version that the job was reverted to, if any.
+    pub(super) fn fail_deployment(
+        &mut self,
+        deployment: &Deployment,
+        reason: &str,
+        revert: bool,
+    ) -> Option<u64> {
+        let (target, description) = match self.revert_target(deployment).filter(|_| revert) {
+            None if revert => (None, format!("{reason} - no stable job version to auto revert to")),
+            None => (None, reason.to_owned()),
+            Some((job, true)) => {
+                let version = job.version;
+                (Some(job), format!("{reason} - rolling back to job version {version}"))
+            }
+            Some((job, false)) => {
+                let version = job.version;
+                let why = "as current job has same specification";
+                (None, format!("{reason} - not rolling back to stable job version {version} {why}"))
+            }
+        };
+        let status = DeploymentStatus::Failed;
+        self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
+        let job = target?;
+        let current = self.state.job(&job.key()).cloned();
+        self.write_registration((*job).clone(), current.as_deref(), false, Seed(deployment.id.0));
+        self.prune_versions(&job.key());
+        Some(job.version)
+    }
+
+    /// The newest stable version, and whether its specification differs from the current one.
+    fn revert_target(&self, deployment: &Deployment) -> Option<(Arc<Job>, bool)> {
+        let key = deployment.job_key();
+        let current = self.state.job(&key)?;
+        let stable = self.state.job_versions(&key).into_iter().find(|job| job.stable)?;
+        let differs = !stable.same_specification(current);
+        Some((stable, differs))
+    }
+}
