@@ -19,7 +19,9 @@ fn can(script: &str) -> bool {
 fn wait_for_end(pid: &str) {
     let runs =
         || std::fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "));
-    eventually("the end of the process", || (!runs()).then_some(()));
+    // The main thread can be a zombie while other threads still hold the process's files and locks.
+    let threads = || std::fs::read_dir(format!("/proc/{pid}/task")).map_or(0, Iterator::count);
+    eventually("the end of the process", || (!runs() && threads() <= 1).then_some(()));
 }
 
 #[test]
