@@ -8,6 +8,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         println!("cargo:rerun-if-changed={file}");
     }
     let descriptors = protox::compile(files, ["."])?;
+    let path = format!("{}/descriptors.bin", std::env::var("OUT_DIR")?);
+    std::fs::write(path, protox::prost::Message::encode_to_vec(&descriptors))?;
     tonic_prost_build::configure().bytes(".").codec_path("crate::codec::Codec").compile_fds(descriptors)?;
     Ok(())
 }

@@ -8,12 +8,15 @@ mod client;
 mod data_dir;
 mod error;
 mod leftovers;
+mod listeners;
 mod memory;
 mod proxy;
+mod reload;
 mod seeds;
 mod server;
 mod settings;
 mod sockets;
+pub(crate) mod tls;
 
 pub(crate) use client::{END_TASKS_WITH_AGENT, client_errors};
 
@@ -22,10 +25,12 @@ use crate::console::Console;
 use data_dir::DataDir;
 use error::AgentError;
 use proxy::Local;
+use reload::Reloader;
 use runtime::{Config, Metrics, Shutdown, shutdown, trace};
 use sockets::Sockets;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
+use transport::Transport;
 
 /// Runs an agent until it is signalled to stop. Returns the exit status.
 pub(crate) async fn run(args: &AgentArgs) -> u8 {
@@ -48,6 +53,8 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         let (state, allocs) = (config.client_state_dir(), config.alloc_dir());
         return client_agent::end_tasks(&state, &allocs, docker).await.map_err(AgentError::EndTasks);
     }
+    let transport = Transport::default();
+    let tls_warnings = tls::load(config, &transport)?;
     let trace = trace::init(&trace::Options {
         level: config.log_level.clone(),
         json: config.log_json,
@@ -64,7 +71,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     Metrics::global().register(&process);
     let shutdown = Shutdown::new();
     shutdown.end_on_signals().map_err(AgentError::Signals)?;
-    let running = Running::start(config).await;
+    let running = Running::start(config, transport).await;
     let running = match running {
         Ok(running) => running,
         Err(error) => {
@@ -73,10 +80,12 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         }
     };
     console.line(banner::text(&settings, &running));
-    for warning in &settings.warnings {
+    for warning in settings.warnings.iter().chain(&tls_warnings) {
         tracing::warn!("{warning}");
     }
-    let listening = tokio::spawn(on_signals(args.clone(), trace, shutdown.clone()));
+    let (http, client) = (running.http.clone(), running.client.clone());
+    let reloader = Reloader { args: args.clone(), started_with: config.clone(), http, client };
+    let listening = tokio::spawn(on_signals(reloader, trace, shutdown.clone()));
     let reason = shutdown.triggered().await;
     tracing::info!(?reason, "agent is shutting down");
     if config.leave_on_interrupt || config.leave_on_terminate {
@@ -92,6 +101,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
 /// The running components of an agent.
 struct Running {
     sockets: sockets::Addresses,
+    http: ::server::HttpOptions,
     data_dir: DataDir,
     server: Option<::server::Server>,
     client: Option<Arc<client_agent::ClientAgent>>,
@@ -101,7 +111,7 @@ struct Running {
 }
 
 impl Running {
-    async fn start(config: &Config) -> Result<Running, AgentError> {
+    async fn start(config: &Config, transport: Transport) -> Result<Running, AgentError> {
         let sockets = Sockets::bind(config).await?;
         let addresses = sockets.addresses.clone();
         let data_dir = DataDir::open(config)?;
@@ -109,8 +119,9 @@ impl Running {
         let front = tokio_util::task::TaskTracker::new();
         // Not a child of the process's token: client agent and server must stop in order, not both at the signal.
         let components = CancellationToken::new();
-        let (server, http) = if config.server.enabled {
-            let options = server::options(config, &data_dir, &addresses, local.clone());
+        let http = listeners::http(config, &transport);
+        let (server, client_only_listeners) = if config.server.enabled {
+            let options = server::options(config, &data_dir, &addresses, &http, local.clone());
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };
             let started = ::server::Server::start(options, listeners, components.child_token()).await;
             (Some(started.map_err(AgentError::Server)?), Vec::new())
@@ -118,7 +129,8 @@ impl Running {
             (None, sockets.http)
         };
         let client = if config.client.enabled {
-            let options = client::options(config, &data_dir, &addresses)?;
+            let options =
+                client_agent::Options { transport, ..client::options(config, &data_dir, &addresses)? };
             let started = client_agent::start(options, components.child_token()).await;
             match started {
                 Ok(agent) => Some(Arc::new(agent)),
@@ -135,14 +147,15 @@ impl Running {
         if let Some(agent) = &client {
             local.set_agent(agent.clone());
         }
-        for listener in http {
-            let served = ::server::serve_client_only(local.clone(), listener, components.child_token());
+        for listener in client_only_listeners {
+            let served =
+                ::server::serve_client_only(local.clone(), listener, http.clone(), components.child_token());
             front.spawn(served);
         }
         let join = config.server.join();
         let seeds: Vec<String> = join.start_join.into_iter().chain(join.retry_join).collect();
-        if let (Some(own), false) = (addresses.http.first(), seeds.is_empty() || server.is_none()) {
-            front.spawn(seeds::watch(seeds, *own, components.child_token()));
+        if let (Some(server), false) = (&server, seeds.is_empty()) {
+            front.spawn(seeds::watch(seeds, server.app().clone(), components.child_token()));
         }
         if server.is_some() {
             front.spawn(memory::watch(components.child_token()));
@@ -153,7 +166,7 @@ impl Running {
             front.spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(docker)));
         }
         front.close();
-        Ok(Running { sockets: addresses, data_dir, server, client, front, cancel: components })
+        Ok(Running { sockets: addresses, http, data_dir, server, client, front, cancel: components })
     }
 
     /// Stops the client agent first, so that its last status updates still reach the local server.
@@ -170,9 +183,9 @@ impl Running {
     }
 }
 
-/// Handles signals until the agent stops: SIGHUP reloads the log level and reopens the log file, SIGUSR1 dumps the
+/// Handles signals until the agent stops: SIGHUP reloads a part of the configuration, SIGUSR1 dumps the
 /// metrics to standard error. Returns the trace, which is shut down last.
-async fn on_signals(args: AgentArgs, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
+async fn on_signals(reloader: Reloader, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
     let (mut reloads, mut dumps) = match (shutdown::reloads(), shutdown::dumps()) {
         (Ok(reloads), Ok(dumps)) => (reloads, dumps),
         (Err(error), _) | (_, Err(error)) => {
@@ -184,26 +197,10 @@ async fn on_signals(args: AgentArgs, trace: trace::Trace, end: Shutdown) -> Opti
     loop {
         tokio::select! {
             _reason = end.triggered() => return Some(trace),
-            Some(()) = reloads.next() => reload(&args, &trace),
+            Some(()) = reloads.next() => reloader.reload(&trace),
             Some(()) = dumps.next() => {
                 Console::plain().error(Metrics::global().to_prometheus());
             }
         }
-    }
-}
-
-fn reload(args: &AgentArgs, trace: &trace::Trace) {
-    trace.reopen_log();
-    match settings::load(args) {
-        Ok(settings) => match trace.set_level(&settings.config.log_level) {
-            Ok(()) => {
-                tracing::info!(
-                    level = settings.config.log_level,
-                    "configuration reloaded; only the log level changes"
-                );
-            }
-            Err(error) => tracing::error!(%error, "reload failed; the log level is unchanged"),
-        },
-        Err(error) => tracing::error!(%error, "reload failed; the configuration is unchanged"),
     }
 }

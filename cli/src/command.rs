@@ -29,6 +29,7 @@ mod service;
 mod shared;
 mod status;
 mod system;
+mod tls;
 pub(crate) mod top;
 mod ui;
 mod var;
@@ -70,11 +71,11 @@ pub(crate) fn root() -> Command {
         recommendation::command(),
         license::command(),
         status::command(),
+        tls::command(),
         top::command(),
         fmt::command(),
         Command::unsupported("check"),
         Command::unsupported("setup"),
-        Command::unsupported("tls"),
         Command::unsupported("windows"),
     ];
     Command::group(PROGRAM, "", commands)

@@ -1,14 +1,15 @@
 //! The commands' HTTP client. Its errors use the wording of Go's client, because scripts match on them.
 //!
-//! The address may be a comma-separated list, tried in order. Only plain HTTP over TCP or a Unix socket is supported;
-//! `https://` is rejected. Connection time and response size are limited. Request duration is not, because of blocking
-//! queries and log streams.
+//! The address may be a comma-separated list, tried in order. Each is HTTP, HTTPS or a Unix socket. Connection time and
+//! response size are limited. Request duration is not, because of blocking queries and log streams.
 
 mod address;
 mod agents;
+mod connector;
 mod error;
 mod escape;
 mod raw;
+mod request;
 mod socket;
 
 pub use error::HttpError;
@@ -17,9 +18,11 @@ pub use raw::{Answer, Request};
 pub use socket::Socket;
 
 use crate::args::Connection;
-use agents::{Agent, Agents, ConnectErrors};
+use agents::{Agent, Agents};
 use futures::{Stream, StreamExt};
-use reqwest::Method;
+use http::{HeaderMap, HeaderValue, Method};
+use http_body_util::BodyExt;
+use request::Response;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -53,7 +56,11 @@ pub type Query<'a> = &'a [(&'a str, &'a str)];
 impl ApiClient {
     /// A client for a connection. Does not connect yet.
     pub fn new(connection: Connection) -> Result<ApiClient, HttpError> {
-        Ok(ApiClient { headers: Vec::new(), agents: Agents::parse(&connection.address)?, connection })
+        Ok(ApiClient {
+            headers: Vec::new(),
+            agents: Agents::parse(&connection.address, &connection.tls)?,
+            connection,
+        })
     }
 
     /// A client for the agent at `ip:port` that ignores the user's environment.
@@ -64,6 +71,7 @@ impl ApiClient {
             namespace: String::new(),
             token: String::new(),
             http_auth: String::new(),
+            tls: Default::default(),
         })
     }
 
@@ -144,7 +152,7 @@ impl ApiClient {
         query: Query<'_>,
     ) -> Result<impl Stream<Item = Result<Vec<u8>, HttpError>> + use<>, HttpError> {
         let (response, call) = self.send(Method::GET, path, query, None::<&()>).await?;
-        let chunks = response.bytes_stream();
+        let chunks = response.into_data_stream();
         Ok(chunks.map(move |chunk| chunk.map(|bytes| bytes.to_vec()).map_err(|e| call.broken(&e))))
     }
 
@@ -170,16 +178,18 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
         body: Option<&B>,
-    ) -> Result<(reqwest::Response, Call), HttpError> {
-        let asked = self.ask(&method, |agent, call| {
-            call.url = self.url_at(agent, path, query);
-            let request = self.authorized(agent.http.request(method.clone(), &call.url));
-            Ok(match body {
-                Some(body) => request.json(body),
-                None => request,
-            })
-        });
-        let (response, call) = asked.await?;
+    ) -> Result<(Response, Call), HttpError> {
+        let (mut headers, mut bytes) = (HeaderMap::new(), Vec::new());
+        if let Some(body) = body {
+            headers.insert(http::header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+            bytes = serde_json::to_vec(body).map_err(|error| HttpError::Request {
+                method: method.to_string(),
+                url: self.url(path, query),
+                reason: error.to_string(),
+            })?;
+        }
+        let (response, call) =
+            self.ask(method, |agent| self.url_at(agent, path, query), headers, bytes.into()).await?;
         let status = response.status();
         if status.is_success() {
             return Ok((response, call));
@@ -189,45 +199,6 @@ impl ApiClient {
             code: status.as_u16(),
             body: String::from_utf8_lossy(&body).trim().to_owned(),
         })
-    }
-
-    /// Sends the request that `build` creates to the first agent that accepts a connection.
-    async fn ask(
-        &self,
-        method: &Method,
-        mut build: impl FnMut(&Agent, &mut Call) -> Result<reqwest::RequestBuilder, HttpError>,
-    ) -> Result<(reqwest::Response, Call), HttpError> {
-        let mut unreached = ConnectErrors::default();
-        for (at, agent) in self.agents.in_turn() {
-            let host = agent.address.host().to_owned();
-            let mut call = Call { method: method.clone(), url: String::new(), host };
-            let request = build(agent, &mut call)?;
-            agent.address.usable().map_err(|reason| call.failed(reason))?;
-            match request.send().await {
-                Ok(response) => {
-                    self.agents.prefer(at);
-                    return Ok((response, call));
-                }
-                Err(error) if error.is_connect() => unreached.add(call.unsent(&error)),
-                Err(error) => return Err(call.unsent(&error)),
-            }
-        }
-        Err(unreached.error())
-    }
-
-    fn authorized(&self, mut request: reqwest::RequestBuilder) -> reqwest::RequestBuilder {
-        for (name, value) in &self.headers {
-            request = request.header(*name, value);
-        }
-        if !self.connection.token.is_empty() {
-            request = request.header("X-Nomad-Token", &self.connection.token);
-        }
-        if let Some((user, password)) = self.connection.http_auth.split_once(':') {
-            request = request.basic_auth(user, Some(password));
-        } else if !self.connection.http_auth.is_empty() {
-            request = request.basic_auth(&self.connection.http_auth, None::<&str>);
-        }
-        request
     }
 
     /// Builds a URL. Adds the connection's parameters unless present and sorts all by name, as Go does.
@@ -265,16 +236,16 @@ impl Call {
         HttpError::Request { method: self.method.to_string(), url: self.url.clone(), reason }
     }
 
-    fn unsent(&self, error: &reqwest::Error) -> HttpError {
+    fn unsent(&self, error: &(dyn std::error::Error + 'static)) -> HttpError {
         self.failed(error::dial(error, &self.host))
     }
 
-    fn broken(&self, error: &reqwest::Error) -> HttpError {
+    fn broken(&self, error: &(dyn std::error::Error + 'static)) -> HttpError {
         HttpError::Body { reason: error::innermost(error) }
     }
 }
 
-fn meta(response: &reqwest::Response) -> Meta {
+fn meta(response: &Response) -> Meta {
     let header =
         |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
     Meta {
@@ -285,9 +256,9 @@ fn meta(response: &reqwest::Response) -> Meta {
     }
 }
 
-async fn read(mut response: reqwest::Response, call: &Call) -> Result<Vec<u8>, HttpError> {
-    let mut body = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(|e| call.broken(&e))? {
+async fn read(response: Response, call: &Call) -> Result<Vec<u8>, HttpError> {
+    let (mut chunks, mut body) = (response.into_data_stream(), Vec::new());
+    while let Some(chunk) = chunks.next().await.transpose().map_err(|e| call.broken(&e))? {
         if body.len() + chunk.len() > BODY_LIMIT {
             return Err(HttpError::Body { reason: format!("response is larger than {BODY_LIMIT} bytes") });
         }

@@ -123,7 +123,10 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         store: store.clone(),
         drivers: drivers.clone(),
         users: options.users.clone(),
-        http_address: options.http_advertise.clone(),
+        http_address: crate::api_client::ApiAddress {
+            host_port: options.http_advertise.clone(),
+            transport: options.transport.clone(),
+        },
         artifacts: ArtifactFetcher {
             program: options.supervisor_exe.clone(),
             limits: options.artifact_limits,
@@ -181,6 +184,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
     let allocations = allocations::begin(&allocs, &tracker, restored);
     let session = Session {
         servers: options.servers,
+        transport: options.transport,
         pace: SessionTiming {
             reconnect_min_ms: options.reconnect_min_ms,
             reconnect_max_ms: options.reconnect_max_ms,
@@ -202,7 +206,11 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
     tracker.spawn(session.run());
     let inner = Arc::new(Inner {
         kill_tasks: options.dev,
-        _metrics: ClientMetrics::register(&responder, options.collection_interval),
+        _metrics: ClientMetrics::register(
+            &responder,
+            &allocs.tasks.http_address,
+            options.collection_interval,
+        ),
         allocs,
         responder,
         tracker,
@@ -240,6 +248,11 @@ pub(crate) async fn take_lock(state_dir: &Path) -> Result<File, StartError> {
 }
 
 impl ClientAgent {
+    /// Tells the servers whether the agent's HTTP server uses HTTPS, after a reload.
+    pub fn set_tls_enabled(&self, enabled: bool) {
+        self.inner.responder.host.node.change(|node| node.tls_enabled = enabled);
+    }
+
     pub fn node_id(&self) -> NodeId {
         self.inner.responder.host.node.id()
     }

@@ -5,11 +5,25 @@ use http_body_util::{BodyExt, Empty, Limited};
 use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
-use tokio::net::TcpStream;
 use tokio_util::task::AbortOnDropHandle;
+use transport::{Port, Stream, Transport};
 
 /// Size limit for a buffered response.
 const ANSWER_BYTES: usize = 32 << 20;
+
+/// The agent's own HTTP server.
+#[derive(Clone)]
+pub(crate) struct ApiAddress {
+    pub(crate) host_port: String,
+    pub(crate) transport: Transport,
+}
+
+impl ApiAddress {
+    /// Connects, with the agent's certificate if the server uses HTTPS.
+    pub(crate) async fn connect(&self) -> std::io::Result<Stream> {
+        self.transport.connect(Port::Http, &self.host_port).await
+    }
+}
 
 /// A response whose body has not been read yet.
 pub(crate) struct Answer {
@@ -20,10 +34,11 @@ pub(crate) struct Answer {
     connection: AbortOnDropHandle<()>,
 }
 
-/// Sends a GET for a path and query. `address` is the agent's HTTP address.
-pub(crate) async fn get(address: &str, target: &str) -> Result<Answer, String> {
-    let failed = |error: &dyn std::fmt::Display| format!("http://{address}{target}: {error}");
-    let stream = TcpStream::connect(address).await.map_err(|error| failed(&error))?;
+/// Sends a GET for a path and query.
+pub(crate) async fn get(api: &ApiAddress, target: &str) -> Result<Answer, String> {
+    let address = &api.host_port;
+    let failed = |error: &dyn std::fmt::Display| format!("{address}{target}: {error}");
+    let stream = api.connect().await.map_err(|error| failed(&error))?;
     let (mut sender, connection) =
         http1::handshake(TokioIo::new(stream)).await.map_err(|error| failed(&error))?;
     let connection = AbortOnDropHandle::new(tokio::spawn(async move {

@@ -32,6 +32,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
         node_pool: options.node_pool.clone(),
         meta: options.meta.clone(),
         http_addr: options.http_advertise.clone(),
+        tls_enabled: options.transport.has_tls(transport::Port::Http),
         reserved: options.reserved.clone(),
         host_volumes: options.host_volumes.clone(),
         max_allocs: options.max_allocs,

@@ -30,6 +30,7 @@ const ALLOCS_AT_ONCE: usize = 8;
 /// Collects the metrics of one client agent.
 pub(crate) struct ClientMetrics {
     responder: Arc<Responder>,
+    api: api_client::ApiAddress,
     runtime: Handle,
     usage: Arc<Recent<BTreeMap<AllocId, Value>>>,
     /// The servers' last answer, which stays while they cannot be reached.
@@ -71,11 +72,16 @@ impl Collector for ClientMetrics {
 
 impl ClientMetrics {
     /// Adds the agent to the metrics of this process until the result is dropped.
-    pub(crate) fn register(responder: &Arc<Responder>, interval: Duration) -> Arc<Self> {
+    pub(crate) fn register(
+        responder: &Arc<Responder>,
+        api: &api_client::ApiAddress,
+        interval: Duration,
+    ) -> Arc<Self> {
         let node_status =
             NodeStatus { status: "initializing".into(), scheduling_eligibility: "eligible".into() };
         let collector = Arc::new(ClientMetrics {
             responder: Arc::clone(responder),
+            api: api.clone(),
             runtime: Handle::current(),
             usage: Arc::new(Recent::new(interval)),
             node_status: Mutex::new(node_status),
@@ -85,10 +91,9 @@ impl ClientMetrics {
     }
 
     fn node_status(&self) -> NodeStatus {
-        let node = self.responder.host.node.now();
+        let (node, api) = (self.responder.host.node.now(), self.api.clone());
         let answer = self.wait(SERVER_TIMEOUT, async move {
-            let answer =
-                api_client::get(&node.http_addr, &format!("/v1/node/{}?stale", node.id)).await.ok()?;
+            let answer = api_client::get(&api, &format!("/v1/node/{}?stale", node.id)).await.ok()?;
             serde_json::from_slice(&answer.whole().await.ok()?).ok()
         });
         let mut last = self.node_status.lock().unwrap_or_else(PoisonError::into_inner);

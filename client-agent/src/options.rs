@@ -34,6 +34,8 @@ pub struct Options {
     pub meta: BTreeMap<String, String>,
     /// `host:port` under which this agent's HTTP server is reached.
     pub http_advertise: String,
+    /// Opens the connections to the servers and to that HTTP server.
+    pub transport: transport::Transport,
     /// CPU of the node, MHz, instead of what is measured.
     pub cpu_total_compute: Option<i64>,
     /// Memory of the node, MiB, instead of what is measured.
@@ -144,6 +146,7 @@ impl Default for Options {
             node_pool: "default".to_owned(),
             meta: BTreeMap::new(),
             http_advertise: "127.0.0.1:4646".to_owned(),
+            transport: transport::Transport::default(),
             cpu_total_compute: None,
             memory_total_mb: None,
             disk_total_mb: None,

@@ -56,6 +56,7 @@ pub(crate) struct SessionTiming {
 pub(crate) struct Session {
     /// Configured addresses of servers.
     pub(crate) servers: Vec<String>,
+    pub(crate) transport: transport::Transport,
     pub(crate) pace: SessionTiming,
     pub(crate) host: Arc<Host>,
     pub(crate) store: Store,
@@ -127,7 +128,7 @@ impl Session {
     }
 
     async fn enter(&mut self, address: std::net::SocketAddr) -> Result<Established, HelloError> {
-        let channel = connect::open(address).await?;
+        let channel = connect::open(&self.transport, address).await?;
         let established =
             hello::greet(channel, &self.host.node.now(), &self.secret, &self.cluster_id).await?;
         if self.cluster_id.is_empty() {

@@ -6,12 +6,16 @@
 pub mod codec;
 pub mod fs_request;
 pub mod peer_connection;
+pub mod roles;
 pub mod status;
 
 /// Generated from `proto/drover/v1`; the `.proto` files carry the documentation.
 pub mod v1 {
     tonic::include_proto!("drover.v1");
 }
+
+/// The `.proto` files as an encoded `FileDescriptorSet`.
+pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
 /// Maximum number of unacknowledged input frames of an exec stream.
 pub const INPUT_WINDOW: usize = 32;

@@ -19,8 +19,9 @@ use bytes::Bytes;
 use futures::{Stream, StreamExt};
 use tokio::sync::{mpsc, oneshot};
 use tonic::{Code, Status};
+use transport::Transport;
 
-pub use self::accept::{Acceptor, incoming};
+pub use self::accept::{Handler, incoming};
 pub use self::serve::serve;
 use self::wire::Duplex;
 use crate::v1::{Question, Reply, Subject};
@@ -109,10 +110,10 @@ impl Drop for PendingGuard<'_> {
 
 impl PeerConnection {
     /// Connects to `address` (`ip:port`) in the background. Requests queue until the connection is up.
-    pub fn open(address: String, topic: Topic) -> PeerConnection {
+    pub fn open(transport: Transport, address: String, topic: Topic) -> PeerConnection {
         let open = Arc::new(Shared::default());
         let (numbers, queue) = mpsc::channel(QUEUE_MAX);
-        tokio::spawn(run(address, topic, Outgoing { open: Arc::clone(&open), numbers: queue }));
+        tokio::spawn(run(transport, address, topic, Outgoing { open: Arc::clone(&open), numbers: queue }));
         PeerConnection { open, numbers, next: AtomicU64::new(1) }
     }
 
@@ -149,13 +150,14 @@ impl PeerConnection {
 
 /// The connections of one topic, by address.
 pub struct PeerConnections {
+    transport: Transport,
     topic: Topic,
     open: Mutex<BTreeMap<String, Arc<PeerConnection>>>,
 }
 
 impl PeerConnections {
-    pub fn new(topic: Topic) -> PeerConnections {
-        PeerConnections { topic, open: Mutex::default() }
+    pub fn new(transport: Transport, topic: Topic) -> PeerConnections {
+        PeerConnections { transport, topic, open: Mutex::default() }
     }
 
     /// Returns the connection to `address`, opening it if needed.
@@ -166,7 +168,8 @@ impl PeerConnections {
         {
             return Arc::clone(connection);
         }
-        let connection = Arc::new(PeerConnection::open(address.to_owned(), self.topic));
+        let connection =
+            Arc::new(PeerConnection::open(self.transport.clone(), address.to_owned(), self.topic));
         if connections.len() >= CONNECTIONS_MAX {
             connections.clear();
         }
@@ -187,9 +190,9 @@ fn broken(error: &io::Error) -> Status {
     Status::unavailable(format!("the connection to this peer broke: {error}"))
 }
 
-async fn run(address: String, topic: Topic, questions: Outgoing) {
+async fn run(transport: Transport, address: String, topic: Topic, questions: Outgoing) {
     let open = Arc::clone(&questions.open);
-    let why = match wire::connect(&address, topic).await {
+    let why = match wire::connect(&transport, &address, topic).await {
         Ok(duplex) => exchange(duplex, questions, &open).await,
         Err(error) => Status::unavailable(format!("{address}: {error}")),
     };

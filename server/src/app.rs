@@ -100,7 +100,7 @@ impl App {
             metrics: Metrics::global(),
             tables: TableWatch::new(&state),
             sessions: Sessions::default(),
-            peers: peers::Peers::default(),
+            peers: peers::Peers::new(options.raft.transport.clone()),
             health: health::Health::default(),
             locks: Locks::default(),
             workers: watch::Sender::new(workers::Workers::new(options.workers)),
@@ -117,6 +117,11 @@ impl App {
     /// The newest state that this server has applied.
     pub fn state(&self) -> Arc<State> {
         self.raft.state()
+    }
+
+    /// True if this server knows which server leads.
+    pub fn knows_leader(&self) -> bool {
+        self.leadership.borrow().leader.is_some()
     }
 
     /// True while this server leads and has caught up.

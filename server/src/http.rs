@@ -27,6 +27,7 @@ mod gzip;
 mod job_actions;
 mod jobs;
 mod keyring;
+mod listener;
 mod lookup;
 mod monitor;
 mod namespaces;

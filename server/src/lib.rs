@@ -33,7 +33,7 @@ use tokio_util::task::TaskTracker;
 pub use crate::app::App;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
 pub use crate::limits::{Limits, SearchLimits};
-pub use crate::options::{Listeners, LocalAgent, Options, StartError};
+pub use crate::options::{HttpOptions, Listeners, LocalAgent, Options, StartError};
 pub use controllers::gc::Thresholds;
 pub use controllers::heartbeat::HeartbeatTimes;
 pub use raft::{

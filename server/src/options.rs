@@ -28,8 +28,8 @@ pub struct Options {
     pub gc_interval_ms: u64,
     /// Evaluations processed at a time while this server leads.
     pub workers: usize,
-    /// 0 for no limit.
-    pub http_connections_per_address: usize,
+    pub http: HttpOptions,
+    pub rpc_connections: transport::ConnectionLimits,
     /// Offer `/v1/metrics?format=prometheus`.
     pub prometheus: bool,
     /// Headers added to every response.
@@ -38,6 +38,13 @@ pub struct Options {
     pub config_json: Value,
     /// The client agent in the same process, if any.
     pub local_agent: Option<Arc<dyn LocalAgent>>,
+}
+
+/// The options of an HTTP listener, of a server or a client-only agent.
+#[derive(Clone, Default)]
+pub struct HttpOptions {
+    pub transport: transport::Transport,
+    pub connections: transport::ConnectionLimits,
 }
 
 /// The server's interface to a client agent in the same process.

@@ -6,25 +6,35 @@ mod template_data;
 
 use std::sync::Arc;
 
+use axum::Extension;
+use axum::extract::Request;
+use axum::middleware::{Next, from_fn};
+use axum::response::Response;
 use proto::MESSAGE_MAX;
-use proto::peer_connection::{self, Acceptor, Topic};
+use proto::peer_connection::{self, Handler, Topic};
 use proto::v1::node_agent_server::NodeAgentServer;
 use proto::v1::server_server::ServerServer;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
+use tonic::service::Routes;
+use transport::{Acceptor, Peer, Port};
 
 use crate::app::App;
 
 /// Serves gRPC and peer connections on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
     let peers = peer::PeerService::new(app.clone(), cancel.clone());
-    let incoming = peer_connection::incoming(listener, acceptor(Arc::clone(&app), peers.clone()));
+    let acceptor = Acceptor::new(app.options.raft.transport.clone(), Port::Rpc, app.options.rpc_connections);
+    let incoming = peer_connection::incoming(listener, acceptor, handler(Arc::clone(&app), peers.clone()));
     let peers = ServerServer::new(peers);
     let agents = NodeAgentServer::new(agent::AgentService::new(app.clone(), cancel.clone()));
-    let served = raft::tune(tonic::transport::Server::builder())
-        .add_service(app.raft.service())
+    let routes = Routes::new(app.raft.service())
         .add_service(peers.max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX))
         .add_service(agents.max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX))
+        .into_axum_router()
+        .layer(from_fn(require_role));
+    let served = raft::tune(tonic::transport::Server::builder())
+        .add_routes(routes.into())
         .serve_with_incoming_shutdown(incoming, cancel.cancelled_owned())
         .await;
     if let Err(error) = served {
@@ -32,8 +42,16 @@ pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: Cancella
     }
 }
 
+/// Refuses a call before its body is read, unless the peer's role allows the method.
+async fn require_role(Extension(peer): Extension<Peer>, request: Request, next: Next) -> Response {
+    match proto::roles::admit_call(peer, request.uri().path()) {
+        Ok(()) => next.run(request).await,
+        Err(status) => status.into_http(),
+    }
+}
+
 /// Dispatches peer connections by topic.
-fn acceptor(app: Arc<App>, peers: peer::PeerService) -> Acceptor {
+fn handler(app: Arc<App>, peers: peer::PeerService) -> Handler {
     Arc::new(move |topic, stream| match topic {
         Topic::Raft => {
             app.raft.serve_connection(stream);

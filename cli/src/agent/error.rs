@@ -14,6 +14,8 @@ pub(super) enum AgentError {
     Invalid(#[from] runtime::config::ValidateError),
     #[error("{0}")]
     Address(#[from] runtime::config::EndpointError),
+    #[error("Error loading TLS configuration: {0}")]
+    Tls(#[from] transport::TlsError),
     #[error("Error setting up logging: {0}")]
     Trace(#[from] trace::InitError),
     #[error("Error listening for signals: {0}")]

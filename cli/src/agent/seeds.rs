@@ -2,9 +2,8 @@
 //!
 //! The server retries discovery silently. These log lines show an operator which address may be mistyped.
 
-use crate::http::ApiClient;
 use runtime::Backoff;
-use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
@@ -17,15 +16,15 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// Default port for addresses without one.
 const PORT: u16 = client_agent::DEFAULT_SERVER_PORT;
 
-/// Probes the seeds until a leader is known or `cancel` fires. `own` is this agent's HTTP address.
-pub(super) async fn watch(seeds: Vec<String>, own: SocketAddr, cancel: CancellationToken) {
+/// Probes the seeds until a leader is known or `cancel` fires.
+pub(super) async fn watch(seeds: Vec<String>, server: Arc<server::App>, cancel: CancellationToken) {
     let looking = async {
         let mut backoff = Backoff::new(FIRST, LONGEST);
         loop {
             // Half of the pause is fixed, so that a normal startup logs nothing.
             let pause = backoff.ceiling() / 2 + backoff.next_delay() / 2;
             tokio::time::sleep(pause).await;
-            if has_leader(own).await {
+            if server.knows_leader() {
                 return;
             }
             log_unreachable(&seeds).await;
@@ -58,17 +57,6 @@ async fn reach(seed: &str) -> Result<(), String> {
         Ok(Err(error)) => Err(error.to_string()),
         Err(_elapsed) => Err(format!("no answer within {TIMEOUT:?}")),
     }
-}
-
-async fn has_leader(own: SocketAddr) -> bool {
-    let reachable =
-        if own.ip().is_unspecified() { SocketAddr::from(([127, 0, 0, 1], own.port())) } else { own };
-    let Ok(client) = ApiClient::at(&reachable.to_string()) else {
-        return false;
-    };
-    let asked = client.get::<Option<String>>("/v1/status/leader", &[]);
-    let answer = tokio::time::timeout(TIMEOUT, asked).await;
-    matches!(answer, Ok(Ok((Some(leader), _))) if !leader.is_empty())
 }
 
 /// `host:port` of a server that may have been given without a port.

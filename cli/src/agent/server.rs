@@ -18,11 +18,12 @@ pub(super) fn options(
     config: &Config,
     data_dir: &DataDir,
     addresses: &Addresses,
+    http: &server::HttpOptions,
     local: Arc<Local>,
 ) -> Options {
     let server = &config.server;
     Options {
-        raft: raft(config, data_dir, addresses),
+        raft: RaftOptions { transport: http.transport.clone(), ..raft(config, data_dir, addresses) },
         serf_port: config.ports.serf,
         snapshot_key_file: Some(&server.snapshot_key_file).filter(|path| !path.is_empty()).map(Into::into),
         limits: limits(server),
@@ -42,7 +43,8 @@ pub(super) fn options(
         },
         gc_interval_ms: ms(server.job_gc_interval),
         workers: server.num_schedulers.map_or(WORKERS, |count| usize::try_from(count).unwrap_or(WORKERS)),
-        http_connections_per_address: usize::try_from(config.limits.http_max_conns_per_client).unwrap_or(0),
+        http: http.clone(),
+        rpc_connections: super::listeners::rpc(config),
         prometheus: config.telemetry.prometheus_metrics,
         http_headers: config
             .http_api_response_headers

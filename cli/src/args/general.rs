@@ -3,6 +3,7 @@
 //! A flag overrides its variable. An empty flag counts as unset.
 
 use clap::Args;
+use transport::ClientTls;
 
 /// Used when neither `-address` nor `NOMAD_ADDR` is set.
 const DEFAULT_ADDRESS: &str = "http://127.0.0.1:4646";
@@ -62,6 +63,8 @@ pub struct Connection {
     pub token: String,
     /// `user:password` for a proxy in front of the API; empty for none.
     pub http_auth: String,
+    /// Used for `https://` addresses.
+    pub tls: ClientTls,
 }
 
 impl std::fmt::Debug for Connection {
@@ -92,6 +95,16 @@ impl General {
             namespace: pick(&self.namespace, "NOMAD_NAMESPACE"),
             token: pick(&self.token, "NOMAD_TOKEN"),
             http_auth: environment("NOMAD_HTTP_AUTH").unwrap_or_default(),
+            tls: ClientTls {
+                ca_cert: pick(&self.ca_cert, "NOMAD_CACERT"),
+                ca_path: pick(&self.ca_path, "NOMAD_CAPATH"),
+                client_cert: pick(&self.client_cert, "NOMAD_CLIENT_CERT"),
+                client_key: pick(&self.client_key, "NOMAD_CLIENT_KEY"),
+                server_name: pick(&self.tls_server_name, "NOMAD_TLS_SERVER_NAME"),
+                skip_verify: self.tls_skip_verify
+                    || environment("NOMAD_SKIP_VERIFY")
+                        .is_some_and(|value| matches!(&*value.to_lowercase(), "1" | "t" | "true")),
+            },
         }
     }
 

@@ -27,10 +27,6 @@ impl Address {
         if text.contains(|c: char| c.is_ascii_control() || c == ' ') {
             return Err(invalid("invalid character in host name"));
         }
-        if scheme == "https" {
-            let reason = "https addresses are not supported yet".to_owned();
-            return Err(HttpError::InvalidAddress { address: text.to_owned(), reason });
-        }
         if scheme == "unix" {
             let path = rest.strip_prefix("//").unwrap_or(rest).to_owned();
             let base = "http://127.0.0.1".to_owned();
@@ -41,7 +37,8 @@ impl Address {
         let host = authority.rsplit('@').next().unwrap_or_default();
         let named_port =
             host.rsplit_once(':').is_some_and(|(_, port)| port.bytes().all(|b| b.is_ascii_digit()));
-        let host = if named_port { host.to_owned() } else { format!("{host}:80") };
+        let port = if scheme == "https" { 443 } else { 80 };
+        let host = if named_port { host.to_owned() } else { format!("{host}:{port}") };
         let base = text.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/').to_owned();
         Ok(Address { scheme, host, base, socket: None })
     }
@@ -61,7 +58,7 @@ impl Address {
 
     /// Fails if requests cannot be sent to this address.
     pub(super) fn usable(&self) -> Result<(), String> {
-        if self.scheme != "http" {
+        if self.scheme != "http" && self.scheme != "https" {
             return Err(format!("unsupported protocol scheme {:?}", self.scheme));
         }
         if self.host.starts_with(':') {

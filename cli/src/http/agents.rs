@@ -7,8 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use hyper_util::client::legacy::Client;
+use hyper_util::rt::TokioExecutor;
+use transport::ClientTls;
+
 use super::HttpError;
 use super::address::Address;
+use super::connector::Connector;
 
 /// Connect timeout.
 const CONNECT_LIMIT: Duration = Duration::from_secs(10);
@@ -20,10 +25,9 @@ const ADDRESSES_MAX: usize = 16;
 /// An agent's address and HTTP client.
 #[derive(Debug, Clone)]
 pub(super) struct Agent {
-    pub(super) http: reqwest::Client,
+    pub(super) http: Client<Connector, http_body_util::Full<bytes::Bytes>>,
     pub(super) address: Address,
-    /// Connect timeout.
-    pub(super) connect_limit: Duration,
+    pub(super) connector: Connector,
 }
 
 /// All agents and the index of the last reachable one, which clones share.
@@ -35,7 +39,7 @@ pub(super) struct Agents {
 
 impl Agents {
     /// Parses a comma-separated list of addresses without connecting.
-    pub(super) fn parse(text: &str) -> Result<Agents, HttpError> {
+    pub(super) fn parse(text: &str, tls: &ClientTls) -> Result<Agents, HttpError> {
         let invalid = |reason: String| HttpError::InvalidAddress { address: text.to_owned(), reason };
         let texts: Vec<&str> = text.split(',').map(str::trim).collect();
         if texts.len() > ADDRESSES_MAX {
@@ -45,21 +49,15 @@ impl Agents {
         if several && texts.iter().any(|text| text.is_empty()) {
             return Err(invalid("an address of the list is empty".to_owned()));
         }
-        let connect_limit = if several { CONNECT_LIMIT_OF_SEVERAL } else { CONNECT_LIMIT };
+        let timeout = if several { CONNECT_LIMIT_OF_SEVERAL } else { CONNECT_LIMIT };
         let mut all = Vec::with_capacity(texts.len());
         // A single address is not trimmed.
         for one in if several { texts } else { vec![text] } {
             let address = Address::parse(one)?;
-            let mut builder = reqwest::Client::builder()
-                .connect_timeout(connect_limit)
-                // Connect directly: proxy environment variables are meant for external traffic.
-                .no_proxy()
-                .user_agent(concat!("drover/", env!("CARGO_PKG_VERSION")));
-            if let Some(path) = address.socket() {
-                builder = builder.unix_socket(path);
-            }
-            let http = builder.build().map_err(|e| invalid(e.to_string()))?;
-            all.push(Agent { http, address, connect_limit });
+            let connector =
+                Connector { tls: tls.clone(), socket: address.socket().map(str::to_owned), timeout };
+            let http = Client::builder(TokioExecutor::new()).build(connector.clone());
+            all.push(Agent { http, address, connector });
         }
         Ok(Agents { all: all.into(), current: Arc::default() })
     }

@@ -60,20 +60,15 @@ fn title(method: &str) -> String {
 }
 
 /// Formats a connection failure as Go does.
-pub(super) fn dial(error: &reqwest::Error, host: &str) -> String {
+pub(super) fn dial(error: &(dyn Error + 'static), host: &str) -> String {
     let network = if host.starts_with('/') { "unix" } else { "tcp" };
-    let dial = format!("dial {network} {host}");
-    if error.is_connect() && error.is_timeout() {
-        return format!("{dial}: i/o timeout");
+    let (dial, text) = (format!("dial {network} {host}"), innermost(error));
+    let io = causes(error).find_map(|cause| cause.downcast_ref::<io::Error>());
+    if let Some(tls) = io.and_then(|io| io.get_ref()?.downcast_ref()) {
+        return handshake(tls);
     }
-    dialed(io_kind(error), innermost(error), host)
-}
-
-/// Like `dial`, for connections made without reqwest.
-pub(super) fn dialed(kind: Option<io::ErrorKind>, text: String, host: &str) -> String {
-    let network = if host.starts_with('/') { "unix" } else { "tcp" };
-    let dial = format!("dial {network} {host}");
-    match kind {
+    match io.map(io::Error::kind) {
+        Some(io::ErrorKind::TimedOut) => format!("{dial}: i/o timeout"),
         Some(io::ErrorKind::ConnectionRefused) => format!("{dial}: connect: connection refused"),
         Some(io::ErrorKind::NetworkUnreachable) => format!("{dial}: connect: network is unreachable"),
         Some(io::ErrorKind::HostUnreachable) => format!("{dial}: connect: no route to host"),
@@ -89,22 +84,33 @@ pub(super) fn dialed(kind: Option<io::ErrorKind>, text: String, host: &str) -> S
     }
 }
 
-fn io_kind(error: &reqwest::Error) -> Option<io::ErrorKind> {
-    let mut source: Option<&(dyn Error + 'static)> = error.source();
-    while let Some(inner) = source {
-        if let Some(io) = inner.downcast_ref::<io::Error>() {
-            return Some(io.kind());
+/// Formats a TLS failure as Go does, followed by the flag that usually helps.
+fn handshake(error: &rustls::Error) -> String {
+    use rustls::CertificateError::{NotValidForNameContext, UnknownIssuer};
+    use rustls::Error::{AlertReceived, InvalidCertificate, InvalidMessage};
+    let unverified = "tls: failed to verify certificate: x509";
+    match error {
+        InvalidCertificate(UnknownIssuer) => {
+            format!("{unverified}: certificate signed by unknown authority (see -ca-cert)")
         }
-        source = inner.source();
+        InvalidCertificate(why @ NotValidForNameContext { .. }) => {
+            format!("{unverified}: {why} (see -tls-server-name)")
+        }
+        InvalidCertificate(why) => format!("{unverified}: {why}"),
+        AlertReceived(rustls::AlertDescription::CertificateRequired) => {
+            "remote error: tls: certificate required (see -client-cert and -client-key)".to_owned()
+        }
+        AlertReceived(alert) => format!("remote error: tls: {alert:?}"),
+        InvalidMessage(_) => "http: server gave HTTP response to HTTPS client".to_owned(),
+        other => format!("tls: {other}"),
     }
-    None
+}
+
+fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |&error| error.source())
 }
 
 /// The message of the root cause.
-pub(super) fn innermost(error: &reqwest::Error) -> String {
-    let mut last: &dyn Error = error;
-    while let Some(inner) = last.source() {
-        last = inner;
-    }
-    last.to_string()
+pub(super) fn innermost(error: &(dyn Error + 'static)) -> String {
+    causes(error).last().unwrap_or(error).to_string()
 }

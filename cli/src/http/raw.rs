@@ -1,8 +1,7 @@
 //! Arbitrary requests with unparsed responses, for `operator api` and snapshots.
 
 use super::{ApiClient, HttpError, read};
-use reqwest::Method;
-use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
+use http::{HeaderMap, HeaderName, HeaderValue, Method};
 
 /// A request that the caller specifies in full.
 #[derive(Debug, Clone)]
@@ -40,19 +39,11 @@ impl ApiClient {
         }
         // On failover, the URL is rebased onto the next agent's address.
         let base = self.agents.current().address.base().to_owned();
-        let asked = self.ask(&verb, |agent, call| {
-            call.url = match url.strip_prefix(&base) {
-                Some(rest) => format!("{}{rest}", agent.address.base()),
-                None => url.clone(),
-            };
-            // The headers replace what the client set under these names.
-            let request = self.authorized(agent.http.request(verb.clone(), &call.url)).headers(own.clone());
-            Ok(match &body {
-                Some(body) => request.body(body.clone()),
-                None => request,
-            })
-        });
-        let (response, call) = asked.await?;
+        let url_at = |agent: &super::Agent| match url.strip_prefix(&base) {
+            Some(rest) => format!("{}{rest}", agent.address.base()),
+            None => url.clone(),
+        };
+        let (response, call) = self.ask(verb, url_at, own, body.unwrap_or_default().into()).await?;
         let status = response.status();
         let reason = status.canonical_reason().unwrap_or_default();
         let text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();

@@ -11,6 +11,7 @@ fn connection(address: &str) -> Connection {
         namespace: String::new(),
         token: String::new(),
         http_auth: String::new(),
+        tls: Default::default(),
     }
 }
 
@@ -113,7 +114,6 @@ async fn address_and_connection_errors_match_go() {
         ),
         ("ftp://127.0.0.1:4646", "Get \"ftp://127.0.0.1:4646/v1/jobs\": unsupported protocol scheme \"ftp\""),
         ("localhost", "Get \"localhost/v1/jobs\": unsupported protocol scheme \"\""),
-        ("https://x:1", "invalid address 'https://x:1': https addresses are not supported yet"),
         (
             "unix:///w/no.sock",
             "Get \"http://127.0.0.1/v1/jobs\": dial unix /w/no.sock: connect: no such file or directory",

@@ -17,7 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::context::AllocContext;
 use super::dir::CONTROL;
 use super::{archive, sticky_disk};
-use crate::api_client;
+use crate::api_client::{self, ApiAddress};
 
 /// The subdirectory that holds a download in progress.
 const ARRIVING: &str = "arriving";
@@ -62,7 +62,7 @@ pub(super) async fn fetch(context: &AllocContext, alloc: &Allocation, root: &Pat
 }
 
 /// Waits until the predecessor has ended and returns its node.
-async fn until_ended(address: &str, alloc: &Allocation) -> Result<String, String> {
+async fn until_ended(address: &ApiAddress, alloc: &Allocation) -> Result<String, String> {
     let (id, namespace) = (alloc.previous_allocation, &alloc.namespace);
     let (mut index, mut silences) = (0, 0);
     loop {
@@ -93,7 +93,7 @@ async fn until_ended(address: &str, alloc: &Allocation) -> Result<String, String
 }
 
 /// Returns the predecessor and the response's index; `None` if the servers do not know it.
-async fn query_predecessor(address: &str, target: &str) -> Result<Option<(Predecessor, u64)>, String> {
+async fn query_predecessor(address: &ApiAddress, target: &str) -> Result<Option<(Predecessor, u64)>, String> {
     let answer = api_client::get(address, target).await?;
     if answer.status == StatusCode::NOT_FOUND {
         return Ok(None);
@@ -107,7 +107,7 @@ async fn query_predecessor(address: &str, target: &str) -> Result<Option<(Predec
     Ok(Some((found, index.unwrap_or(0))))
 }
 
-async fn transfer(address: &str, alloc: &Allocation, into: &Path) -> Result<(), String> {
+async fn transfer(address: &ApiAddress, alloc: &Allocation, into: &Path) -> Result<(), String> {
     let target =
         format!("/v1/client/allocation/{}/snapshot?namespace={}", alloc.previous_allocation, alloc.namespace);
     let answer = api_client::get(address, &target).await?;

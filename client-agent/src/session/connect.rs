@@ -68,15 +68,19 @@ fn with_port(server: &str) -> String {
 }
 
 /// Opens a channel to one server.
-pub(super) async fn open(address: SocketAddr) -> Result<Channel, HelloError> {
+pub(super) async fn open(
+    transport: &transport::Transport,
+    address: SocketAddr,
+) -> Result<Channel, HelloError> {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).map_err(HelloError::Connect)?;
     let endpoint = endpoint
-        .connect_timeout(CONNECT_TIMEOUT)
-        .tcp_nodelay(true)
         .http2_keep_alive_interval(PROBE_EVERY)
         .keep_alive_timeout(PROBE_TIMEOUT)
         .keep_alive_while_idle(true);
-    endpoint.connect().await.map_err(HelloError::Connect)
+    endpoint
+        .connect_with_connector(transport.grpc_connector(CONNECT_TIMEOUT))
+        .await
+        .map_err(HelloError::Connect)
 }
 
 #[cfg(test)]

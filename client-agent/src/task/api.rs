@@ -8,16 +8,18 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tokio::io::copy_bidirectional;
-use tokio::net::{TcpStream, UnixListener};
+use tokio::net::UnixListener;
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;
+
+use crate::api_client::ApiAddress;
 
 const SOCKET: &str = "api.sock";
 /// Connections of one task at a time; more wait.
 const CONNECTIONS_MAX: usize = 64;
 
 /// Proxies the socket to the agent's HTTP `address` until the handle is dropped.
-pub(super) fn serve(secrets: &Path, address: &str) -> io::Result<AbortOnDropHandle<()>> {
+pub(super) fn serve(secrets: &Path, address: &ApiAddress) -> io::Result<AbortOnDropHandle<()>> {
     // Go through the directory's descriptor, because the full path may exceed the socket path limit.
     let dir = File::open(secrets)?;
     let path = format!("/proc/self/fd/{}/{SOCKET}", dir.as_raw_fd());
@@ -30,7 +32,7 @@ pub(super) fn serve(secrets: &Path, address: &str) -> io::Result<AbortOnDropHand
     Ok(AbortOnDropHandle::new(tokio::spawn(listen(listener, address.to_owned()))))
 }
 
-async fn listen(listener: UnixListener, address: String) {
+async fn listen(listener: UnixListener, address: ApiAddress) {
     let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok(place) = Arc::clone(&room).acquire_owned().await else { return };
@@ -41,7 +43,7 @@ async fn listen(listener: UnixListener, address: String) {
         };
         let address = address.clone();
         tokio::spawn(async move {
-            if let Ok(mut agent) = TcpStream::connect(address).await {
+            if let Ok(mut agent) = address.connect().await {
                 // Either side may go away at any time.
                 let _ = copy_bidirectional(&mut task, &mut agent).await;
             }
@@ -60,7 +62,8 @@ mod tests {
     async fn a_task_reaches_the_agent() {
         let dir = tempfile::tempdir().unwrap();
         let agent = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = agent.local_addr().unwrap().to_string();
+        let address =
+            ApiAddress { host_port: agent.local_addr().unwrap().to_string(), transport: Default::default() };
         drop(serve(dir.path(), &address).unwrap());
         let _serving = serve(dir.path(), &address).unwrap();
         let mut task = UnixStream::connect(dir.path().join(SOCKET)).await.unwrap();

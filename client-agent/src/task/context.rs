@@ -21,7 +21,7 @@ pub(crate) struct TaskContext {
     pub(crate) drivers: Drivers,
     pub(crate) users: UserRules,
     /// Where the agent's HTTP server listens, `host:port`.
-    pub(crate) http_address: String,
+    pub(crate) http_address: crate::api_client::ApiAddress,
     pub(crate) artifacts: ArtifactFetcher,
     pub(crate) templates: Arc<runtime::config::Template>,
     /// Draws random numbers.

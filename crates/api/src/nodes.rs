@@ -174,6 +174,7 @@ impl From<&model::Node> for Node {
             datacenter: node.datacenter.clone(),
             name: node.name.clone(),
             http_addr: node.http_addr.clone(),
+            tls_enabled: node.tls_enabled,
             attributes: node.attributes.clone(),
             node_resources: node_resources(node),
             reserved_resources: reserved_resources(node),

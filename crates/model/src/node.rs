@@ -83,6 +83,8 @@ pub struct Node {
     pub meta: BTreeMap<String, String>,
     /// Address of the agent's HTTP server.
     pub http_addr: String,
+    /// Whether that server uses HTTPS.
+    pub tls_enabled: bool,
     pub resources: NodeResources,
     /// The part of `resources` that tasks may not use.
     pub reserved: ReservedResources,

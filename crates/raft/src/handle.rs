@@ -8,7 +8,6 @@ use disk::{host, lock};
 use model::injected_faults::{self, Bug};
 use proto::v1::raft_server::RaftServer;
 use state::{Envelope, State};
-use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use crate::bootstrap::greet;
@@ -81,7 +80,7 @@ impl Raft {
     }
 
     /// Serves raft requests on a [`proto::peer_connection`].
-    pub fn serve_connection(&self, peer: TcpStream) {
+    pub fn serve_connection(&self, peer: transport::Stream) {
         RaftService::new(Arc::clone(&self.inner)).serve_connection(peer);
     }
 

@@ -20,6 +20,8 @@ pub struct Options {
     pub rpc_advertise: String,
     /// `ip:port` where its HTTP API is reached.
     pub http_advertise: String,
+    /// Opens the connections to the others.
+    pub transport: transport::Transport,
     pub version: String,
     /// How many servers form the cluster: 1 forms at once, 0 only ever joins.
     pub bootstrap_expect: usize,
@@ -85,6 +87,7 @@ impl Default for Options {
             datacenter: "dc1".into(),
             rpc_advertise: String::new(),
             http_advertise: String::new(),
+            transport: transport::Transport::default(),
             version: String::new(),
             bootstrap_expect: 0,
             retry_join: Vec::new(),

@@ -11,7 +11,6 @@ use proto::peer_connection;
 use proto::v1::raft_server;
 use proto::v1::{Payload, Question, Subject};
 use serde::de::DeserializeOwned;
-use tokio::net::TcpStream;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
@@ -22,7 +21,6 @@ use crate::member::Member;
 use crate::network::frame::{Frame, Greeting, ReadReply, decode, encode};
 use crate::read::ReadError;
 use crate::type_config::TypeConfig;
-use crate::write_path::thread;
 use crate::{election, membership};
 
 /// The raft service of one server.
@@ -147,14 +145,14 @@ impl RaftService {
     }
 
     /// Serves a peer connection until either server stops.
-    pub(crate) fn serve_connection(&self, peer: TcpStream) {
+    pub(crate) fn serve_connection(&self, peer: transport::Stream) {
         let service = self.clone();
         let conversation = async move {
             let answer = move |question| {
                 let service = service.clone();
                 async move { Ok(service.answer(question).await?.into_inner().body) }
             };
-            match thread::adopt(peer) {
+            match peer.into_current_runtime() {
                 Ok(peer) => peer_connection::serve(peer, answer).await,
                 Err(error) => tracing::warn!(%error, "a connection of a peer cannot be used"),
             }

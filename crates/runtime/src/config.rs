@@ -21,6 +21,7 @@ mod plugin;
 mod server;
 mod telemetry;
 mod template;
+mod tls;
 mod unsupported;
 mod validate;
 
@@ -36,6 +37,7 @@ pub use plugin::Plugin;
 pub use server::{PreemptionConfig, RaftTiming, SchedulerConfig, Search, Server};
 pub use telemetry::Telemetry;
 pub use template::{Template, Wait};
+pub use tls::Tls;
 pub use validate::ValidateError;
 
 use serde::{Deserialize, Serialize};
@@ -97,6 +99,9 @@ pub struct Config {
     /// Settings of task drivers, by driver name.
     #[serde(rename(serialize = "Plugins"))]
     pub plugin: BTreeMap<String, Plugin>,
+    /// Encryption and certificates.
+    #[serde(rename(serialize = "TLSConfig"))]
+    pub tls: Tls,
     /// Metrics.
     pub telemetry: Telemetry,
     /// Connection limits.
@@ -141,6 +146,7 @@ impl Default for Config {
             server: Server::default(),
             client: Client::default(),
             plugin: BTreeMap::new(),
+            tls: Tls::default(),
             telemetry: Telemetry::default(),
             limits: Limits::default(),
             acl: Acl::default(),

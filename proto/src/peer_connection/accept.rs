@@ -1,6 +1,8 @@
-//! Shares one port between gRPC and peer connections. The first byte identifies the protocol.
+//! Shares one port between gRPC and peer connections. The first byte, inside TLS if that is on, identifies
+//! the protocol.
 
 use std::io;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,12 +12,11 @@ use futures::{FutureExt, StreamExt};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use transport::{Acceptor, Stream};
 
 use super::Topic;
 use super::wire::{FIRST_BYTE, greet};
 
-/// How long a new connection may take to identify its protocol.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of connections that have not yet identified their protocol. Further accepts wait.
 const HANDSHAKES_MAX: usize = 1_024;
 /// Delay after a failed accept, for example when file descriptors run out.
@@ -24,22 +25,38 @@ const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 const KEEPALIVE: Duration = Duration::from_secs(5);
 
 /// Serves one peer connection until it closes.
-pub type Acceptor = Arc<dyn Fn(Topic, TcpStream) -> BoxFuture<'static, ()> + Send + Sync>;
+pub type Handler = Arc<dyn Fn(Topic, Stream) -> BoxFuture<'static, ()> + Send + Sync>;
 
-/// Yields a listener's gRPC connections for a tonic server and passes peer connections to `acceptor`.
-pub fn incoming(listener: TcpListener, acceptor: Acceptor) -> BoxStream<'static, io::Result<TcpStream>> {
+/// Yields a listener's gRPC connections for a tonic server and passes peer connections to `handler`.
+pub fn incoming(
+    listener: TcpListener,
+    acceptor: Acceptor,
+    handler: Handler,
+) -> BoxStream<'static, io::Result<Stream>> {
     let (grpc, mut accepted) = mpsc::channel(1);
     // The accept loop is part of the stream, not a task, so dropping the stream frees the port.
-    let accepting = accept(listener, acceptor, grpc).into_stream().filter_map(|()| ready(None));
+    let accepting = accept(listener, acceptor, handler, grpc).into_stream().filter_map(|()| ready(None));
     stream::select(accepting, stream::poll_fn(move |context| accepted.poll_recv(context))).boxed()
 }
 
-async fn accept(listener: TcpListener, acceptor: Acceptor, grpc: mpsc::Sender<io::Result<TcpStream>>) {
+async fn accept(
+    listener: TcpListener,
+    acceptor: Acceptor,
+    handler: Handler,
+    grpc: mpsc::Sender<io::Result<Stream>>,
+) {
     let handshakes = Arc::new(Semaphore::new(HANDSHAKES_MAX));
     while let Ok(permit) = Arc::clone(&handshakes).acquire_owned().await {
         match listener.accept().await {
-            Ok((stream, _)) => {
-                tokio::spawn(dispatch(stream, Arc::clone(&acceptor), grpc.clone(), permit));
+            Ok((tcp, from)) => {
+                tokio::spawn(dispatch(
+                    tcp,
+                    from.ip(),
+                    acceptor.clone(),
+                    Arc::clone(&handler),
+                    grpc.clone(),
+                    permit,
+                ));
             }
             Err(error) => {
                 tracing::warn!(%error, "failed to accept connection");
@@ -49,32 +66,29 @@ async fn accept(listener: TcpListener, acceptor: Acceptor, grpc: mpsc::Sender<io
     }
 }
 
-/// Waits for the first byte, then passes the connection to gRPC or to `acceptor`.
+/// Waits for the first byte, then passes the connection to gRPC or to `handler`.
 async fn dispatch(
-    mut stream: TcpStream,
+    tcp: TcpStream,
+    ip: IpAddr,
     acceptor: Acceptor,
-    grpc: mpsc::Sender<io::Result<TcpStream>>,
+    handler: Handler,
+    grpc: mpsc::Sender<io::Result<Stream>>,
     permit: OwnedSemaphorePermit,
 ) {
+    let Ok(slot) = acceptor.count(ip) else { return };
+    let Some(mut stream) = acceptor.accept(tcp, ip).await else { return };
+    stream.hold(slot);
     let handshake = async {
-        // Without this, a hello waits 40 ms for the other end's delayed ACK.
-        stream.set_nodelay(true)?;
-        SockRef::from(&stream).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE))?;
-        let mut first = [0];
-        let read = stream.peek(&mut first).await?;
-        if read == 0 || first != [FIRST_BYTE] {
+        SockRef::from(stream.tcp()).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE))?;
+        if stream.peek().await? != Some(FIRST_BYTE) {
             return Ok(None);
         }
         greet(&mut stream).await.map(Some)
     };
-    let topic = match tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake).await {
-        Ok(Ok(topic)) => topic,
-        Ok(Err(error)) => return tracing::debug!(%error, "connection closed during the handshake"),
-        Err(_elapsed) => return,
-    };
+    let Some(topic) = acceptor.in_time(ip, handshake).await else { return };
     drop(permit);
     match topic {
-        Some(topic) => acceptor(topic, stream).await,
+        Some(topic) => handler(topic, stream).await,
         // The gRPC server may have stopped.
         None => drop(grpc.send(Ok(stream)).await),
     }

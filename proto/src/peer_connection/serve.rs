@@ -5,7 +5,6 @@ use std::io;
 use bytes::Bytes;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, SinkExt, StreamExt};
-use tokio::net::TcpStream;
 use tonic::Status;
 
 use super::wire::Duplex;
@@ -18,7 +17,7 @@ const IN_FLIGHT_MAX: usize = 1_024;
 ///
 /// Handlers run in the caller's task, because a hand-off to another task costs more than most requests. A slow handler
 /// must spawn its own task.
-pub async fn serve<F>(stream: TcpStream, answer: impl Fn(Question) -> F)
+pub async fn serve<F>(stream: transport::Stream, answer: impl Fn(Question) -> F)
 where
     F: Future<Output = Result<Bytes, Status>> + Send + 'static,
 {

@@ -6,7 +6,18 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use futures::FutureExt;
 use tokio::net::{TcpListener, TcpStream};
 
+use transport::{Acceptor, ConnectionLimits, Port};
+
 use super::*;
+
+fn plain() -> Acceptor {
+    Acceptor::new(Transport::default(), Port::Rpc, ConnectionLimits::default())
+}
+
+async fn accept(listener: &TcpListener) -> transport::Stream {
+    let (tcp, from) = listener.accept().await.unwrap();
+    plain().accept(tcp, from.ip()).await.unwrap()
+}
 
 /// Returns a listener and its address.
 async fn listener() -> (TcpListener, String) {
@@ -17,13 +28,13 @@ async fn listener() -> (TcpListener, String) {
 
 /// Starts a server without gRPC services that passes peer connections to `answer`.
 async fn server(
-    answer: impl Fn(TcpStream) -> futures::future::BoxFuture<'static, ()> + Send + Sync + 'static,
+    answer: impl Fn(transport::Stream) -> futures::future::BoxFuture<'static, ()> + Send + Sync + 'static,
 ) -> String {
     let (listener, address) = listener().await;
-    let acceptor: Acceptor = Arc::new(move |_topic, stream| answer(stream));
+    let handler: Handler = Arc::new(move |_topic, stream| answer(stream));
     let serving = tonic::transport::Server::builder()
         .add_routes(tonic::service::Routes::default())
-        .serve_with_incoming(incoming(listener, acceptor));
+        .serve_with_incoming(incoming(listener, plain(), handler));
     tokio::spawn(serving);
     address
 }
@@ -45,7 +56,7 @@ async fn replies_match_requests_in_any_order_and_size() {
         .boxed()
     })
     .await;
-    let connection = PeerConnection::open(address, Topic::Raft);
+    let connection = PeerConnection::open(Transport::default(), address, Topic::Raft);
     assert!(ask(&connection, "1").now_or_never().is_none(), "given up");
     let large = Bytes::from(vec![7; 3 << 20]);
     let (long, short, refused) = futures::join!(
@@ -62,9 +73,9 @@ async fn replies_match_requests_in_any_order_and_size() {
 #[tokio::test]
 async fn a_broken_connection_reports_whether_a_request_was_sent() {
     let (listener, address) = listener().await;
-    let connection = PeerConnection::open(address, Topic::Relay);
+    let connection = PeerConnection::open(Transport::default(), address, Topic::Relay);
     let broken = async {
-        let mut stream = listener.accept().await.unwrap().0;
+        let mut stream = accept(&listener).await;
         assert_eq!(wire::greet(&mut stream).await.unwrap(), Topic::Relay);
         let mut duplex = wire::Duplex::<Question, Reply>::over(stream);
         assert_eq!(duplex.input.next().await.unwrap().unwrap().body, "seen");
@@ -78,8 +89,8 @@ async fn a_broken_connection_reports_whether_a_request_was_sent() {
 #[tokio::test]
 async fn an_abandoned_request_is_not_sent() {
     let (listener, address) = listener().await;
-    let connection = PeerConnection::open(address, Topic::Raft);
-    let mut stream = listener.accept().await.unwrap().0;
+    let connection = PeerConnection::open(Transport::default(), address, Topic::Raft);
+    let mut stream = accept(&listener).await;
     assert!(ask(&connection, "given up").now_or_never().is_none());
     let received = async {
         wire::greet(&mut stream).await.unwrap();
@@ -94,7 +105,7 @@ async fn an_abandoned_request_is_not_sent() {
 async fn a_failed_connection_sends_nothing_and_is_replaced() {
     let (listener, address) = listener().await;
     drop(listener);
-    let connections = PeerConnections::new(Topic::Raft);
+    let connections = PeerConnections::new(Transport::default(), Topic::Raft);
     let first = connections.get(&address);
     assert!(!ask(&first, "one").await.unwrap_err().sent);
     assert!(!Arc::ptr_eq(&first, &connections.get(&address)));
@@ -105,13 +116,13 @@ async fn dropping_the_incoming_stream_frees_the_port() {
     let (listener, address) = listener().await;
     let opened = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&opened);
-    let acceptor: Acceptor = Arc::new(move |_topic, _stream| {
+    let handler: Handler = Arc::new(move |_topic, _stream| {
         counted.fetch_add(1, Ordering::Relaxed);
         futures::future::ready(()).boxed()
     });
-    let mut accepted = incoming(listener, acceptor);
+    let mut accepted = incoming(listener, plain(), handler);
     let client = async {
-        wire::connect::<Reply, Question>(&address, Topic::Raft).await.unwrap();
+        wire::connect::<Reply, Question>(&Transport::default(), &address, Topic::Raft).await.unwrap();
         TcpStream::connect(&address).await.unwrap().try_write(b"PRI").unwrap();
     };
     let (grpc, ()) = futures::join!(accepted.next(), client);

@@ -7,10 +7,10 @@ use std::time::Duration;
 use bytes::{Buf, BufMut, BytesMut};
 use prost::Message;
 use socket2::{SockRef, TcpKeepalive};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio_util::codec::{Decoder, Encoder, FramedRead, FramedWrite};
+use transport::{Port, Stream, Transport};
 
 use super::Topic;
 use crate::MESSAGE_MAX;
@@ -33,13 +33,13 @@ type Greeting = [u8; GREETING.len() + 1];
 
 /// Both directions of a connection: receives `I` and sends `O`.
 pub(super) struct Duplex<I, O> {
-    pub(super) input: FramedRead<OwnedReadHalf, MessageCodec<I>>,
-    pub(super) output: FramedWrite<OwnedWriteHalf, MessageCodec<O>>,
+    pub(super) input: FramedRead<ReadHalf<Stream>, MessageCodec<I>>,
+    pub(super) output: FramedWrite<WriteHalf<Stream>, MessageCodec<O>>,
 }
 
 impl<I: Message + Default, O: Message> Duplex<I, O> {
-    pub(super) fn over(stream: TcpStream) -> Duplex<I, O> {
-        let (input, output) = stream.into_split();
+    pub(super) fn over(stream: Stream) -> Duplex<I, O> {
+        let (input, output) = tokio::io::split(stream);
         let mut output = FramedWrite::new(output, MessageCodec(PhantomData));
         output.set_backpressure_boundary(WRITE_BUFFER_BYTES);
         Duplex { input: FramedRead::new(input, MessageCodec(PhantomData)), output }
@@ -47,16 +47,21 @@ impl<I: Message + Default, O: Message> Duplex<I, O> {
 }
 
 /// Connects to the server at `address` and exchanges greetings.
-pub(super) async fn connect<I, O>(address: &str, topic: Topic) -> io::Result<Duplex<I, O>>
+pub(super) async fn connect<I, O>(
+    transport: &Transport,
+    address: &str,
+    topic: Topic,
+) -> io::Result<Duplex<I, O>>
 where
     I: Message + Default,
     O: Message,
 {
     let greeted = async {
-        let mut stream = TcpStream::connect(address).await?;
-        configure_socket(&stream)?;
+        let mut stream = transport.connect(Port::Rpc, address).await?;
+        configure_socket(stream.tcp())?;
         let greeting = greeting(topic);
         stream.write_all(&greeting).await?;
+        stream.flush().await?;
         let mut answer = Greeting::default();
         stream.read_exact(&mut answer).await?;
         if answer != greeting {
@@ -69,14 +74,16 @@ where
     tokio::time::timeout(GREETING_TIMEOUT, greeted).await.map_err(late)?
 }
 
-/// Reads and echoes the client's greeting. Returns its topic.
-pub(super) async fn greet(stream: &mut TcpStream) -> io::Result<Topic> {
+/// Reads the client's greeting and echoes it if the client's role allows the topic. Returns the topic.
+pub(super) async fn greet(stream: &mut Stream) -> io::Result<Topic> {
     let mut greeted = Greeting::default();
     stream.read_exact(&mut greeted).await?;
     let topic = [Topic::Raft, Topic::Relay].into_iter().find(|topic| greeting(*topic) == greeted);
     let topic = topic.ok_or_else(|| io::Error::other("unsupported peer protocol version"))?;
-    configure_socket(stream)?;
+    crate::roles::admit_connection(stream.peer(), topic).map_err(io::Error::other)?;
+    configure_socket(stream.tcp())?;
     stream.write_all(&greeted).await?;
+    stream.flush().await?;
     Ok(topic)
 }
 
@@ -90,10 +97,8 @@ fn greeting(topic: Topic) -> Greeting {
     greeting
 }
 
-/// Configures a socket to send immediately and to detect a dead peer.
+/// Configures a socket to detect a dead peer.
 fn configure_socket(stream: &TcpStream) -> io::Result<()> {
-    // Without this, a reply waits 40 ms for the other end's delayed ACK.
-    stream.set_nodelay(true)?;
     let socket = SockRef::from(stream);
     socket.set_tcp_keepalive(
         &TcpKeepalive::new().with_time(DEAD_PEER_TIMEOUT / 2).with_interval(DEAD_PEER_TIMEOUT / 4),

@@ -130,7 +130,7 @@ fn had_no_effect(status: &tonic::Status) -> bool {
         unreached |= error
             .downcast_ref::<std::io::Error>()
             .is_some_and(|io| io.kind() == std::io::ErrorKind::ConnectionRefused)
-            || error.to_string().contains("tcp connect error");
+            || error.is::<tonic::ConnectError>();
         source = error.source();
     }
     status.code() == tonic::Code::FailedPrecondition || unreached

@@ -8,6 +8,7 @@ use proto::MESSAGE_MAX;
 use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
 use proto::v1::server_client::ServerClient;
 use tonic::transport::{Channel, Endpoint};
+use transport::Transport;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Interval and timeout of HTTP/2 keepalive pings.
@@ -15,18 +16,18 @@ const KEEPALIVE: Duration = Duration::from_secs(5);
 
 /// Channels by address.
 pub(crate) struct Peers {
+    transport: Transport,
     channels: Mutex<BTreeMap<String, Channel>>,
     /// Connections for small forwarded writes.
     connections: PeerConnections,
 }
 
-impl Default for Peers {
-    fn default() -> Peers {
-        Peers { channels: Mutex::default(), connections: PeerConnections::new(Topic::Relay) }
-    }
-}
-
 impl Peers {
+    pub(crate) fn new(transport: Transport) -> Peers {
+        let connections = PeerConnections::new(transport.clone(), Topic::Relay);
+        Peers { transport, channels: Mutex::default(), connections }
+    }
+
     /// The connection for small writes to `address`.
     pub(crate) fn connection(&self, address: &str) -> Arc<PeerConnection> {
         self.connections.get(address)
@@ -39,12 +40,11 @@ impl Peers {
             Some(channel) => channel.clone(),
             None => {
                 let endpoint = Endpoint::from_shared(format!("http://{address}"))?
-                    .connect_timeout(CONNECT_TIMEOUT)
-                    .tcp_nodelay(true)
                     .http2_keep_alive_interval(KEEPALIVE)
                     .keep_alive_timeout(KEEPALIVE)
                     .keep_alive_while_idle(true);
-                let channel = endpoint.connect_lazy();
+                let channel =
+                    endpoint.connect_with_connector_lazy(self.transport.grpc_connector(CONNECT_TIMEOUT));
                 channels.insert(address.to_owned(), channel.clone());
                 channel
             }

@@ -43,7 +43,8 @@ mod tests {
     use tokio::net::{TcpListener, TcpStream};
     use tokio_util::sync::CancellationToken;
 
-    use super::super::serve::{accept, outgoing};
+    use super::super::listener::accept;
+    use super::super::serve::outgoing;
     use super::*;
     use crate::message::Response;
 
@@ -98,7 +99,7 @@ mod tests {
             drop(stream);
             cancel.cancel();
         };
-        let serving = accept(router, listener, 0, cancel.clone());
+        let serving = accept(router, listener, crate::HttpOptions::default(), cancel.clone());
         // Everything runs on the test's thread, so a thread-local subscriber captures the log.
         let _logging = tracing::subscriber::set_default(subscriber);
         tokio::join!(serving, asking);

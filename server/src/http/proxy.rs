@@ -17,7 +17,8 @@ use tokio_util::sync::CancellationToken;
 use super::catch_panic;
 use super::client;
 use super::cross_site;
-use super::serve::{accept, outgoing, read};
+use super::listener::accept;
+use super::serve::{outgoing, read};
 use super::socket;
 use crate::app::exec_stream::{ExecStream, open_via_server};
 use crate::app::forward::{ForwardResult, forward_to_address};
@@ -25,8 +26,6 @@ use crate::app::peers::Peers;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 
-/// Nomad's limit on connections from one address.
-const CONNECTIONS_PER_ADDRESS: usize = 100;
 /// Messages of an exec stream buffered in each direction.
 const MESSAGES_MAX: usize = 16;
 /// Paths that the agent answers itself.
@@ -57,11 +56,12 @@ pub trait Proxy: Send + Sync + 'static {
 pub fn serve_client_only(
     proxy: Arc<dyn Proxy>,
     listener: TcpListener,
+    options: crate::HttpOptions,
     cancel: CancellationToken,
 ) -> BoxFuture<'static, ()> {
-    let state = ProxyState { proxy, peers: Arc::new(Peers::default()) };
+    let state = ProxyState { proxy, peers: Arc::new(Peers::new(options.transport.clone())) };
     let router = axum::Router::new().fallback(answer).with_state(state);
-    accept(router, listener, CONNECTIONS_PER_ADDRESS, cancel).boxed()
+    accept(router, listener, options, cancel).boxed()
 }
 
 #[derive(Clone)]

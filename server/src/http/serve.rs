@@ -1,117 +1,35 @@
-//! The HTTP listener. It limits headers, idle time, body size and connections per address.
+//! Reads a server's HTTP requests within the limits, and sends the responses.
 
-use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body as AxumBody;
 use axum::extract::{Request as AxumRequest, State as AxumState};
 use axum::response::Response as AxumResponse;
 use bytes::Bytes;
-use hyper::server::conn::http1;
-use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
-use tokio::io::AsyncWriteExt;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
 use super::cors::Cors;
 use super::gzip;
+use super::listener::accept;
 use super::{catch_panic, client, cross_site, router, socket};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 use crate::upload::{self, Upload};
 
-/// Timeout for a request's headers, counted from the previous response, so it is also the idle timeout. It exceeds that
-/// of Go clients (90 s) and load balancers (60 s), because a request fails if it races with the close.
-const HEADER_TIMEOUT: Duration = Duration::from_secs(120);
 /// Timeout for reading a body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Largest body, bytes.
 const BODY_BYTES: usize = 2 << 20;
-/// The response to an address with too many connections.
-const TOO_MANY: &[u8] =
-    b"HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 40\r\n\
-Connection: close\r\n\r\nYour IP is issuing too many connections.";
 
 /// Serves HTTP on one listener until the server stops.
 pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
-    let limit = app.options.http_connections_per_address;
-    accept(axum::Router::new().fallback(answer).with_state(app), listener, limit, cancel).await;
-}
-
-/// Accepts connections for a router until `cancel`; each address may have `limit` of them, 0 for any number.
-pub(super) async fn accept(
-    router: axum::Router,
-    listener: TcpListener,
-    limit: usize,
-    cancel: CancellationToken,
-) {
-    let connections = Arc::new(Connections::default());
-    let tracker = tokio_util::task::TaskTracker::new();
-    loop {
-        let accepted = tokio::select! {
-            () = cancel.cancelled() => break,
-            accepted = listener.accept() => accepted,
-        };
-        let (stream, peer) = match accepted {
-            Ok(accepted) => accepted,
-            Err(error) => {
-                // Usually the process is out of file descriptors, and some will be freed shortly.
-                tracing::warn!(%error, "failed to accept connection");
-                tokio::time::sleep(Duration::from_millis(50)).await;
-                continue;
-            }
-        };
-        let Some(slot) = connections.enter(peer.ip(), limit) else {
-            tracker.spawn(refuse(stream));
-            continue;
-        };
-        let (router, cancel) = (router.clone(), cancel.clone());
-        tracker.spawn(async move {
-            let _slot = slot;
-            connection(stream, router, cancel).await;
-        });
-    }
-    tracker.close();
-    tracker.wait().await;
-}
-
-async fn connection(stream: TcpStream, router: axum::Router, cancel: CancellationToken) {
-    // Send small responses at once. A socket that rejects the option still works.
-    let _ = stream.set_nodelay(true);
-    let service = TowerToHyperService::new(router);
-    let mut connection = std::pin::pin!(
-        http1::Builder::new()
-            .timer(TokioTimer::new())
-            .header_read_timeout(HEADER_TIMEOUT)
-            .max_headers(100)
-            .serve_connection(TokioIo::new(stream), service)
-            .with_upgrades()
-    );
-    let ended = tokio::select! {
-        ended = connection.as_mut() => ended,
-        () = cancel.cancelled() => {
-            connection.as_mut().graceful_shutdown();
-            // Shutdown does not wait for blocking queries, which may last minutes.
-            match tokio::time::timeout(Duration::from_secs(1), connection.as_mut()).await {
-                Ok(ended) => ended,
-                Err(_) => Ok(()),
-            }
-        }
-    };
-    if let Err(error) = ended {
-        tracing::trace!(%error, "a connection ended");
-    }
-}
-
-async fn refuse(mut stream: TcpStream) {
-    // Best effort: the client may not read the response.
-    let _ = tokio::time::timeout(Duration::from_secs(1), stream.write_all(TOO_MANY)).await;
+    let options = app.options.http.clone();
+    accept(axum::Router::new().fallback(answer).with_state(app), listener, options, cancel).await;
 }
 
 async fn answer(AxumState(app): AxumState<Arc<App>>, request: AxumRequest) -> AxumResponse {
@@ -193,39 +111,4 @@ pub(super) fn outgoing(answer: Response) -> AxumResponse {
     *response.status_mut() = answer.status;
     *response.headers_mut() = answer.headers;
     response
-}
-
-/// Open connections by address.
-#[derive(Default)]
-struct Connections {
-    open: Mutex<BTreeMap<IpAddr, usize>>,
-}
-
-struct ConnectionSlot {
-    connections: Arc<Connections>,
-    address: IpAddr,
-}
-
-impl Connections {
-    fn enter(self: &Arc<Self>, address: IpAddr, limit: usize) -> Option<ConnectionSlot> {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
-        let count = open.entry(address).or_default();
-        if limit > 0 && *count >= limit {
-            return None;
-        }
-        *count += 1;
-        Some(ConnectionSlot { connections: self.clone(), address })
-    }
-}
-
-impl Drop for ConnectionSlot {
-    fn drop(&mut self) {
-        let mut open = self.connections.open.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(count) = open.get_mut(&self.address) {
-            *count -= 1;
-            if *count == 0 {
-                open.remove(&self.address);
-            }
-        }
-    }
 }

@@ -16,7 +16,6 @@ use proto::v1::{
     AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, RegisterNodeRequest,
     RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput, WriteReply,
 };
-use tokio::net::TcpStream;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
@@ -63,7 +62,7 @@ impl PeerService {
     }
 
     /// Serves forwarded requests on a peer connection until either server stops.
-    pub(super) async fn serve_connection(self, peer: TcpStream) {
+    pub(super) async fn serve_connection(self, peer: transport::Stream) {
         let stop = self.stop.clone();
         let stream = peer_connection::serve(peer, move |question| {
             let service = self.clone();

@@ -11,6 +11,8 @@ pub enum Signal {
     Continue,
     /// SIGTERM.
     Terminate,
+    /// SIGHUP.
+    Reload,
 }
 
 /// Sends a signal.
@@ -22,6 +24,7 @@ pub fn send(pid: u32, signal: Signal) -> anyhow::Result<()> {
         Signal::Stop => "-STOP",
         Signal::Continue => "-CONT",
         Signal::Terminate => "-TERM",
+        Signal::Reload => "-HUP",
     };
     let sent = Command::new("kill").arg(name).arg(pid.to_string()).status()?;
     ensure!(sent.success(), "process {pid} could not be sent {name}");

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
 /// The crates that each crate may depend on. `tests`, `simulation` and `bench` may depend on any.
-const ARROWS: [(&str, &[&str]); 20] = [
+const ARROWS: [(&str, &[&str]); 21] = [
     ("memory", &[]),
     ("artifact", &[]),
     ("gotext", &[]),
@@ -13,7 +13,8 @@ const ARROWS: [(&str, &[&str]); 20] = [
     ("filter", &["gotext"]),
     ("jobspec", &["gotext"]),
     ("template", &["gotext"]),
-    ("proto", &["model"]),
+    ("transport", &[]),
+    ("proto", &["model", "transport"]),
     ("api", &["gotext", "model"]),
     ("state", &["model"]),
     ("scheduler", &["gotext", "model", "state"]),
@@ -22,7 +23,7 @@ const ARROWS: [(&str, &[&str]); 20] = [
     ("disk", &[]),
     ("wal", &["disk", "model", "runtime"]),
     ("tables", &["disk", "model", "runtime", "state"]),
-    ("raft", &["disk", "model", "proto", "runtime", "state", "tables", "wal"]),
+    ("raft", &["disk", "model", "proto", "runtime", "state", "tables", "transport", "wal"]),
     (
         "server",
         &[
@@ -36,10 +37,14 @@ const ARROWS: [(&str, &[&str]); 20] = [
             "runtime",
             "scheduler",
             "state",
+            "transport",
         ],
     ),
-    ("client-agent", &["artifact", "model", "proto", "runtime", "template"]),
-    ("drover", &["api", "client-agent", "jobspec", "memory", "model", "runtime", "server", "template"]),
+    ("client-agent", &["artifact", "model", "proto", "runtime", "template", "transport"]),
+    (
+        "drover",
+        &["api", "client-agent", "jobspec", "memory", "model", "runtime", "server", "template", "transport"],
+    ),
 ];
 
 /// Libraries and the only crates that may use them.

@@ -22,6 +22,7 @@ mod replace;
 mod restore;
 mod rolling;
 mod tasks;
+mod tls;
 mod volumes;
 
 use std::path::Path;
@@ -61,7 +62,15 @@ pub(crate) async fn succeeds_eventually(cluster: &Cluster, agent: usize, words: 
 
 /// Returns a command's output, or an error if it failed.
 fn attempt(cluster: &Cluster, agent: usize, words: &[&str]) -> Result<String, String> {
-    let output = drover(cluster, agent, words);
+    text_of(&drover(cluster, agent, words))
+}
+
+/// Waits until an agent has logged `text`.
+async fn logged(cluster: &Cluster, agent: usize, text: &str) {
+    eventually(text, async || cluster.log(agent).contains(text).then_some(()).ok_or("not logged")).await;
+}
+
+fn text_of(output: &Output) -> Result<String, String> {
     let text = String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned();
     if output.status.success() { Ok(text) } else { Err(text) }
 }

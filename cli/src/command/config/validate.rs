@@ -46,8 +46,13 @@ async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(only.to_string()));
     }
     fail_if_any(&faults)?;
-    console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
-    let warnings = loaded.warnings.iter().cloned().chain(loaded.config.warnings());
+    if !(loaded.config.tls.http && loaded.config.tls.rpc) {
+        console.error("WARNING: mTLS is not configured - Nomad is not secure without mTLS!");
+    }
+    // Only a warning, because the certificates are often not on the machine that validates.
+    let tls = crate::agent::tls::load(&loaded.config, &transport::Transport::default());
+    let tls = tls.unwrap_or_else(|error| vec![format!("an agent would not start here: {error}")]);
+    let warnings = loaded.warnings.iter().cloned().chain(loaded.config.warnings()).chain(tls);
     warnings.for_each(|warning| console.error(format!("WARNING: {warning}")));
     console.line("Configuration is valid!");
     Ok(0)

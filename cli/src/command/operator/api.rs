@@ -153,6 +153,16 @@ fn curl(
     if !client.connection().http_auth.is_empty() {
         lines.push("--user \"${NOMAD_HTTP_AUTH}\"".to_owned());
     }
+    let tls = &client.connection().tls;
+    let files = [
+        ("cacert", &tls.ca_cert),
+        ("capath", &tls.ca_path),
+        ("cert", &tls.client_cert),
+        ("key", &tls.client_key),
+    ];
+    let files = files.iter().filter(|(_, path)| !path.is_empty());
+    lines.extend(files.map(|(flag, path)| format!("--{flag} {}", quoted(path))));
+    lines.extend(tls.skip_verify.then(|| "--insecure".to_owned()));
     lines.extend(headers.iter().map(|(name, value)| format!("-H {}", quoted(&format!("{name}: {value}")))));
     lines.push(url.to_owned());
     lines.join(" \\\n  ")
@@ -176,6 +186,7 @@ mod tests {
             namespace: String::new(),
             token: token.to_owned(),
             http_auth: String::new(),
+            tls: Default::default(),
         })
         .unwrap()
     }

@@ -33,6 +33,7 @@ pub(crate) struct Peers {
     pub(super) heartbeat: Duration,
     #[cfg(feature = "simulation")]
     carrier: Option<crate::simulation::Carrier>,
+    transport: transport::Transport,
     channels: Mutex<BTreeMap<String, Channel>>,
     /// Connections for frequent messages.
     connections: PeerConnections,
@@ -52,7 +53,8 @@ impl Peers {
             #[cfg(feature = "simulation")]
             carrier: options.simulated.as_ref().map(|simulated| Arc::clone(&simulated.carrier)),
             channels: Mutex::default(),
-            connections: PeerConnections::new(Topic::Raft),
+            connections: PeerConnections::new(options.transport.clone(), Topic::Raft),
+            transport: options.transport.clone(),
             announced: AtomicU64::new(0),
             heard: Mutex::default(),
             needed: SnapshotCatchup::default(),
@@ -89,7 +91,8 @@ impl Peers {
         let channel = match channels.get(addr) {
             Some(channel) => channel.clone(),
             None => {
-                let channel = endpoint(addr)?.connect_lazy();
+                let channel = endpoint(addr)?
+                    .connect_with_connector_lazy(self.transport.grpc_connector(CONNECT_TIMEOUT));
                 if channels.len() >= MAX_CHANNELS {
                     channels.clear();
                 }
@@ -113,8 +116,6 @@ fn endpoint(addr: &str) -> Result<Endpoint, Status> {
     let endpoint = Endpoint::from_shared(format!("http://{addr}"))
         .map_err(|error| Status::invalid_argument(format!("address {addr}: {error}")))?;
     Ok(endpoint
-        .connect_timeout(CONNECT_TIMEOUT)
-        .tcp_nodelay(true)
         .http2_keep_alive_interval(KEEPALIVE)
         .keep_alive_timeout(KEEPALIVE)
         .keep_alive_while_idle(true)

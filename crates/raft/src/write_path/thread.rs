@@ -8,7 +8,6 @@ use std::future::Future;
 use std::io;
 
 use disk::host;
-use tokio::net::TcpStream;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::{AbortHandle, JoinHandle};
@@ -63,11 +62,6 @@ impl Drop for Thread {
     fn drop(&mut self) {
         self.end();
     }
-}
-
-/// Moves a connection from the runtime that accepted it to the caller's.
-pub(crate) fn adopt(stream: TcpStream) -> io::Result<TcpStream> {
-    TcpStream::from_std(stream.into_std()?)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use model::{Evaluation, RootKey};
-use proto::peer_connection::{self, Acceptor};
+use proto::peer_connection::{self, Handler};
 use raft::{Committed, Options, ProposeError, Raft, StartError};
 use state::{Command, Envelope};
 use tempfile::TempDir;
@@ -100,14 +100,16 @@ impl Server {
 
     pub(crate) async fn listen(&mut self) {
         let (service, peers) = (self.raft().service(), self.raft().clone());
-        let door: Acceptor = Arc::new(move |_topic, stream| {
+        let handler: Handler = Arc::new(move |_topic, stream| {
             peers.serve_connection(stream);
             Box::pin(std::future::ready(()))
         });
         let listener = TcpListener::bind(&self.addr).await.unwrap();
         let (close, closed) = oneshot::channel::<()>();
         let serving = tokio::spawn(async move {
-            let incoming = peer_connection::incoming(listener, door);
+            let plain =
+                transport::Acceptor::new(Default::default(), transport::Port::Rpc, Default::default());
+            let incoming = peer_connection::incoming(listener, plain, handler);
             let closed = async move { drop(closed.await) };
             raft::tune(Grpc::builder())
                 .add_service(service)

@@ -28,7 +28,7 @@ impl Default for Limits {
         Limits {
             http_max_conns_per_client: 100,
             https_handshake_timeout: Duration::from_secs(5),
-            rpc_max_conns_per_client: 100,
+            rpc_max_conns_per_client: 0,
             rpc_handshake_timeout: Duration::from_secs(5),
         }
     }

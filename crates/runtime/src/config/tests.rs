@@ -86,8 +86,6 @@ fn mistakes_name_file_line_and_key() {
         ("server = true", "agent.hcl:1: server: expected struct Server, found a boolean"),
         ("log_json = \"maybe\"", "agent.hcl:1: log_json: expected a boolean, found \"maybe\""),
         ("a = [", "agent.hcl:1: list opened on line 1 is never closed"),
-        ("tls { http = true }", "agent.hcl: tls.http is not supported yet"),
-        ("tls { rpc = true }", "agent.hcl: tls.rpc is not supported yet"),
         ("acl { enabled = true }", "agent.hcl: acl.enabled is not supported yet"),
         ("vault \"default\" { enabled = true }", "agent.hcl: vault.enabled is not supported yet"),
         ("consul { address = \"127.0.0.1:8500\" }", "agent.hcl: consul is not supported yet"),

@@ -88,9 +88,6 @@ const UNREAD: &[&str] = &[
     "client.artifact.hg_timeout",
     "client.artifact.s3_timeout",
     "client.bind_wildcard_default_host_network",
-    "limits.https_handshake_timeout",
-    "limits.rpc_handshake_timeout",
-    "limits.rpc_max_conns_per_client",
     "server.authoritative_region",
     // Only the leader schedules: a kind of job that it left out would never be placed.
     "server.enabled_schedulers",
@@ -114,11 +111,7 @@ const REFUSED_WHEN_SET: &[&str] = &[
 ];
 
 /// Blocks that are an error when one of their switches is on, and otherwise have no effect.
-const REFUSED_WHEN_ON: &[(&str, &[&str])] = &[
-    ("tls", &["http", "rpc", "verify_https_client", "verify_server_hostname"]),
-    ("vault", &["enabled"]),
-    ("audit", &["enabled"]),
-];
+const REFUSED_WHEN_ON: &[(&str, &[&str])] = &[("vault", &["enabled"]), ("audit", &["enabled"])];
 
 /// In a `consul` block these may stand, switched off; anything else would be expected to reach Consul.
 const CONSUL_SWITCHES: &[&str] =

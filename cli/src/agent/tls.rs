@@ -1,0 +1,43 @@
+//! Applies the `tls` block, at startup and on SIGHUP.
+
+use runtime::Config;
+use transport::{Role, Settings, TlsError, Transport};
+
+/// Reads the certificates into `transport`. Returns warnings about settings that work but protect less than it seems.
+pub(crate) fn load(config: &Config, transport: &Transport) -> Result<Vec<String>, TlsError> {
+    let tls = &config.tls;
+    transport.load(&Settings {
+        region: config.region.clone(),
+        http: tls.http,
+        rpc: tls.rpc,
+        ca_file: tls.ca_file.clone(),
+        cert_file: tls.cert_file.clone(),
+        key_file: tls.key_file.clone(),
+        verify_server_hostname: tls.verify_server_hostname,
+        verify_https_client: tls.verify_https_client,
+        rpc_upgrade_mode: tls.rpc_upgrade_mode,
+        min_version: tls.tls_min_version.clone(),
+        cipher_suites: tls.tls_cipher_suites.clone(),
+        prefer_server_cipher_suites: tls.tls_prefer_server_cipher_suites,
+    })?;
+    let gaps = [
+        (
+            config.acl.enabled && !tls.rpc,
+            "ACLs are on, but RPC has no mutual TLS: any program that reaches a server's RPC port can act as a server \
+             and read all secrets; set tls.rpc and tls.verify_server_hostname",
+        ),
+        (
+            tls.rpc && tls.rpc_upgrade_mode,
+            "tls.rpc_upgrade_mode is on: RPC accepts peers without a certificate",
+        ),
+        (
+            tls.rpc && !tls.verify_server_hostname,
+            "tls.verify_server_hostname is off: any certificate of the authority can act as a server",
+        ),
+        (tls.verify_server_hostname && !tls.rpc, "tls.verify_server_hostname has no effect without tls.rpc"),
+        (tls.verify_https_client && !tls.http, "tls.verify_https_client has no effect without tls.http"),
+    ];
+    let warnings = gaps.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned());
+    let role = if config.server.enabled { Role::Server } else { Role::Client };
+    Ok(warnings.chain(transport.own_fault(role)).collect())
+}

@@ -1,0 +1,79 @@
+//! Builds a request with the caller's credentials and sends it to the first agent that can be reached.
+
+use super::agents::{Agent, ConnectErrors};
+use super::{ApiClient, Call, HttpError};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use http::{HeaderMap, HeaderName, HeaderValue, Method, Request};
+use http_body_util::Full;
+use tower::ServiceExt;
+use tower_http::follow_redirect::FollowRedirect;
+use tower_http::follow_redirect::policy::{PolicyExt, Standard, clone_body_fn};
+use url::{Position, Url};
+
+pub(super) type Response = http::Response<hyper::body::Incoming>;
+
+impl ApiClient {
+    /// Sends a request and follows redirects. `headers` replace the client's own of the same name.
+    pub(super) async fn ask(
+        &self,
+        method: Method,
+        url_at: impl Fn(&Agent) -> String,
+        headers: HeaderMap,
+        body: Bytes,
+    ) -> Result<(Response, Call), HttpError> {
+        let mut unreached = ConnectErrors::default();
+        for (at, agent) in self.agents.in_turn() {
+            let call =
+                Call { method: method.clone(), url: url_at(agent), host: agent.address.host().to_owned() };
+            let mut request = self.head(agent, &call)?.map(|()| Full::new(body.clone()));
+            request.headers_mut().extend(headers.clone());
+            let resend = clone_body_fn(|body: &Full<Bytes>| Some(body.clone()));
+            let policy = Standard::default().and::<_, Full<Bytes>, ()>(resend);
+            match FollowRedirect::with_policy(agent.http.clone(), policy).oneshot(request).await {
+                Ok(response) => {
+                    self.agents.prefer(at);
+                    return Ok((response, call));
+                }
+                Err(error) if error.is_connect() => unreached.add(call.unsent(&error)),
+                Err(error) => return Err(call.unsent(&error)),
+            }
+        }
+        Err(unreached.error())
+    }
+
+    /// The request without its body.
+    pub(super) fn head(&self, agent: &Agent, call: &Call) -> Result<Request<()>, HttpError> {
+        agent.address.usable().map_err(|reason| call.failed(reason))?;
+        let url = Url::parse(&call.url).map_err(|error| call.failed(error.to_string()))?;
+        let uri = format!("{}://{}", url.scheme(), &url[Position::BeforeHost..Position::AfterQuery]);
+        let request = Request::builder().method(&call.method).uri(uri).body(());
+        let mut request = request.map_err(|error| call.failed(error.to_string()))?;
+        let own = [
+            ("User-Agent", concat!("drover/", env!("CARGO_PKG_VERSION")).to_owned()),
+            ("X-Nomad-Token", self.connection.token.clone()),
+            ("Authorization", self.basic_auth(&url)),
+        ];
+        for (name, value) in self.headers.iter().chain(&own).filter(|(_, value)| !value.is_empty()) {
+            let (Ok(key), Ok(value)) = (HeaderName::try_from(*name), HeaderValue::from_str(value)) else {
+                return Err(call.failed(format!("{name} cannot be sent: it must be a single line")));
+            };
+            request.headers_mut().append(key, value);
+        }
+        Ok(request)
+    }
+
+    /// The header for the user in `NOMAD_HTTP_AUTH`, or else in the URL. Empty without one.
+    fn basic_auth(&self, url: &Url) -> String {
+        let in_url =
+            api::query::percent_decode(&url[Position::BeforeUsername..Position::AfterPassword], false);
+        let user: &str =
+            if self.connection.http_auth.is_empty() { &in_url } else { &self.connection.http_auth };
+        if user.is_empty() {
+            return String::new();
+        }
+        let colon = if user.contains(':') { "" } else { ":" };
+        format!("Basic {}", STANDARD.encode(format!("{user}{colon}")))
+    }
+}

@@ -1,0 +1,111 @@
+//! An agent's current TLS settings, shared by all its listeners and outgoing connections.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::{fmt, io};
+
+use tokio::net::TcpStream;
+use tokio_util::sync::CancellationToken;
+
+use crate::credentials::Credentials;
+use crate::stream::Socket;
+use crate::{Role, Settings, Stream, TlsError, log_refusal};
+
+/// The kinds of listeners, each with its own switch in the `tls` block.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Port {
+    Http,
+    Rpc,
+}
+
+/// A handle to the settings; clones see every reload. The default has no TLS.
+#[derive(Clone, Default)]
+pub struct Transport(Arc<Mutex<Arc<Loaded>>>);
+
+/// The settings between two reloads.
+#[derive(Default)]
+pub(crate) struct Loaded {
+    http: Option<Credentials>,
+    rpc: Option<Credentials>,
+    pub(crate) replaced: CancellationToken,
+}
+
+impl Loaded {
+    pub(crate) fn credentials(&self, port: Port) -> Option<&Credentials> {
+        match port {
+            Port::Http => self.http.as_ref(),
+            Port::Rpc => self.rpc.as_ref(),
+        }
+    }
+}
+
+impl Transport {
+    /// Reads the files and replaces the settings. Open connections that the new settings would refuse are closed.
+    ///
+    /// # Errors
+    /// A setting or file cannot be used. The previous settings stay.
+    pub fn load(&self, settings: &Settings) -> Result<(), TlsError> {
+        let load = |is_on: bool, port| is_on.then(|| Credentials::load(settings, port)).transpose();
+        let (http, rpc) = (load(settings.http, Port::Http)?, load(settings.rpc, Port::Rpc)?);
+        let loaded = Arc::new(Loaded { http, rpc, replaced: CancellationToken::new() });
+        let previous = std::mem::replace(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner), loaded);
+        previous.replaced.cancel();
+        Ok(())
+    }
+
+    pub fn has_tls(&self, port: Port) -> bool {
+        self.current().credentials(port).is_some()
+    }
+
+    /// Why others would refuse this agent's certificate in `role`, if they would.
+    pub fn own_fault(&self, role: Role) -> Option<String> {
+        let loaded = self.current();
+        loaded.rpc.as_ref().or(loaded.http.as_ref())?.own_fault(role)
+    }
+
+    /// Connects to a server's RPC port, or to this agent's own HTTP port. The caller sets the timeout.
+    ///
+    /// # Errors
+    /// The address cannot be reached, or the handshake fails.
+    pub async fn connect(&self, port: Port, address: &str) -> io::Result<Stream> {
+        let loaded = self.current();
+        let tcp = dial(address).await?;
+        let ip = tcp.peer_addr()?.ip();
+        let socket = match loaded.credentials(port) {
+            None => Socket::Plain(tcp),
+            Some(tls) => match tls.connector.connect(tls.server_name.clone(), tcp).await {
+                Ok(stream) => Socket::Tls(Box::new(stream.into())),
+                Err(error) if tls.is_optional && lacks_tls(&error) => Socket::Plain(dial(address).await?),
+                Err(error) => {
+                    let hint = if lacks_tls(&error) { "; is TLS on there?" } else { "" };
+                    let reason = format!("TLS handshake with {address} failed: {error}{hint}");
+                    log_refusal(ip, &reason);
+                    return Err(io::Error::new(error.kind(), reason));
+                }
+            },
+        };
+        Ok(Stream::new(socket, ip, port, self, &loaded))
+    }
+
+    pub(crate) fn current(&self) -> Arc<Loaded> {
+        Arc::clone(&self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+impl fmt::Debug for Transport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Transport").finish_non_exhaustive()
+    }
+}
+
+async fn dial(address: &str) -> io::Result<TcpStream> {
+    let tcp = TcpStream::connect(address).await?;
+    // Without this, a small message waits 40 ms for the other end's delayed ACK.
+    tcp.set_nodelay(true)?;
+    Ok(tcp)
+}
+
+/// Whether the peer closed the connection or answered in another protocol. A refused certificate is neither.
+fn lacks_tls(error: &io::Error) -> bool {
+    let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
+    matches!(cause, None | Some(rustls::Error::InvalidMessage(_)))
+}

@@ -1,0 +1,134 @@
+//! One port's certificate and authorities, read from the files and ready for handshakes.
+
+use std::sync::Arc;
+
+use rustls::client::Resumption;
+use rustls::client::danger::ServerCertVerifier;
+use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::{ClientConfig, Error, ServerConfig};
+use tokio_rustls::{TlsAcceptor, TlsConnector};
+
+use crate::settings::{Settings, TlsError, about};
+use crate::verifier::{Check, Verifier, is_current};
+use crate::{Port, Role, pem};
+
+pub(crate) struct Credentials {
+    pub(crate) acceptor: TlsAcceptor,
+    pub(crate) connector: TlsConnector,
+    /// The name that `connector` asks for.
+    pub(crate) server_name: ServerName<'static>,
+    /// Whether connections without TLS are allowed too.
+    pub(crate) is_optional: bool,
+    chain: Vec<CertificateDer<'static>>,
+    callers: Arc<dyn ClientCertVerifier>,
+    servers: Arc<Verifier>,
+    /// The region in the names of roles; `None` if roles are not checked.
+    region: Option<String>,
+}
+
+impl Credentials {
+    pub(crate) fn load(settings: &Settings, port: Port) -> Result<Credentials, TlsError> {
+        let is_rpc = port == Port::Rpc;
+        let (provider, versions) = (Arc::new(settings.provider()?), settings.versions()?);
+        let chain = file("tls.cert_file", &settings.cert_file, pem::certificates)?;
+        let key = file("tls.key_file", &settings.key_file, pem::private_key)?;
+        let own = CertifiedKey::from_der(chain.clone(), key, &provider);
+        let own = Arc::new(SingleCertAndKey::from(
+            own.map_err(about("tls.key_file cannot be used with tls.cert_file"))?,
+        ));
+        let region = (is_rpc && settings.verify_server_hostname).then(|| settings.region.clone());
+        let check = if region.is_some() { Check::IssuerAndName } else { Check::Issuer };
+        let authorities = || {
+            Verifier::new(file("tls.ca_file", &settings.ca_file, pem::certificates)?, check)
+                .map_err(about("tls.ca_file"))
+        };
+        let callers = if is_rpc || settings.verify_https_client {
+            let callers =
+                WebPkiClientVerifier::builder_with_provider(authorities()?.roots.clone(), provider.clone());
+            callers.build().map_err(about("tls.ca_file"))?
+        } else {
+            WebPkiClientVerifier::no_client_auth()
+        };
+        let servers = match port {
+            Port::Rpc => authorities()?,
+            // Over HTTP an agent calls only itself.
+            Port::Http => Verifier::new(chain[..1].to_vec(), check).map_err(about("tls.cert_file"))?,
+        };
+        let mut accepting = ServerConfig::builder_with_provider(provider.clone())
+            .with_protocol_versions(versions)
+            .map_err(about("tls.tls_min_version"))?
+            .with_client_cert_verifier(callers.clone())
+            .with_cert_resolver(own.clone());
+        accepting.ignore_client_order = settings.prefer_server_cipher_suites;
+        let mut connecting = ClientConfig::builder_with_provider(provider)
+            .with_protocol_versions(versions)
+            .map_err(about("tls.tls_min_version"))?
+            .dangerous()
+            .with_custom_certificate_verifier(servers.clone())
+            .with_client_cert_resolver(own);
+        // A resumed session would hide a certificate that has expired since.
+        accepting.session_storage = Arc::new(NoServerSessionStorage {});
+        accepting.send_tls13_tickets = 0;
+        connecting.resumption = Resumption::disabled();
+        Ok(Credentials {
+            acceptor: Arc::new(accepting).into(),
+            connector: Arc::new(connecting).into(),
+            server_name: Role::Server.name_in(&settings.region).try_into().map_err(about("region"))?,
+            is_optional: is_rpc && settings.rpc_upgrade_mode,
+            chain,
+            callers,
+            servers,
+            region,
+        })
+    }
+
+    /// The role of a peer whose chain has been verified.
+    pub(crate) fn role_of(&self, chain: &[CertificateDer<'_>]) -> Role {
+        let Some(region) = &self.region else { return Role::Unchecked };
+        chain.first().map_or(Role::Other, |certificate| Role::of(certificate, region))
+    }
+
+    /// Verifies the chain of a peer that has connected to this agent, as a handshake would now.
+    pub(crate) fn verify_caller(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
+        if !self.callers.offer_client_auth() {
+            return Ok(());
+        }
+        let (first, rest) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
+        self.callers.verify_client_cert(first, rest, UnixTime::now()).map(drop)
+    }
+
+    /// Verifies the chain of a peer that this agent has connected to, as a handshake would now.
+    pub(crate) fn verify_server(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
+        let (first, rest) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
+        self.servers.verify_server_cert(first, rest, &self.server_name, &[], UnixTime::now()).map(drop)
+    }
+
+    /// Why agents with the same settings would refuse this one in `role`.
+    pub(crate) fn own_fault(&self, role: Role) -> Option<String> {
+        if !self.chain.first().is_some_and(is_current) {
+            return Some(
+                "tls.cert_file has expired or is not valid yet; renew it, or correct the clock".to_owned(),
+            );
+        }
+        if let Err(error) = self.verify_caller(&self.chain) {
+            return Some(format!("tls.cert_file is not valid under tls.ca_file: {error}"));
+        }
+        let name = role.name_in(self.region.as_ref()?);
+        (self.role_of(&self.chain) < role)
+            .then(|| format!("tls.cert_file lacks the name {name}, so servers refuse this agent"))
+    }
+}
+
+fn file<'a, T>(
+    key: &str,
+    path: &'a str,
+    read: impl Fn(&'a str) -> Result<T, TlsError>,
+) -> Result<T, TlsError> {
+    if path.is_empty() {
+        return Err(TlsError(format!("{key} must be set")));
+    }
+    read(path).map_err(about(key))
+}

@@ -1,0 +1,179 @@
+//! A connection with or without TLS. It fails when a reload brings settings that would have refused it.
+
+use std::io::{self, IoSlice};
+use std::net::IpAddr;
+use std::os::fd::AsFd;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use rustls::pki_types::CertificateDer;
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsStream;
+use tokio_util::sync::WaitForCancellationFutureOwned;
+
+use crate::agent::Loaded;
+use crate::{ConnectionSlot, Peer, Port, Role, Transport};
+
+/// An open connection. With TLS, what is written is sure to be sent only after a flush.
+pub struct Stream {
+    socket: Socket,
+    peer: Peer,
+    port: Port,
+    transport: Transport,
+    reloaded: Pin<Box<WaitForCancellationFutureOwned>>,
+    slot: Option<ConnectionSlot>,
+}
+
+pub(crate) enum Socket {
+    Plain(TcpStream),
+    Tls(Box<TlsStream<TcpStream>>),
+}
+
+impl Stream {
+    /// `loaded` holds the settings under which the connection was made.
+    pub(crate) fn new(
+        socket: Socket,
+        ip: IpAddr,
+        port: Port,
+        transport: &Transport,
+        loaded: &Loaded,
+    ) -> Stream {
+        let role = match (&socket, loaded.credentials(port)) {
+            (Socket::Tls(tls), Some(credentials)) => credentials.role_of(chain_of(tls)),
+            _ => Role::Unchecked,
+        };
+        Stream {
+            socket,
+            peer: Peer { ip, role },
+            port,
+            transport: transport.clone(),
+            reloaded: next_reload(loaded),
+            slot: None,
+        }
+    }
+
+    pub fn peer(&self) -> Peer {
+        self.peer
+    }
+
+    /// The socket, for setting options.
+    pub fn tcp(&self) -> &TcpStream {
+        match &self.socket {
+            Socket::Plain(tcp) => tcp,
+            Socket::Tls(tls) => tls.get_ref().0,
+        }
+    }
+
+    /// Keeps `slot` until the connection is dropped.
+    pub fn hold(&mut self, slot: ConnectionSlot) {
+        self.slot = Some(slot);
+    }
+
+    /// Waits for the next byte without consuming it. `None` if the peer has closed the connection.
+    pub async fn peek(&mut self) -> io::Result<Option<u8>> {
+        match &mut self.socket {
+            Socket::Plain(tcp) => peek(tcp).await,
+            Socket::Tls(tls) => Ok(tls.fill_buf().await?.first().copied()),
+        }
+    }
+
+    /// Moves the connection from the runtime that accepted it to the caller's.
+    ///
+    /// # Errors
+    /// The process has no free file descriptor.
+    pub fn into_current_runtime(mut self) -> io::Result<Stream> {
+        let moved = TcpStream::from_std(self.tcp().as_fd().try_clone_to_owned()?.into())?;
+        match &mut self.socket {
+            Socket::Plain(tcp) => *tcp = moved,
+            Socket::Tls(tls) => *tls.get_mut().0 = moved,
+        }
+        Ok(self)
+    }
+
+    fn is_allowed_by(&self, loaded: &Loaded) -> bool {
+        let Some(credentials) = loaded.credentials(self.port) else { return true };
+        let Socket::Tls(tls) = &self.socket else { return credentials.is_optional };
+        let chain = chain_of(tls);
+        match (&**tls, self.port) {
+            (TlsStream::Server(_), _) => {
+                credentials.verify_caller(chain).is_ok() && credentials.role_of(chain) == self.peer.role
+            }
+            (TlsStream::Client(_), Port::Rpc) => credentials.verify_server(chain).is_ok(),
+            // The other end is this agent itself, and decides for both.
+            (TlsStream::Client(_), Port::Http) => true,
+        }
+    }
+
+    fn writer(&mut self) -> Pin<&mut (dyn AsyncWrite + Unpin)> {
+        match &mut self.socket {
+            Socket::Plain(tcp) => Pin::new(tcp),
+            Socket::Tls(tls) => Pin::new(tls),
+        }
+    }
+}
+
+pub(crate) async fn peek(tcp: &TcpStream) -> io::Result<Option<u8>> {
+    let mut first = [0];
+    Ok((tcp.peek(&mut first).await? > 0).then_some(first[0]))
+}
+
+fn chain_of(tls: &TlsStream<TcpStream>) -> &[CertificateDer<'static>] {
+    tls.get_ref().1.peer_certificates().unwrap_or_default()
+}
+
+fn next_reload(loaded: &Loaded) -> Pin<Box<WaitForCancellationFutureOwned>> {
+    // A child token has its own lock, so connections do not contend when they poll it.
+    Box::pin(loaded.replaced.child_token().cancelled_owned())
+}
+
+impl AsyncRead for Stream {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        into: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        while self.reloaded.as_mut().poll(context).is_ready() {
+            let loaded = self.transport.current();
+            if !self.is_allowed_by(&loaded) {
+                let reason = "the reloaded TLS settings do not allow this connection";
+                return Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionAborted, reason)));
+            }
+            self.reloaded = next_reload(&loaded);
+        }
+        match &mut self.socket {
+            Socket::Plain(tcp) => Pin::new(tcp).poll_read(context, into),
+            Socket::Tls(tls) => Pin::new(tls).poll_read(context, into),
+        }
+    }
+}
+
+impl AsyncWrite for Stream {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        self.writer().poll_write(context, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        parts: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        self.writer().poll_write_vectored(context, parts)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        true
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.writer().poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.writer().poll_shutdown(context)
+    }
+}
