@@ -12,6 +12,7 @@ use tokio::sync::{OnceCell, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::access::Access;
 use crate::alloc::context::AllocContext;
 use crate::alloc::disk_usage;
 use crate::alloc_registry::Listing;
@@ -110,6 +111,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         node: LiveNode::new(node, std::mem::take(&mut restored.dynamic_meta)),
         region: options.region.clone(),
         env: host_env(),
+        access: Access::load(&options.state_dir),
         cores: Default::default(),
         tallies: Default::default(),
     });
@@ -274,6 +276,12 @@ impl ClientAgent {
         input: mpsc::Receiver<bytes::Bytes>,
     ) -> BoxFuture<'a, HttpAnswer> {
         open_stream(&self.inner.responder, target, input).boxed()
+    }
+
+    /// Whether the servers have ACLs on; `None` if they had not in the last session, and there is no session now.
+    pub fn acls_enabled(&self) -> Option<bool> {
+        let connected = self.inner.allocs.contact.borrow().is_none();
+        Some(self.inner.responder.host.access.acls_enabled()).filter(|enabled| *enabled || connected)
     }
 
     pub fn stats(&self) -> Stats {

@@ -8,6 +8,8 @@ use hyper_util::rt::TokioIo;
 use tokio_util::task::AbortOnDropHandle;
 use transport::{Port, Stream, Transport};
 
+use crate::access::Access;
+
 /// Size limit for a buffered response.
 const ANSWER_BYTES: usize = 32 << 20;
 
@@ -35,7 +37,7 @@ pub(crate) struct Answer {
 }
 
 /// Sends a GET for a path and query.
-pub(crate) async fn get(api: &ApiAddress, target: &str) -> Result<Answer, String> {
+pub(crate) async fn get(api: &ApiAddress, access: &Access, target: &str) -> Result<Answer, String> {
     let address = &api.host_port;
     let failed = |error: &dyn std::fmt::Display| format!("{address}{target}: {error}");
     let stream = api.connect().await.map_err(|error| failed(&error))?;
@@ -45,7 +47,10 @@ pub(crate) async fn get(api: &ApiAddress, target: &str) -> Result<Answer, String
         // Connection errors surface in the request.
         let _ = connection.await;
     }));
-    let request = Request::get(target).header(http::header::HOST, address).body(Empty::<bytes::Bytes>::new());
+    let request = Request::get(target)
+        .header(http::header::HOST, address)
+        .header("x-nomad-token", access.token())
+        .body(Empty::<bytes::Bytes>::new());
     let request = request.map_err(|error| failed(&error))?;
     let (head, body) = sender.send_request(request).await.map_err(|error| failed(&error))?.into_parts();
     Ok(Answer { status: head.status, headers: head.headers, body, connection })

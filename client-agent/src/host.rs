@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::access::Access;
 use crate::cores::Cores;
 use crate::metrics::task_counters::Tallies;
 use crate::node::LiveNode;
@@ -11,6 +12,7 @@ pub(crate) struct Host {
     pub(crate) region: String,
     /// Environment that tasks without a root of their own inherit.
     pub(crate) env: BTreeMap<String, String>,
+    pub(crate) access: Access,
     pub(crate) cores: Cores,
     /// Counts of task starts and OOM kills.
     pub(crate) tallies: Tallies,

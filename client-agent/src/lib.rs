@@ -6,6 +6,7 @@
 #[macro_use]
 mod log_macros;
 
+mod access;
 mod agent;
 mod alloc;
 mod alloc_registry;

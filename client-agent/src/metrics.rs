@@ -91,9 +91,11 @@ impl ClientMetrics {
     }
 
     fn node_status(&self) -> NodeStatus {
-        let (node, api) = (self.responder.host.node.now(), self.api.clone());
+        let (host, api) = (Arc::clone(&self.responder.host), self.api.clone());
         let answer = self.wait(SERVER_TIMEOUT, async move {
-            let answer = api_client::get(&api, &format!("/v1/node/{}?stale", node.id)).await.ok()?;
+            let answer = api_client::get(&api, &host.access, &format!("/v1/node/{}?stale", host.node.id()))
+                .await
+                .ok()?;
             serde_json::from_slice(&answer.whole().await.ok()?).ok()
         });
         let mut last = self.node_status.lock().unwrap_or_else(PoisonError::into_inner);

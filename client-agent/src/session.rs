@@ -103,6 +103,8 @@ impl Session {
             match self.enter(address).await {
                 Ok(established) => {
                     backoff.reset();
+                    self.host.access.learn(established.welcome.access.clone());
+                    self.answers.ask_per_task(established.welcome.access.is_some());
                     servers.learn(&established.welcome.servers);
                     tracing::info!(server = %address, "session established");
                     self.contact.send_replace(None);

@@ -21,11 +21,16 @@ pub(crate) struct TemplateData {
     questions: watch::Sender<u64>,
 }
 
+/// A query, with the allocation and task that ask if their rights decide about the result.
+type Asked = (Query, Option<(String, String)>);
+
 #[derive(Default)]
 struct Inner {
+    /// The servers have ACLs on, so tasks cannot share the results of variables.
+    per_task: bool,
     next: u64,
-    by_query: BTreeMap<Query, Followed>,
-    numbers: BTreeMap<u64, Query>,
+    by_query: BTreeMap<Asked, Followed>,
+    numbers: BTreeMap<u64, Asked>,
 }
 
 struct Followed {
@@ -43,6 +48,18 @@ impl Default for TemplateData {
 impl TemplateData {
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Sets whether each task asks for variables by itself. After a change, all tasks render and subscribe again.
+    pub(crate) fn ask_per_task(&self, per_task: bool) {
+        let mut inner = self.lock();
+        if std::mem::replace(&mut inner.per_task, per_task) != per_task {
+            inner
+                .by_query
+                .values()
+                .flat_map(|followed| followed.subscriptions.values())
+                .for_each(|task| task.notify_one());
+        }
     }
 
     /// Notifies the session of added and removed queries.
@@ -81,40 +98,53 @@ impl TemplateData {
     }
 }
 
-fn question(number: u64, query: &Query) -> DataQuestion {
+fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
     let (namespace, about) = match query.clone() {
         Query::Variable { namespace, path } => (namespace, About::Variable(path)),
         Query::Variables { namespace, prefix } => (namespace, About::Variables(prefix)),
         Query::Service { namespace, name } => (namespace, About::Service(name)),
         Query::Services { namespace } => (namespace, About::Services(true)),
     };
-    DataQuestion { number, namespace, about: Some(about) }
+    let (alloc_id, task) = asker.clone().unwrap_or_default();
+    DataQuestion { number, namespace, alloc_id, task, about: Some(about) }
 }
 
 /// One task's queries. Dropping it unsubscribes.
 pub(crate) struct Subscription {
     answers: Arc<TemplateData>,
     number: u64,
-    queries: BTreeSet<Query>,
+    asker: (String, String),
+    queries: BTreeSet<Asked>,
     woken: Arc<Notify>,
 }
 
 impl Subscription {
-    pub(crate) fn new(answers: &Arc<TemplateData>) -> Self {
+    pub(crate) fn new(answers: &Arc<TemplateData>, alloc: &str, task: &str) -> Self {
         let number = {
             let mut inner = answers.lock();
             inner.next += 1;
             inner.next
         };
-        Subscription { answers: Arc::clone(answers), number, queries: BTreeSet::new(), woken: Arc::default() }
+        Subscription {
+            answers: Arc::clone(answers),
+            number,
+            queries: BTreeSet::new(),
+            asker: (alloc.to_owned(), task.to_owned()),
+            woken: Arc::default(),
+        }
     }
 
     /// Replaces the set of queries.
     pub(crate) fn follow(&mut self, queries: BTreeSet<Query>) {
+        let mut inner = self.answers.lock();
+        let asked = |query| {
+            let by_task = inner.per_task && matches!(query, Query::Variable { .. } | Query::Variables { .. });
+            (query, by_task.then(|| self.asker.clone()))
+        };
+        let queries: BTreeSet<Asked> = queries.into_iter().map(asked).collect();
         if queries == self.queries {
             return;
         }
-        let mut inner = self.answers.lock();
         for query in queries.difference(&self.queries) {
             let number = inner.next + 1;
             let fresh = || Followed { number, told: None, subscriptions: BTreeMap::new() };
@@ -142,7 +172,7 @@ impl Subscription {
     /// The latest result of each query that has one.
     pub(crate) fn told(&self) -> BTreeMap<Query, Arc<Told>> {
         let inner = self.answers.lock();
-        let told = |query: &Query| Some((query.clone(), inner.by_query.get(query)?.told.clone()?));
+        let told = |query: &Asked| Some((query.0.clone(), inner.by_query.get(query)?.told.clone()?));
         self.queries.iter().filter_map(told).collect()
     }
 
@@ -169,7 +199,8 @@ mod tests {
     #[tokio::test]
     async fn queries_are_deduplicated_and_results_reach_all_subscribers() {
         let answers = Arc::new(TemplateData::default());
-        let (mut one, mut two) = (Subscription::new(&answers), Subscription::new(&answers));
+        let (mut one, mut two) =
+            (Subscription::new(&answers, "alloc", "task"), Subscription::new(&answers, "alloc", "task"));
         one.follow([variable("a"), variable("b")].into());
         two.follow([variable("a")].into());
         let mut known = BTreeSet::new();

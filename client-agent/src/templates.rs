@@ -70,10 +70,10 @@ impl Templates {
         written: &WrittenDigests,
     ) -> Self {
         Templates {
+            subscription: Subscription::new(answers, &site.alloc, &site.task),
             site: Arc::new(site),
             queries: vec![BTreeSet::new(); templates.len()],
             templates: templates.into(),
-            subscription: Subscription::new(answers),
             written: written.clone(),
             fresh: false,
         }

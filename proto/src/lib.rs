@@ -22,3 +22,12 @@ pub const INPUT_WINDOW: usize = 32;
 
 /// Maximum size of a gRPC message in bytes.
 pub const MESSAGE_MAX: usize = 16 << 20;
+
+impl v1::HttpRequestFrame {
+    /// What a server signs once it has authorized a request: the session and every field but the signature.
+    pub fn claim(&self, session: &v1::SessionAccess) -> Vec<u8> {
+        let (token, Self { request, method, target, conversation, .. }) = (&session.agent_token, self);
+        [format!("request\0{token}\0{request}\0{conversation}\0{method}\0{target}\0").as_bytes(), &self.body]
+            .concat()
+    }
+}

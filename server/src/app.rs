@@ -1,5 +1,7 @@
 //! Use cases: validate requests, generate ids, propose commands and read state. Nothing here depends on `http`.
 
+pub(crate) mod access;
+pub(crate) mod acl;
 pub(crate) mod admission;
 pub(crate) mod allocs;
 mod backup_keys;
@@ -10,7 +12,9 @@ pub(crate) mod health;
 mod identities;
 pub(crate) mod job_operations;
 pub(crate) mod jobs;
+mod jwt;
 pub(crate) mod keys;
+mod login;
 pub(crate) mod nodes;
 pub(crate) mod operations;
 pub(crate) mod peers;
@@ -51,6 +55,8 @@ pub struct App {
     pub(crate) sessions: Sessions,
     pub(crate) peers: peers::Peers,
     health: health::Health,
+    callers: access::Cache,
+    freshness: access::Freshness,
     pub(crate) keystore: Arc<Keystore>,
     pub(crate) locks: Locks,
     pub(crate) workers: watch::Sender<workers::Workers>,
@@ -102,6 +108,8 @@ impl App {
             sessions: Sessions::default(),
             peers: peers::Peers::new(options.raft.transport.clone()),
             health: health::Health::default(),
+            callers: access::Cache::default(),
+            freshness: access::Freshness::default(),
             locks: Locks::default(),
             workers: watch::Sender::new(workers::Workers::new(options.workers)),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),

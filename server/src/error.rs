@@ -11,6 +11,8 @@ use crate::message::Response;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ApiError {
     BadRequest(String),
+    /// A login was refused.
+    Unauthorized(String),
     Forbidden(String),
     NotFound(String),
     /// Unknown path: 404 with an empty body.
@@ -40,6 +42,7 @@ impl ApiError {
     pub(crate) fn into_response(self) -> Response {
         let (status, text) = match self {
             ApiError::BadRequest(text) => (StatusCode::BAD_REQUEST, text),
+            ApiError::Unauthorized(text) => (StatusCode::UNAUTHORIZED, text),
             ApiError::Forbidden(text) => (StatusCode::FORBIDDEN, text),
             ApiError::NotFound(text) => (StatusCode::NOT_FOUND, text),
             ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),

@@ -7,8 +7,10 @@ pub(crate) mod forwarded;
 pub(crate) mod proxy;
 pub(crate) mod serve;
 
+mod acl;
 mod agent;
 mod agent_actions;
+mod agent_debug;
 mod allocations;
 mod blocking;
 mod catch_panic;
@@ -23,6 +25,7 @@ mod events;
 mod explain;
 mod filter_types;
 mod fuzzy;
+mod guard;
 mod gzip;
 mod job_actions;
 mod jobs;

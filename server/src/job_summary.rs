@@ -16,11 +16,11 @@ pub(crate) fn summary_of(job: &model::Job, summary: &state::JobSummary) -> JobSu
         job_id: job.id.clone(),
         namespace: job.namespace.clone(),
         summary: summary.groups.iter().map(|(group, counts)| (group.clone(), convert(counts))).collect(),
-        children: Children {
+        children: (!summary.childless).then_some(Children {
             pending: summary.children.pending,
             running: summary.children.running,
             dead: summary.children.dead,
-        },
+        }),
         create_index: summary.create_index,
         modify_index: summary.modify_index,
     }

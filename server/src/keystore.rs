@@ -15,11 +15,10 @@ use aes_gcm::aead::{Aead, Payload};
 use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use jsonwebtoken::{Algorithm, EncodingKey};
 use model::RootKey;
-use rsa::pkcs1v15::SigningKey;
+use rsa::pkcs1::EncodeRsaPrivateKey;
 use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
-use rsa::sha2::Sha256;
-use rsa::signature::{SignatureEncoding, Signer};
 use rsa::traits::PublicKeyParts;
 use rsa::{RsaPrivateKey, rand_core};
 use runtime::Mint;
@@ -160,9 +159,13 @@ impl Secrets {
         let header = serde_json::json!({ "alg": "RS256", "kid": self.id, "typ": "JWT" });
         let encode = |part: &serde_json::Value| URL_SAFE_NO_PAD.encode(part.to_string());
         let signed = format!("{}.{}", encode(&header), encode(claims));
-        let signer = SigningKey::<Sha256>::new(self.signing_key.clone());
-        let signature = signer.try_sign(signed.as_bytes()).ok()?;
-        Some(format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature.to_bytes())))
+        Some(format!("{signed}.{}", self.sign(signed.as_bytes())?))
+    }
+
+    /// The RS256 signature of a message, in base64url.
+    pub(crate) fn sign(&self, message: &[u8]) -> Option<String> {
+        let key = EncodingKey::from_rsa_der(self.signing_key.to_pkcs1_der().ok()?.as_bytes());
+        jsonwebtoken::crypto::sign(message, &key, Algorithm::RS256).ok()
     }
 
     /// Encrypts `plain`, returning nonce and ciphertext. Decryption needs the same `context`.
@@ -254,7 +257,8 @@ mod tests {
         let token = made.token(&serde_json::json!({ "sub": "x" })).unwrap();
         let (signed, signature) = token.rsplit_once('.').unwrap();
         let signature = rsa::pkcs1v15::Signature::try_from(&*URL_SAFE_NO_PAD.decode(signature).unwrap());
-        let verifier = rsa::pkcs1v15::VerifyingKey::<Sha256>::new(made.signing_key.to_public_key());
+        let verifier =
+            rsa::pkcs1v15::VerifyingKey::<rsa::sha2::Sha256>::new(made.signing_key.to_public_key());
         rsa::signature::Verifier::verify(&verifier, signed.as_bytes(), &signature.unwrap()).unwrap();
         assert_eq!((made.public().modulus.len(), made.public().exponent), (256, vec![1, 0, 1]));
     }

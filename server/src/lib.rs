@@ -2,7 +2,7 @@
 //!
 //! `http/` and `rpc/` are the entry points. Both call the use cases in `app/`, which owns the clock and the id mint for
 //! commands. `leader/` runs the controllers while this server leads. `error`, `message` and `upload` are shared by all
-//! of them and depend on none.
+//! of them.
 
 mod app;
 mod error;
@@ -77,6 +77,7 @@ impl Server {
         }
         tasks.spawn(watch::run(app.clone(), cancel.clone()));
         tasks.spawn(app::health::probe(app.clone(), cancel.clone()));
+        tasks.spawn(cancel.clone().run_until_cancelled_owned(app::access::keep_fresh(app.clone())));
         tasks.spawn(app::keys::replicate(app.clone(), cancel.clone()));
         tasks.spawn(sessions::report_alive(app.clone(), cancel.clone()));
         let leading = leader::tenure::watch_leadership(app.clone(), cancel.clone());

@@ -9,6 +9,7 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::Serialize;
 
+use crate::app::access::{Caller, Identity};
 use crate::upload::Upload;
 
 /// A request, received directly or forwarded.
@@ -25,6 +26,10 @@ pub(crate) struct Request {
     pub(crate) upload: Option<Upload>,
     /// Number of servers that have forwarded the request.
     pub(crate) hops: u32,
+    /// Has no rights until the router has checked the token.
+    pub(crate) caller: Caller,
+    /// The capabilities in the rule of the request's route.
+    pub(crate) needs: &'static [acl::Capability],
 }
 
 pub(crate) enum Body {
@@ -43,7 +48,18 @@ impl Request {
         let (path, query) = target.split_once('?').unwrap_or((target, ""));
         let params = Params::parse(query);
         let (path, query) = (path.to_owned(), query.to_owned());
-        Request { method, path, query, params, headers, body, upload: None, hops }
+        Request {
+            method,
+            path,
+            query,
+            params,
+            headers,
+            body,
+            upload: None,
+            hops,
+            caller: Caller::default(),
+            needs: &[],
+        }
     }
 
     /// Path and query as they were sent.
@@ -54,6 +70,36 @@ impl Request {
     /// A parameter of the query; empty when it is missing.
     pub(crate) fn param(&self, name: &str) -> &str {
         self.params.get(name).unwrap_or_default()
+    }
+
+    /// The token's secret from `X-Nomad-Token`, or else from `Authorization: Bearer`; empty if there is none.
+    pub(crate) fn secret(&self) -> &str {
+        // A token that is not text must be refused, and not taken for none.
+        fn text(value: &HeaderValue) -> &str {
+            value.to_str().unwrap_or("?").trim()
+        }
+        let bearer = || {
+            let (scheme, secret) = text(self.headers.get(http::header::AUTHORIZATION)?).split_once(' ')?;
+            scheme.eq_ignore_ascii_case("bearer").then_some(secret.trim())
+        };
+        self.headers
+            .get("x-nomad-token")
+            .map(text)
+            .filter(|secret| !secret.is_empty())
+            .or_else(bearer)
+            .unwrap_or_default()
+    }
+
+    /// True if this request may show or change an object of the namespace.
+    pub(crate) fn allows(&self, namespace: &str) -> bool {
+        // A rule admits an agent only to the one object in the path.
+        self.caller.rights.namespace(namespace, self.needs)
+            || matches!(self.caller.identity, Identity::Agent { .. })
+    }
+
+    /// True if an object of `namespace` belongs in a list of `asked`, which may be `*`.
+    pub(crate) fn lists(&self, asked: &str, namespace: &str) -> bool {
+        (asked == "*" || asked == namespace) && self.allows(namespace)
     }
 
     /// The namespace that the query names.

@@ -26,6 +26,9 @@ pub struct Options {
     /// How long terminal objects are kept.
     pub gc: Thresholds,
     pub gc_interval_ms: u64,
+    pub acl: runtime::config::Acl,
+    /// How long an expired ACL token is kept.
+    pub token_gc_ns: i64,
     /// Evaluations processed at a time while this server leads.
     pub workers: usize,
     pub http: HttpOptions,

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::app::App;
+use crate::app::access::signed::SessionSigner;
 
 /// Interval between heartbeat reports to the leader.
 const ALIVE_INTERVAL: Duration = Duration::from_millis(250);
@@ -56,6 +57,7 @@ struct PendingRequest {
 struct Session {
     number: u64,
     wake: Arc<Notify>,
+    signer: Option<Arc<SessionSigner>>,
     ended: CancellationToken,
     to_agent: mpsc::Sender<ServerMessage>,
 }
@@ -77,12 +79,17 @@ impl Sessions {
     }
 
     /// Registers a session, replacing an older one of the same node.
-    pub(crate) fn enter(app: &Arc<App>, node: NodeId, to_agent: mpsc::Sender<ServerMessage>) -> SessionGuard {
+    pub(crate) fn enter(
+        app: &Arc<App>,
+        node: NodeId,
+        signer: Option<Arc<SessionSigner>>,
+        to_agent: mpsc::Sender<ServerMessage>,
+    ) -> SessionGuard {
         let number = app.sessions.next.fetch_add(1, Ordering::Relaxed);
         let wake = Arc::new(Notify::new());
         let mut inner = app.sessions.lock();
         let ended = CancellationToken::new();
-        let session = Session { number, wake: wake.clone(), ended: ended.clone(), to_agent };
+        let session = Session { number, wake: wake.clone(), ended: ended.clone(), signer, to_agent };
         inner.by_node.insert(node, session);
         inner.unreported.insert(node, SessionEvent::Heartbeat);
         SessionGuard { app: app.clone(), node, number, wake, ended }
@@ -139,20 +146,22 @@ impl Sessions {
         let request = self.next.fetch_add(1, Ordering::Relaxed);
         let (sender, frames) = mpsc::channel(FRAMES);
         let window = Arc::new(Semaphore::new(proto::INPUT_WINDOW));
-        let to_agent = {
+        let Session { to_agent, signer, .. } = {
             let mut inner = self.lock();
-            let to_agent = inner.by_node.get(&node)?.to_agent.clone();
+            let session = inner.by_node.get(&node)?.clone();
             inner.answers.insert(request, PendingRequest { node, frames: sender, window: window.clone() });
-            to_agent
+            session
         };
-        let frame = HttpRequestFrame {
+        let mut frame = HttpRequestFrame {
             request,
             method: agent_request.method.to_owned(),
             target: agent_request.target.to_owned(),
             body: agent_request.body,
             cancel: false,
             conversation: agent_request.conversation,
+            signature: String::new(),
         };
+        frame.signature = signer.map(|signer| signer.sign(&frame)).unwrap_or_default();
         let answer = AgentResponse { sessions: self, request, frames, window, to_agent: to_agent.clone() };
         to_agent.send(message(server_message::Body::Http(frame))).await.ok()?;
         Some(answer)

@@ -47,6 +47,10 @@ impl TableWatch {
                 }
             })
         };
+        // A search may be left without any table that its caller can read.
+        if tables.is_empty() {
+            return tokio::time::sleep_until(deadline).await;
+        }
         let any = futures::future::select_all(tables.iter().map(wait_for));
         // A timeout is normal: the query then returns the current data.
         let _ = tokio::time::timeout_at(deadline, any).await;

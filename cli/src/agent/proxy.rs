@@ -22,6 +22,8 @@ pub(super) struct Local {
     servers: Vec<String>,
     config: Value,
     prometheus: bool,
+    /// `acl.enabled` in this agent's own configuration.
+    acls_configured: bool,
 }
 
 impl Local {
@@ -36,6 +38,7 @@ impl Local {
         };
         Local {
             agent: OnceLock::new(),
+            acls_configured: config.acl.enabled,
             prometheus: config.telemetry.prometheus_metrics,
             servers: servers(config, &nowhere).iter().map(|server| with_port(server)).collect(),
             config: serde_json::to_value(config).unwrap_or_default(),
@@ -147,6 +150,14 @@ impl Proxy for Local {
             }
         }
         .boxed()
+    }
+
+    fn acls_enabled(&self) -> Option<bool> {
+        if self.acls_configured { Some(true) } else { self.agent.get()?.acls_enabled() }
+    }
+
+    fn own_node(&self) -> Option<model::NodeId> {
+        self.node_id()
     }
 
     fn servers(&self) -> Vec<String> {

@@ -13,6 +13,8 @@ use std::time::Duration;
 
 /// Evaluations processed at a time. Workers mostly wait for commits, so there are more of them than cores.
 const WORKERS: usize = 32;
+/// The default of `server.acl_token_gc_threshold`.
+const TOKEN_GC: Duration = Duration::from_secs(3_600);
 
 pub(super) fn options(
     config: &Config,
@@ -41,6 +43,8 @@ pub(super) fn options(
             deployment_ns: ns(server.deployment_gc_threshold),
             node_ns: ns(server.node_gc_threshold),
         },
+        acl: config.acl.clone(),
+        token_gc_ns: ns(Some(server.acl_token_gc_threshold).filter(|set| !set.is_zero()).unwrap_or(TOKEN_GC)),
         gc_interval_ms: ms(server.job_gc_interval),
         workers: server.num_schedulers.map_or(WORKERS, |count| usize::try_from(count).unwrap_or(WORKERS)),
         http: http.clone(),

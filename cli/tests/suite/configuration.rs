@@ -11,7 +11,7 @@ fn validate_names_all_errors_at_once() {
         bind_addr = "127.0.0.1"
         log_levle = "INFO"
         log_rotate_duration = "1d"
-        acl { enabled = true }
+        acl { enabled = "x" }
         ports { http = "x" }
         server { enabled = true  raft_multiplier = 11  job_tracked_versions = 0 }
         client { enabled = true  gc_max_alocs = 1  reservable_cores = "x" }

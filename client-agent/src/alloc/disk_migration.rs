@@ -17,7 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::context::AllocContext;
 use super::dir::CONTROL;
 use super::{archive, sticky_disk};
-use crate::api_client::{self, ApiAddress};
+use crate::api_client;
 
 /// The subdirectory that holds a download in progress.
 const ARRIVING: &str = "arriving";
@@ -42,10 +42,9 @@ struct Predecessor {
 
 /// Downloads the disk. Both the success message and the error are user-facing.
 pub(super) async fn fetch(context: &AllocContext, alloc: &Allocation, root: &Path) -> Result<String, String> {
-    let address = &context.tasks.http_address;
-    let node = until_ended(address, alloc).await?;
+    let node = until_ended(context, alloc).await?;
     let arriving = root.join(CONTROL).join(ARRIVING);
-    let fetched = tokio::time::timeout(TIMEOUT, transfer(address, alloc, &arriving)).await;
+    let fetched = tokio::time::timeout(TIMEOUT, transfer(context, alloc, &arriving)).await;
     let fetched = fetched.unwrap_or_else(|_| Err(format!("timed out after {} s", TIMEOUT.as_secs())));
     let taken = match fetched {
         Ok(()) => sticky_disk::take_over_from(arriving.clone(), alloc, root).await,
@@ -62,12 +61,12 @@ pub(super) async fn fetch(context: &AllocContext, alloc: &Allocation, root: &Pat
 }
 
 /// Waits until the predecessor has ended and returns its node.
-async fn until_ended(address: &ApiAddress, alloc: &Allocation) -> Result<String, String> {
+async fn until_ended(context: &AllocContext, alloc: &Allocation) -> Result<String, String> {
     let (id, namespace) = (alloc.previous_allocation, &alloc.namespace);
     let (mut index, mut silences) = (0, 0);
     loop {
         let target = format!("/v1/allocation/{id}?namespace={namespace}&index={index}&wait=30s");
-        let why = match query_predecessor(address, &target).await {
+        let why = match query_predecessor(context, &target).await {
             Ok(None) => return Err("the servers do not know the previous allocation any more".to_owned()),
             Ok(Some((found, next))) => match found.client_status.as_str() {
                 "complete" | "failed" => return Ok(found.node_name),
@@ -93,8 +92,11 @@ async fn until_ended(address: &ApiAddress, alloc: &Allocation) -> Result<String,
 }
 
 /// Returns the predecessor and the response's index; `None` if the servers do not know it.
-async fn query_predecessor(address: &ApiAddress, target: &str) -> Result<Option<(Predecessor, u64)>, String> {
-    let answer = api_client::get(address, target).await?;
+async fn query_predecessor(
+    context: &AllocContext,
+    target: &str,
+) -> Result<Option<(Predecessor, u64)>, String> {
+    let answer = api_client::get(&context.tasks.http_address, &context.tasks.host.access, target).await?;
     if answer.status == StatusCode::NOT_FOUND {
         return Ok(None);
     }
@@ -107,10 +109,10 @@ async fn query_predecessor(address: &ApiAddress, target: &str) -> Result<Option<
     Ok(Some((found, index.unwrap_or(0))))
 }
 
-async fn transfer(address: &ApiAddress, alloc: &Allocation, into: &Path) -> Result<(), String> {
+async fn transfer(context: &AllocContext, alloc: &Allocation, into: &Path) -> Result<(), String> {
     let target =
         format!("/v1/client/allocation/{}/snapshot?namespace={}", alloc.previous_allocation, alloc.namespace);
-    let answer = api_client::get(address, &target).await?;
+    let answer = api_client::get(&context.tasks.http_address, &context.tasks.host.access, &target).await?;
     if answer.status != StatusCode::OK {
         let why = answer.whole().await?;
         return Err(String::from_utf8_lossy(&why).into_owned());

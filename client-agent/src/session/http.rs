@@ -69,6 +69,7 @@ impl Requests {
             let number = frame.request;
             let work = async {
                 let answered = match (crowded, frame.conversation) {
+                    _ if !responder.host.access.accepts(&frame) => HttpAnswer::text(403, "Permission denied"),
                     (true, _) => HttpAnswer::text(429, "too many requests at this client agent"),
                     (false, true) => {
                         let input = acknowledged(said, outgoing.clone(), number);

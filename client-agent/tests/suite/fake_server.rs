@@ -165,6 +165,7 @@ impl NodeAgent for Service {
                         servers: Vec::new(),
                         answers: !inner.old,
                         signs: false,
+                        access: None,
                     }),
                 }
             };
@@ -340,6 +341,7 @@ impl FakeServer {
             body: body.as_bytes().to_vec().into(),
             cancel: false,
             conversation: false,
+            signature: String::new(),
         };
         self.send(ServerBody::Http(frame)).await;
         let what = format!("an answer to {target}");

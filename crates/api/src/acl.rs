@@ -1,24 +1,24 @@
 //! Types of the ACL API.
 
+mod login;
+mod policy;
+mod token;
+
 use crate::shape::shape;
 
+pub use login::*;
+pub use policy::*;
+pub use token::*;
+
+/// The response header that explains a refusal whose body must stay as Nomad words it.
+pub const DETAIL_HEADER: &str = "x-drover-detail";
+
+/// The `Hash` of an object with these contents.
+fn hash(contents: &impl serde::Serialize) -> String {
+    crate::namespaces::hash(&serde_json::to_vec(contents).unwrap_or_default())
+}
+
 shape! {
-    /// An ACL token.
-    Token {
-        "AccessorID" accessor_id: String,
-        "CreateIndex" create_index: u64,
-        "CreateTime" create_time: String,
-        "ExpirationTTL" expiration_ttl: String,
-        "ExpirationTime" expiration_time: Option<String>,
-        "Global" global: bool,
-        "Hash" hash: Option<String>,
-        "ModifyIndex" modify_index: u64,
-        "Name" name: String,
-        "Policies" policies: Option<Vec<String>>,
-        "Roles" roles: Option<Vec<String>>,
-        "SecretID" secret_id: String,
-        "Type" kind: String,
-    }
     /// Requests an introduction token for a new client node.
     IntroductionRequest {
         "NodeName" node_name: String,

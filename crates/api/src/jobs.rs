@@ -68,7 +68,7 @@ shape! {
     }
     /// Allocations of a job by group and status.
     JobSummary {
-        "Children" children: Children,
+        "Children" children: Option<Children>,
         "CreateIndex" create_index: u64,
         "JobID" job_id: String,
         "ModifyIndex" modify_index: u64,

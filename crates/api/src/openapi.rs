@@ -16,6 +16,7 @@ pub use parameters::known_parameters;
 /// Error statuses that any request may get, with a plain-text body.
 const COMMON_ERRORS: &[(u16, &str)] = &[
     (400, "invalid request"),
+    (403, "permission denied"),
     (404, "resource not found"),
     (413, "request body too large"),
     (429, "too many pending requests"),
@@ -24,7 +25,7 @@ const COMMON_ERRORS: &[(u16, &str)] = &[
 
 /// Error statuses that only some operations return.
 const OTHER_ERRORS: &[(u16, &str)] = &[
-    (403, "the request is not allowed"),
+    (401, "the login was refused"),
     (409, "conflict with another write"),
     (415, "the requested format is disabled"),
     (501, "not supported or not implemented"),

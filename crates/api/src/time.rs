@@ -44,6 +44,23 @@ impl<'de> Deserialize<'de> for GoDuration {
     }
 }
 
+/// Like [`GoDuration`], but 0 is encoded as the empty string.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
+#[serde(from = "GoDuration")]
+pub struct OptionalDuration(pub i64);
+
+impl From<GoDuration> for OptionalDuration {
+    fn from(duration: GoDuration) -> Self {
+        OptionalDuration(duration.0)
+    }
+}
+
+impl Serialize for OptionalDuration {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.0 == 0 { serializer.serialize_str("") } else { GoDuration(self.0).serialize(serializer) }
+    }
+}
+
 /// A duration encoded as nanoseconds and decoded like [`GoDuration`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 #[serde(transparent)]
@@ -95,6 +112,12 @@ pub fn rfc3339(ns: i64) -> String {
         Ok(time) if ns != 0 => time.to_string(),
         _ => ZERO_TIME.to_owned(),
     }
+}
+
+/// Reads RFC 3339 as ns since 1970, clamped to what fits.
+pub fn parse_rfc3339(text: &str) -> Option<i64> {
+    let ns = text.parse::<jiff::Timestamp>().ok()?.as_nanosecond();
+    Some(ns.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
 }
 
 /// RFC 3339, or `None` for 0.

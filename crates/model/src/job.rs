@@ -228,7 +228,6 @@ impl Job {
             create_index: 0,
             modify_index: 0,
             job_modify_index: 0,
-            nomad_token_id: String::new(),
             version_tag: None,
             ..job.clone()
         };

@@ -4,6 +4,7 @@
 //! iteration order. Timestamps ending in `_ns` are nanoseconds since 1970. `create_index` and `modify_index` are the
 //! state indexes of an object's first and last write.
 
+pub mod acl;
 pub mod alloc;
 pub mod codec;
 pub mod cron;

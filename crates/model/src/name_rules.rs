@@ -33,3 +33,31 @@ pub fn check_name(name: &str, underscores: bool) -> Result<(), NamedFault> {
 pub fn check_description(text: &str) -> Result<(), NamedFault> {
     if text.len() <= DESCRIPTION_MAX { Ok(()) } else { Err(NamedFault::Description) }
 }
+
+/// True if `text` fits `pattern`, in which `*` stands for any run of characters.
+///
+/// Matches without recursion: on a mismatch the last star takes one character more.
+pub fn glob(pattern: &[u8], text: &[u8]) -> bool {
+    let (mut at, mut seen, mut star) = (0, 0, None);
+    while seen < text.len() {
+        match pattern.get(at) {
+            Some(b'*') => {
+                star = Some((at, seen));
+                at += 1;
+            }
+            Some(&byte) if byte == text[seen] => {
+                at += 1;
+                seen += 1;
+            }
+            _ => match star {
+                Some((star_at, taken)) => {
+                    star = Some((star_at, taken + 1));
+                    at = star_at + 1;
+                    seen = taken + 1;
+                }
+                None => return false,
+            },
+        }
+    }
+    pattern[at..].iter().all(|&byte| byte == b'*')
+}

@@ -3,6 +3,7 @@
 //! The comments on fields are the manual: the arch suite writes them into `docs/configuration.md`. Loading refuses
 //! unknown and unsupported keys, opens no socket and creates no directory.
 
+mod acl;
 mod address;
 mod artifact;
 mod client;
@@ -25,6 +26,7 @@ mod tls;
 mod unsupported;
 mod validate;
 
+pub use acl::Acl;
 pub use address::{Addresses, Advertise, Ports};
 pub use artifact::{Artifacts, bytes};
 pub use client::{Client, HostNetwork, HostVolume, Reserved};
@@ -112,14 +114,6 @@ pub struct Config {
     /// Whether the agent was started with `-dev`: it keeps nothing beyond its own end.
     #[serde(skip_deserializing)]
     pub dev_mode: bool,
-}
-
-/// `acl { enabled }`.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
-pub struct Acl {
-    /// Always false: access control is not supported yet, and switching it on is an error.
-    pub enabled: bool,
 }
 
 impl Default for Config {

@@ -9,6 +9,7 @@
 //! do not follow this rule. Ids and times are generated before a command is proposed. A command from the leader's
 //! controllers carries its tenure, and `apply` refuses it in any other tenure.
 
+pub mod acl;
 pub mod job_operation;
 pub mod operation;
 pub mod restore;

@@ -38,6 +38,8 @@ pub enum Event {
     AllocRemoved(NodeId),
     /// A deployment was created or changed.
     Deployment(Arc<Deployment>),
+    /// An object of access control was written or deleted.
+    Acl { object: model::acl::Object, deleted: bool },
     /// A service was registered, changed or deregistered.
     Service { registration: Arc<ServiceRegistration>, deleted: bool },
 }

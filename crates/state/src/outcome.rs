@@ -120,7 +120,15 @@ pub enum Refusal {
     UnknownRootKey,
     #[error("active root key cannot be deleted - call rotate first")]
     ActiveRootKey,
-    /// Variables are still encrypted with the key.
+    #[error("ACL bootstrap already done (reset index: {reset_index})")]
+    AclBootstrapped { reset_index: u64 },
+    #[error("{id} was deleted before it could be updated")]
+    AclObjectDeleted { id: String },
+    #[error("role with name {name} already exists")]
+    AclRoleExists { name: String },
+    #[error("default method already exists: {name}")]
+    DefaultAuthMethodExists { name: String },
+    /// Variables or the secrets of tokens are still encrypted with the key.
     #[error("root key in use, cannot delete")]
     RootKeyInUse,
     /// Another restore or a new tenure has begun.

@@ -16,6 +16,8 @@
 //! | 34 | cluster-wide configurations | `scheduler` or `autopilot` |
 //! | 35 | variables | namespace NUL path |
 //! | 36 | service registrations | namespace NUL name NUL id |
+//! | 48 to 53 | ACL policies, tokens, roles, auth methods, binding rules, one-time tokens | name, id or hash (text) |
+//! | 54 | the index of the ACL bootstrap | none |
 //! | 64 | job sources | as tag 1 |
 //! | 65 | scaling events | namespace NUL id |
 //! | 66 | last launches of periodic jobs | namespace NUL id |
@@ -24,6 +26,7 @@
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
 //! created together then share a leaf of the tree, which is written as a whole.
 
+mod acl;
 mod cluster;
 pub mod load;
 mod of_job;
@@ -141,6 +144,7 @@ impl RowKey {
             of_job::SUBMISSION => "Job Submissions",
             of_job::SCALING_EVENTS => "Scaling Events",
             of_job::LAUNCH => "Periodic Launches",
+            acl::FIRST..=acl::BOOTSTRAP => self.acl_table().map_or("ACL Bootstrap", |(_, name)| name),
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -265,6 +269,7 @@ impl State {
                 self.root_keys.by_id.get(id).map(|key| encode(&**key))
             }
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.row_of_job(key),
+            acl::FIRST..=acl::BOOTSTRAP => self.acl_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -300,6 +305,7 @@ impl State {
             .chain(self.allocs().map(|alloc| RowKey::alloc(alloc)))
             .chain(self.root_keys.by_id.keys().map(|id| RowKey::root_key(id)))
             .chain(self.cluster_keys())
+            .chain(self.acl_keys())
             .chain(self.keys_of_jobs())
             .chain(self.keys_of_restore())
     }
@@ -308,6 +314,7 @@ impl State {
     fn load_other(&mut self, key: RowKey, value: &[u8]) -> Result<(), RowError> {
         match key.tag() {
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.load_row_of_job(key, value),
+            acl::FIRST..=acl::BOOTSTRAP => self.load_acl_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }

@@ -41,6 +41,8 @@ pub struct State {
     pub(crate) cluster: Cluster,
     pub(crate) variables: Variables,
     pub(crate) services: Services,
+    /// Behind one pointer, because every command clones the state and few change these tables.
+    pub(crate) acl: Arc<crate::table::acl::Acl>,
     /// The index at which each node class last gained capacity. It is replicated so that a new leader unblocks only the
     /// evaluations that missed it.
     pub(crate) room_freed: OrdMap<String, u64>,

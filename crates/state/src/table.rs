@@ -1,11 +1,12 @@
 //! The tables and their secondary indexes. All writes go through `put` methods, which update every index.
 
+pub mod acl;
 pub mod allocs;
 pub(crate) mod by_creation;
 pub mod capacity;
 pub(crate) mod cluster;
 pub mod jobs;
-pub(crate) mod named;
+pub mod named;
 pub mod nodes;
 pub mod root_keys;
 pub(crate) mod services;
@@ -29,11 +30,13 @@ pub enum Table {
     Configurations,
     Variables,
     Services,
+    /// All objects of access control.
+    Acl,
 }
 
 impl Table {
     /// Every table, in the order of its number.
-    pub const ALL: [Table; 12] = [
+    pub const ALL: [Table; 13] = [
         Table::Jobs,
         Table::JobSummaries,
         Table::Evals,
@@ -46,6 +49,7 @@ impl Table {
         Table::Configurations,
         Table::Variables,
         Table::Services,
+        Table::Acl,
     ];
 
     /// The table's position in per-table arrays.

@@ -3,6 +3,7 @@
 //! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
 //! itself are in `model::job::validate` and are called from here.
 
+use acl::{Capability, Scope};
 use api::jobs::RegisterRequest;
 use model::job::JobSubmission;
 use model::job::submission::human_size;
@@ -12,6 +13,7 @@ use model::{Job, JobType};
 
 use super::App;
 use super::jobs::namespace_or_default;
+use crate::app::access::{Caller, require};
 use crate::error::ApiError;
 
 /// A registration that has passed every check.
@@ -26,6 +28,7 @@ impl App {
     /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
     pub(super) fn admit_registration(
         &self,
+        caller: &Caller,
         request: RegisterRequest,
         path_id: &str,
         namespace: Option<&str>,
@@ -48,7 +51,11 @@ impl App {
                 "Task groups with job type system do not support scaling blocks".into(),
             ));
         }
-        self.admit_canonical(&mut job)?;
+        self.admit_canonical(caller, &mut job)?;
+        caller.may_submit(&job, Capability::RegisterJob, request.policy_override)?;
+        caller.may_mount(&job)?;
+        self.accepts_jobs_from(caller)?;
+        caller.accessor_id().clone_into(&mut job.nomad_token_id);
         let (submission, too_large) = limit_submission(request.submission, self.options.limits.source_max);
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(too_large);
@@ -57,15 +64,24 @@ impl App {
     }
 
     /// Checks the job of a plan or a what-if request and returns it as it would be stored.
-    pub(super) fn admit_dry_run(&self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+    pub(super) fn admit_dry_run(
+        &self,
+        caller: &Caller,
+        job: api::job::Job,
+        namespace: Option<&str>,
+    ) -> Result<Job, ApiError> {
         let mut job = self.canonicalize(job, namespace)?;
-        self.admit_canonical(&mut job)?;
+        self.admit_canonical(caller, &mut job)?;
+        // A dry run shows no change that only comes from who asks.
+        job.nomad_token_id =
+            self.state().job(&job.key()).map(|old| old.nomad_token_id.clone()).unwrap_or_default();
         Ok(job)
     }
 
     /// Returns a job's validation errors and warnings without registering it.
     pub(crate) fn validate_job(
         &self,
+        caller: &Caller,
         job: Option<api::job::Job>,
         namespace: Option<&str>,
     ) -> Result<(Faults, Vec<String>), ApiError> {
@@ -75,6 +91,7 @@ impl App {
             let text = format!("mismatched request namespace in request: \"{asked}\", \"\"");
             return Err(ApiError::Server(text));
         }
+        require(caller.rights.namespace(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
         let region_is_empty = job.region.as_deref() == Some("");
         let named = job.namespace.is_some();
         let mut job = match self.options.limits.with_priority(job).into_model() {
@@ -90,7 +107,7 @@ impl App {
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Server(text));
         }
-        let lines = self.faults(&job);
+        let lines = self.faults(caller, &job);
         Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
     }
 
@@ -104,7 +121,7 @@ impl App {
     }
 
     /// Sets the job's region, validates the job and adds its implied constraints.
-    fn admit_canonical(&self, job: &mut Job) -> Result<(), ApiError> {
+    fn admit_canonical(&self, caller: &Caller, job: &mut Job) -> Result<(), ApiError> {
         let region = &self.options.raft.region;
         if job.region == model::job::defaults::DEFAULT_REGION {
             job.region.clone_from(region);
@@ -114,7 +131,7 @@ impl App {
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Server(text));
         }
-        let lines = self.faults(job);
+        let lines = self.faults(caller, job);
         if !lines.is_empty() {
             return Err(ApiError::Server(Faults::from_lines(lines).to_string()));
         }
@@ -122,9 +139,11 @@ impl App {
         Ok(())
     }
 
-    fn faults(&self, job: &Job) -> Vec<String> {
+    fn faults(&self, caller: &Caller, job: &Job) -> Vec<String> {
         let limits = &self.options.limits;
-        let mut lines = self.namespace_and_pool_faults(job);
+        // Nomad validates before it checks rights. A caller without any must not learn which namespaces exist.
+        let is_user = caller.rights.anything_in(Scope::Namespace, "*");
+        let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(
             job.validate_up_to(limits.priority_max, limits.count_max)
                 .err()
@@ -159,7 +178,7 @@ impl App {
     }
 }
 
-pub(super) fn require_job(job: Option<api::job::Job>) -> Result<api::job::Job, ApiError> {
+pub(crate) fn require_job(job: Option<api::job::Job>) -> Result<api::job::Job, ApiError> {
     job.ok_or_else(|| ApiError::BadRequest("Job must be specified".into()))
 }
 

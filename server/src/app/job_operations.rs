@@ -13,6 +13,7 @@ use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::App;
 use super::jobs::{JobWriteResult, written};
+use crate::app::access::Caller;
 use crate::error::ApiError;
 
 /// Maximum number of attempts to revert a job that changes concurrently.
@@ -27,11 +28,15 @@ impl App {
     /// Registers an older version of a job as its newest.
     pub(crate) async fn revert_job(
         &self,
+        caller: &Caller,
         key: &JobKey,
         request: &RevertRequest,
     ) -> Result<JobWriteResult, ApiError> {
         for _ in 0..REVERT_TRIES {
-            let (job, current) = self.version_to_revert_to(key, request)?;
+            let (mut job, current) = self.version_to_revert_to(key, request)?;
+            caller.may_mount(&job)?;
+            self.accepts_jobs_from(caller)?;
+            caller.accessor_id().clone_into(&mut job.nomad_token_id);
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));

@@ -8,6 +8,7 @@ use state::{Command, Outcome, Refusal};
 
 use super::App;
 use super::admission::Registration;
+use crate::app::access::Caller;
 use crate::error::ApiError;
 
 /// Maximum number of attempts to register with `preserve_resources` while the job changes concurrently.
@@ -27,6 +28,7 @@ impl App {
     /// Checks a job (see `admission`) and registers it. `path_id` and `namespace` come from the URL.
     pub(crate) async fn register_job(
         &self,
+        caller: &Caller,
         request: RegisterRequest,
         path_id: &str,
         namespace: Option<&str>,
@@ -34,7 +36,7 @@ impl App {
         let RegisterRequest { preserve_counts, preserve_resources, .. } = request;
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
         let Registration { job, submission, eval_priority, warnings } =
-            self.admit_registration(request, path_id, namespace)?;
+            self.admit_registration(caller, request, path_id, namespace)?;
         let eval = self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister);
         if injected_faults::is_active(Bug::EnforceIndexEarly) {
             let now = self.state().job(&job.key()).map_or(0, |job| job.job_modify_index);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use acl::Capability;
 use api::evaluations::Annotations;
 use api::plan::{PlanRequest, PlanResponse, annotate};
 use model::id::JobKey;
@@ -13,6 +14,7 @@ use state::State;
 
 use super::App;
 use super::admission::require_job;
+use crate::app::access::Caller;
 use crate::error::ApiError;
 
 /// Fills in the timestamps that a real registration would have recorded.
@@ -43,10 +45,12 @@ impl App {
     /// Computes what would change if the job were registered now.
     pub(crate) fn plan_job(
         &self,
+        caller: &Caller,
         request: PlanRequest,
         namespace: Option<&str>,
     ) -> Result<PlanResponse, ApiError> {
-        let job = self.admit_dry_run(require_job(request.job)?, namespace)?;
+        let job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
+        caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
         let snapshot = self.state();
         let key: JobKey = job.key();
         let existing = snapshot.job(&key).cloned();
@@ -72,7 +76,10 @@ impl App {
         }
         let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
         let index = existing.map_or(0, |job| job.job_modify_index);
-        let preempted: Vec<_> = preempted(&state, &decision).map(|alloc| (&**alloc).into()).collect();
+        let preempted: Vec<_> = preempted(&state, &decision)
+            .filter(|alloc| caller.rights.namespace(&alloc.namespace, &[Capability::ReadJob]))
+            .map(|alloc| (&**alloc).into())
+            .collect();
         let preempted_allocs = Some(preempted).filter(|allocs| !allocs.is_empty());
         Ok(PlanResponse {
             annotations: Some(Annotations { preempted_allocs, ..(&updates).into() }),

@@ -30,6 +30,9 @@ impl App {
     /// written in the meantime already use the new key.
     pub(crate) async fn reencrypt_all(self: Arc<Self>, key_id: String) {
         self.fetch_missing_keys().await;
+        if let Err(error) = self.reseal_secrets(&key_id).await {
+            tracing::warn!(?error, "failed to re-encrypt the secrets of tokens; they keep their old key");
+        }
         let state = self.state();
         let old = state.variables_with_prefix(None, "").into_iter().filter(|one| one.key_id != key_id);
         let old: Vec<Arc<Variable>> = old.filter(|one| !one.data.is_empty()).cloned().collect();

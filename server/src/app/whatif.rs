@@ -12,6 +12,7 @@ use scheduler::{Context, process};
 use state::{Command, Envelope, Operation, Outcome, State};
 
 use super::App;
+use crate::app::access::Caller;
 use crate::error::ApiError;
 
 /// Maximum number of evaluations per request, which bounds the load on the server.
@@ -135,7 +136,7 @@ impl Simulation<'_> {
     }
 
     fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
-        let job = self.app.admit_dry_run(job, None)?;
+        let job = self.app.admit_dry_run(&Caller::UNCHECKED, job, None)?;
         let eval = self.app.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         self.apply(Command::RegisterJob {
             job: Box::new(job),

@@ -25,7 +25,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     let (resources, states) = shown(request)?;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
-        let wanted = |alloc: &&Arc<model::Allocation>| namespace == "*" || alloc.namespace == namespace;
+        let wanted = |alloc: &&Arc<model::Allocation>| request.lists(namespace, &alloc.namespace);
         let token =
             |alloc: &Arc<model::Allocation>| page::created(options, alloc.create_index, alloc.id.text());
         let allocs = seek::directed(state.seek_allocs(&seek::created(options)), options);
@@ -37,9 +37,11 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 
 pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
-    blocking::read(app, request, &TABLES, |state, _| match state.alloc(id) {
-        Some(alloc) => Found::new(whole(state, alloc), alloc.modify_index),
-        None => Found::missing("alloc not found", state.table_index(Table::Allocs)),
+    blocking::read(app, request, &TABLES, |state, _| {
+        match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
+            Some(alloc) => Found::new(whole(state, alloc), alloc.modify_index),
+            None => Found::missing("alloc not found", state.table_index(Table::Allocs)),
+        }
     })
     .await
 }
@@ -64,6 +66,9 @@ pub(super) async fn stop(app: &Arc<App>, request: &Request, id: &str) -> Result<
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let reschedule = request.params.flag("reschedule")?;
     let id = AllocId(lookup::id(id, "alloc")?);
+    if !app.state().alloc(id).is_some_and(|alloc| request.allows(&alloc.namespace)) {
+        return Err(ApiError::NotFound("allocation not found".into()));
+    }
     let stopped = app.stop_alloc(id, no_shutdown_delay, reschedule).await?;
     let answer = AllocStopResponse { eval_id: stopped.eval_id.text(), index: stopped.index };
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", stopped.index))
@@ -96,7 +101,11 @@ pub(super) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
 pub(super) async fn of_eval(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = EvalId(lookup::bare_id(id)?);
     blocking::read(app, request, &TABLES, |state, _| {
-        let stubs: Vec<_> = state.allocs_of_eval(id).map(|alloc| AllocStub::from(&**alloc)).collect();
+        let stubs: Vec<_> = state
+            .allocs_of_eval(id)
+            .filter(|alloc| request.allows(&alloc.namespace))
+            .map(|alloc| AllocStub::from(&**alloc))
+            .collect();
         Found::new(stubs, state.table_index(Table::Allocs))
     })
     .await
@@ -108,7 +117,10 @@ pub(super) async fn of_deployment(app: &Arc<App>, request: &Request, id: &str) -
     }
     let id = DeploymentId(lookup::bare_id(id)?);
     blocking::read(app, request, &TABLES, |state, _| {
-        let key = state.deployment(id).map(|deployment| deployment.job_key());
+        let key = state
+            .deployment(id)
+            .filter(|found| request.allows(&found.namespace))
+            .map(|deployment| deployment.job_key());
         let allocs =
             key.iter().flat_map(|key| state.allocs_of_job(key)).filter(|alloc| alloc.deployment_id == id);
         let stubs: Vec<_> = allocs.map(|alloc| AllocStub::from(&**alloc)).collect();
@@ -120,7 +132,11 @@ pub(super) async fn of_deployment(app: &Arc<App>, request: &Request, id: &str) -
 pub(super) async fn of_node(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id: NodeId = id.parse().unwrap_or(NodeId::NIL);
     blocking::read(app, request, &TABLES, |state, _| {
-        let allocs: Vec<_> = state.allocs_of_node(id).map(|alloc| whole(state, alloc)).collect();
+        let allocs: Vec<_> = state
+            .allocs_of_node(id)
+            .filter(|alloc| request.allows(&alloc.namespace))
+            .map(|alloc| whole(state, alloc))
+            .collect();
         Found::new(allocs, state.table_index(Table::Allocs))
     })
     .await

@@ -155,6 +155,8 @@ mod tests {
             ..raft::Options::default()
         };
         let options = Options {
+            acl: Default::default(),
+            token_gc_ns: 0,
             serf_port: 0,
             snapshot_key_file: None,
             limits: crate::Limits::default(),

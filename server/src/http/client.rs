@@ -14,8 +14,9 @@ use model::id::AllocId;
 use proto::fs_request::{FsRequest, error_status};
 use serde::Serialize;
 
-use super::{blocking, lookup};
+use super::{blocking, guard, lookup};
 use crate::app::App;
+use crate::app::access::{Permit, Rule, Verdict};
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
@@ -64,20 +65,20 @@ pub(super) async fn fs_without_alloc(
 }
 
 /// The node that an allocation is on, terminal ones included: their files stay for a while.
-async fn node_of(app: &Arc<App>, id: &str) -> Result<NodeId, ApiError> {
+async fn node_of(app: &Arc<App>, request: &Request, id: &str) -> Result<NodeId, ApiError> {
     let alloc = AllocId(lookup::id(id, "alloc")?);
-    if let Some(alloc) = app.state().alloc(alloc) {
+    if let Some(alloc) = app.state().alloc(alloc).filter(|alloc| request.allows(&alloc.namespace)) {
         return Ok(alloc.node_id);
     }
     // This server may lag behind the one that gave the caller the id.
     blocking::barrier(app).await?;
     let unknown = || ApiError::NotFound(format!("Unknown allocation {id:?}"));
-    Ok(app.state().alloc(alloc).ok_or_else(unknown)?.node_id)
+    Ok(app.state().alloc(alloc).filter(|alloc| request.allows(&alloc.namespace)).ok_or_else(unknown)?.node_id)
 }
 
 /// Routes a request to the agent of an allocation's node.
 pub(super) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    let node = node_of(app, id).await?;
+    let node = node_of(app, request, id).await?;
     ask_agent(app, request, node).await
 }
 
@@ -228,7 +229,10 @@ pub(super) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
 }
 
 /// Rejects an exec or action request that is not a WebSocket upgrade.
-pub(super) async fn without_socket(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(super) async fn without_socket(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    if app.acls_enabled() {
+        return Err(ApiError::Server("websocket connection not found in context".into()));
+    }
     parse_exec_request(request)?;
     let why =
         "the client is not using the websocket protocol: 'upgrade' token not found in 'Connection' header";
@@ -240,7 +244,16 @@ pub(super) async fn without_socket(_: &Arc<App>, request: &Request) -> Result<Re
 pub(super) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;
-    let node = node_of(app, id).await?;
+    let request = &mut request.clone();
+    if app
+        .authorize(request, &Rule::Exec, id)
+        .await
+        .inspect_err(|denial| guard::log_refusal(request, *denial))?
+        == Verdict::Hidden
+    {
+        return Err(ApiError::NotFound(format!("Unknown allocation {id:?}")));
+    }
+    let node = node_of(app, request, id).await?;
     let job = request.param("job");
     if !job.is_empty() {
         let alloc = id.parse().ok().and_then(|id| app.state().alloc(id).cloned());
@@ -248,5 +261,8 @@ pub(super) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Resul
             return Err(ApiError::NotFound(format!("Unknown allocation {id:?}")));
         }
     }
-    app.open_exec_stream(request, node).await
+    let stream = app.open_exec_stream(request, node).await?;
+    let permit =
+        Permit { app: app.clone(), request: request.clone(), rule: &Rule::Exec, subject: id.to_owned() };
+    Ok(if app.acls_enabled() { guard::until_ended(permit, stream) } else { stream })
 }

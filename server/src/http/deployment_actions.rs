@@ -15,28 +15,28 @@ use crate::error::ApiError;
 use crate::message::{Request, Response};
 
 pub(super) async fn fail(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
-    change(app, request, known(app, id)?, DeploymentAction::Fail).await
+    change(app, request, known(app, request, id)?, DeploymentAction::Fail).await
 }
 
 pub(super) async fn pause(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentPauseRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let action = if body.pause { DeploymentAction::Pause } else { DeploymentAction::Resume };
-    change(app, request, known(app, id)?, action).await
+    change(app, request, known(app, request, id)?, action).await
 }
 
 pub(super) async fn promote(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentPromoteRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let action = DeploymentAction::Promote { all: body.all, groups: body.groups.unwrap_or_default() };
-    change(app, request, known(app, id)?, action).await
+    change(app, request, known(app, request, id)?, action).await
 }
 
 /// Multi-region deployments are not supported, so an active deployment gets a response of zero values.
 pub(super) async fn unblock(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentUnblockRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
-    let id = known(app, id)?;
+    let id = known(app, request, id)?;
     if app.state().deployment(id).is_some_and(|deployment| !deployment.status.active()) {
         return Err(ApiError::Server("can't unblock terminal deployment".into()));
     }
@@ -52,7 +52,7 @@ pub(super) async fn health(app: &Arc<App>, request: &Request, id: &str) -> Resul
         let fault = "must specify at least one healthy/unhealthy allocation ID";
         return Err(ApiError::Server(fault.into()));
     }
-    let id = known(app, id)?;
+    let id = known(app, request, id)?;
     if app.state().deployment(id).is_some_and(|deployment| !deployment.status.active()) {
         return Err(ApiError::Server("can't set health of allocations for a terminal deployment".into()));
     }
@@ -74,12 +74,12 @@ fn same(named: &str, id: &str) -> Result<(), ApiError> {
     }
 }
 
-fn known(app: &App, id: &str) -> Result<DeploymentId, ApiError> {
+fn known(app: &App, request: &Request, id: &str) -> Result<DeploymentId, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing deployment ID".into()));
     }
     let id = DeploymentId(lookup::id(id, "deployment")?);
-    match app.state().deployment(id) {
+    match app.state().deployment(id).filter(|found| request.allows(&found.namespace)) {
         Some(_) => Ok(id),
         None => Err(ApiError::Server(Refusal::DeploymentNotFound.to_string())),
     }

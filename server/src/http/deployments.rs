@@ -22,8 +22,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     lookup::bare_prefix(request.params.get("prefix").unwrap_or_default())?;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
-        let wanted =
-            |deployment: &&Arc<model::Deployment>| namespace == "*" || deployment.namespace == namespace;
+        let wanted = |deployment: &&Arc<model::Deployment>| request.lists(namespace, &deployment.namespace);
         let token = |deployment: &Arc<model::Deployment>| {
             page::created(options, deployment.create_index, deployment.id.text())
         };
@@ -39,9 +38,11 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
         return Err(ApiError::Server("missing deployment ID".into()));
     }
     let id = DeploymentId(lookup::id(id, "deployment")?);
-    blocking::read(app, request, &TABLES, |state, _| match state.deployment(id) {
-        Some(deployment) => Found::new(Deployment::from(&**deployment), deployment.modify_index),
-        None => Found::missing("deployment not found", state.table_index(Table::Deployments)),
+    blocking::read(app, request, &TABLES, |state, _| {
+        match state.deployment(id).filter(|found| request.allows(&found.namespace)) {
+            Some(deployment) => Found::new(Deployment::from(&**deployment), deployment.modify_index),
+            None => Found::missing("deployment not found", state.table_index(Table::Deployments)),
+        }
     })
     .await
 }

@@ -20,7 +20,8 @@ pub(super) async fn count(app: &Arc<App>, request: &Request) -> Result<Response,
     blocking::read(app, request, &[Table::Evals], |state, options| {
         let index = state.table_index(Table::Evals);
         let namespace = namespace_or_default(options.namespace.as_deref());
-        let counted = matching(state, namespace, &options.prefix, &options.filter).map(|found| found.len());
+        let counted =
+            matching(state, request, namespace, &options.prefix, &options.filter).map(|found| found.len());
         let value = counted.map(|count| EvalCount {
             count: count as u64,
             index,
@@ -51,7 +52,7 @@ pub(super) async fn delete(app: &Arc<App>, request: &Request) -> Result<Response
     }
     let ids = if named.is_empty() {
         let namespace = namespace_or_default(request.namespace());
-        let found = matching(&state, namespace, "", &body.filter)?;
+        let found = matching(&state, request, namespace, "", &body.filter)?;
         found.iter().filter(|eval| safe_to_delete(&state, eval)).map(|eval| eval.id).collect()
     } else {
         by_name(&state, &named)?
@@ -96,6 +97,7 @@ fn safe_to_delete(state: &State, eval: &Evaluation) -> bool {
 /// The evaluations of a namespace that match a filter. As in Nomad, an invalid filter is a 500 here.
 fn matching(
     state: &State,
+    request: &Request,
     namespace: &str,
     prefix: &str,
     filter: &str,
@@ -104,7 +106,7 @@ fn matching(
     let filter_view = filter_view();
     let mut found = Vec::new();
     for eval in state.evals() {
-        if (namespace != "*" && eval.namespace != namespace) || !lookup::begins(&eval.id.0, prefix) {
+        if !request.lists(namespace, &eval.namespace) || !lookup::begins(&eval.id.0, prefix) {
             continue;
         }
         let passes = filter.as_ref().map_or(Ok(true), |filter| filter_view.passes(filter, eval));

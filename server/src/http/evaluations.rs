@@ -30,7 +30,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         let wanted = |eval: &&Arc<model::Evaluation>| {
-            (namespace == "*" || eval.namespace == namespace)
+            request.lists(namespace, &eval.namespace)
                 && (job.is_empty() || eval.job_id == job)
                 && (status.is_empty() || eval.status.as_str() == status)
         };
@@ -45,15 +45,17 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
     let related = request.params.flag("related").unwrap_or(false);
-    blocking::read(app, request, &TABLES, |state, _| match state.eval(id) {
-        Some(eval) => {
-            let mut answer = Evaluation::from(&**eval);
-            if related {
-                answer.related_evals = Some(related_to(state, eval));
+    blocking::read(app, request, &TABLES, |state, _| {
+        match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
+            Some(eval) => {
+                let mut answer = Evaluation::from(&**eval);
+                if related {
+                    answer.related_evals = Some(related_to(state, eval));
+                }
+                Found::new(answer, eval.modify_index)
             }
-            Found::new(answer, eval.modify_index)
+            None => Found::missing("eval not found", state.table_index(Table::Evals)),
         }
-        None => Found::missing("eval not found", state.table_index(Table::Evals)),
     })
     .await
 }

@@ -5,6 +5,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use acl::{Capability, Rights, Scope};
 use api::events::Batch;
 use bytes::Bytes;
 use futures::StreamExt;
@@ -15,6 +16,7 @@ use tokio::time::Instant;
 
 use super::numbers::parse_int;
 use crate::app::App;
+use crate::app::access::Denial;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::events::CommandEvents;
@@ -30,6 +32,7 @@ struct Subscription {
     /// Keys by topic; `*` stands for any of either.
     topics: BTreeMap<String, Vec<String>>,
     namespace: String,
+    rights: Rights,
 }
 
 /// One event on the wire.
@@ -78,9 +81,7 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
     if app.options.limits.event_buffer.is_none() {
         return Err(ApiError::Server("the event stream is off: server.enable_event_broker is false".into()));
     }
-    let topics = topics(request).map_err(|fault| {
-        ApiError::BadRequest(format!("Invalid topic query: error parsing topics: {fault}"))
-    })?;
+    let topics = checked_topics(request)?;
     let index = match request.params.get("index").unwrap_or_default() {
         "" => 0,
         text => {
@@ -88,8 +89,16 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
             number.map_err(|fault| ApiError::BadRequest(format!("Unable to parse index: {fault}")))?
         }
     };
-    let subscription =
-        Subscription { topics, namespace: namespace_or_default(request.namespace()).to_owned() };
+    let subscription = Subscription {
+        topics,
+        namespace: namespace_or_default(request.namespace()).to_owned(),
+        rights: request.caller.rights.clone(),
+    };
+    if !subscription.is_allowed(&app.state()) {
+        // Nomad's clients expect a refused stream to open and to close without a line.
+        super::guard::log_refusal(request, Denial::Forbidden);
+        return Ok(Response::empty(StatusCode::OK).with_header(api::acl::DETAIL_HEADER, "Permission denied"));
+    }
     let first = app.events.number_at(u64::try_from(index).unwrap_or(0));
     let subscriber =
         Subscriber { app: app.clone(), subscription, number: first, next_heartbeat: Instant::now() };
@@ -100,6 +109,11 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
     let mut response = Response::typed(StatusCode::OK, "application/json", Bytes::new());
     response.body = Body::Stream(lines.map(|line: io::Result<Bytes>| line).boxed());
     Ok(response)
+}
+
+pub(super) fn checked_topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, ApiError> {
+    topics(request)
+        .map_err(|fault| ApiError::BadRequest(format!("Invalid topic query: error parsing topics: {fault}")))
 }
 
 /// Parses repeated `topic=Job:web` parameters. Without any, all topics match.
@@ -140,7 +154,11 @@ fn encode_matching(command: &CommandEvents, subscription: &Subscription) -> Opti
                 namespace: line.namespace,
                 payload: line.payload,
                 topic: line.topic.to_owned(),
-                kind: kind.to_owned(),
+                kind: if matches!(event, Event::Acl { .. }) {
+                    [line.topic, kind_of(event)].concat()
+                } else {
+                    kind.to_owned()
+                },
             }
         })
         .collect();
@@ -153,11 +171,27 @@ fn encode_matching(command: &CommandEvents, subscription: &Subscription) -> Opti
 }
 
 impl Subscription {
+    /// True if the caller may read every topic that it asks for, in every namespace that it asks for.
+    fn is_allowed(&self, state: &state::State) -> bool {
+        self.topics.keys().all(|topic| match topic.as_str() {
+            "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" => {
+                self.reads(&self.namespace)
+                    && (self.namespace != "*" || state.namespaces("").all(|one| self.reads(&one.name)))
+            }
+            "Node" => self.rights.cluster(Scope::Node, Capability::Read),
+            _ => self.rights.is_management(),
+        })
+    }
+
+    fn reads(&self, namespace: &str) -> bool {
+        self.rights.namespace(namespace, &[Capability::ReadJob])
+    }
+
     fn matches(&self, line: &Line) -> bool {
         let mine = self.namespace == "*" || line.namespace.is_empty() || line.namespace == self.namespace;
         let keys = [line.topic, "*"].into_iter().filter_map(|topic| self.topics.get(topic)).flatten();
         let fits = |key: &String| key == "*" || *key == line.key || line.filter_keys.contains(key);
-        mine && keys.into_iter().any(fits)
+        mine && keys.into_iter().any(fits) && (line.namespace.is_empty() || self.reads(&line.namespace))
     }
 }
 
@@ -209,6 +243,9 @@ fn kind_of(event: &Event) -> &'static str {
             Some(last) if last.subsystem == "Drain" || last.message.contains("for scheduling") => "NodeDrain",
             Some(_) => "NodeStreamEvent",
         },
+        // The topic goes before these two.
+        Event::Acl { deleted: false, .. } => "Upserted",
+        Event::Acl { deleted: true, .. } => "Deleted",
         Event::NodeRemoved(_) => "NodeDeregistration",
         Event::NodePool { deleted: false, .. } => "NodePoolUpserted",
         Event::NodePool { deleted: true, .. } => "NodePoolDeleted",
@@ -262,6 +299,11 @@ fn line(event: &Event, command: &CommandEvents) -> Option<Line> {
             let payload = json!({ "Service": api::services::ServiceRegistration::from(&**registration) });
             let keys = vec![registration.job_id.clone(), registration.service_name.clone()];
             line("Service", registration.id.clone(), &registration.namespace, keys, payload)
+        }
+        Event::Acl { object, .. } => {
+            let (topic, shown) = super::acl::event(object)?;
+            let field = if topic == "ACLAuthMethod" { "AuthMethod" } else { topic };
+            line(topic, object.key().1.to_owned(), "", Vec::new(), json!({ field: shown }))
         }
         Event::AllocRemoved(_) | Event::Launched(_) | Event::Tenure(_) => None,
     }

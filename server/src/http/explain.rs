@@ -17,6 +17,8 @@ use super::blocking::{self, Found};
 use super::jobs::key;
 use super::lookup;
 use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
@@ -32,12 +34,14 @@ pub(super) async fn job(app: &Arc<App>, request: &Request, id: &str) -> Result<R
 
 pub(super) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
-    blocking::read(app, request, &TABLES, |state, _| match state.eval(id) {
-        Some(eval) => Found::new(of_eval(state, eval), state.last_index(&TABLES)),
-        None => Found::missing(
-            "eval not found: of each job only the last evaluations are kept, and this one is gone",
-            state.table_index(Table::Evals),
-        ),
+    blocking::read(app, request, &TABLES, |state, _| {
+        match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
+            Some(eval) => Found::new(of_eval(state, eval), state.last_index(&TABLES)),
+            None => Found::missing(
+                "eval not found: of each job only the last evaluations are kept, and this one is gone",
+                state.table_index(Table::Evals),
+            ),
+        }
     })
     .await
 }
@@ -45,10 +49,15 @@ pub(super) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> R
 /// Reports what would move and what would not fit after a hypothetical change.
 pub(super) async fn what_if(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: WhatIfRequest = api::json::from_slice(&request.body)?;
+    if let Some(job) = &body.job {
+        require(request.allows(namespace_or_default(job.namespace.as_deref())))?;
+    }
     let simulating = app.clone();
     // A simulation may run thousands of evaluations, so keep it off the request threads.
     let simulated = tokio::task::spawn_blocking(move || simulating.what_if(body)).await;
-    let answered = simulated.map_err(|error| ApiError::Server(error.to_string()))??;
+    let mut answered = simulated.map_err(|error| ApiError::Server(error.to_string()))??;
+    answered.moves.retain(|moved| request.allows(&moved.namespace));
+    answered.unplaced.retain(|group| request.allows(&group.namespace));
     Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))
 }
 

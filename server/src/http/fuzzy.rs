@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use acl::{Capability, Rights, Scope};
 use api::search::{FuzzyMatch, FuzzyResponse, FuzzySearchRequest};
 use model::{Job, Task};
 use state::{State, Table};
 
 use super::blocking::{self, Found};
-use super::search::{contexts, in_context};
+use super::search::{contexts, in_context, may_search};
 use crate::app::App;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
@@ -28,7 +29,7 @@ pub(super) async fn search(app: &Arc<App>, request: &Request) -> Result<Response
         let fault = "fuzzy search query must be at least";
         return Err(ApiError::Server(format!("{fault} {text_min} characters, got {}", body.text.len())));
     }
-    let contexts = contexts(&body.context)?;
+    let contexts = contexts(request, &body.context)?;
     let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();
     let text = body.text.to_lowercase();
     blocking::read(app, request, &tables, |state, options| {
@@ -38,13 +39,23 @@ pub(super) async fn search(app: &Arc<App>, request: &Request) -> Result<Response
         for (context, _) in &contexts {
             truncations.insert((*context).to_owned(), false);
             if BY_PREFIX.contains(context) {
-                let ids = in_context(state, context, namespace, &body.text, matches_max + 1);
+                let ids = in_context(
+                    state,
+                    &request.caller.rights,
+                    context,
+                    namespace,
+                    &body.text,
+                    matches_max + 1,
+                );
                 let found = ids.into_iter().map(|id| FuzzyMatch { id, scope: None });
                 matches.insert((*context).to_owned(), found.collect());
                 continue;
             }
             let mut finder = Finder { text: &text, objects_max, matches_max, found: BTreeMap::new() };
-            truncations.insert((*context).to_owned(), finder.visit(state, context, namespace));
+            truncations.insert(
+                (*context).to_owned(),
+                finder.visit(state, &request.caller.rights, context, namespace),
+            );
             for (kind, found) in finder.found {
                 matches.insert(
                     kind.to_owned(),
@@ -108,8 +119,9 @@ impl Finder<'_> {
     }
 
     /// Searches one context. Returns true if the search was truncated.
-    fn visit(&mut self, state: &State, context: &str, namespace: &str) -> bool {
-        let mine = |other: &str| namespace == "*" || other == namespace;
+    fn visit(&mut self, state: &State, rights: &Rights, context: &str, namespace: &str) -> bool {
+        let mine =
+            |other: &str| (namespace == "*" || other == namespace) && may_search(rights, context, other);
         match context {
             "jobs" => self
                 .each(state.jobs().filter(|(key, ..)| mine(key.namespace())), |finder, (_, job, _)| {
@@ -126,17 +138,26 @@ impl Finder<'_> {
             "nodes" => {
                 self.each(state.nodes(), |finder, node| finder.offer("nodes", &node.name, &[&node.id.text()]))
             }
-            "node_pools" => self.each(state.node_pools(""), |finder, pool| {
-                finder.offer("node_pools", &pool.name, &[&pool.name])
-            }),
-            "namespaces" => {
-                self.each(state.namespaces(""), |finder, one| finder.offer("namespaces", &one.name, &[]))
-            }
+            "node_pools" => self.each(
+                state
+                    .node_pools("")
+                    .filter(|pool| rights.named(Scope::NodePool, &pool.name, Capability::Read)),
+                |finder, pool| finder.offer("node_pools", &pool.name, &[&pool.name]),
+            ),
+            "namespaces" => self.each(
+                state.namespaces("").filter(|one| may_search(rights, context, &one.name)),
+                |finder, one| finder.offer("namespaces", &one.name, &[]),
+            ),
             "vars" => {
                 let variables = state.variables_with_prefix((namespace != "*").then_some(namespace), "");
-                self.each(variables.into_iter(), |finder, variable| {
-                    finder.offer("vars", &variable.path, &[&variable.namespace, &variable.path])
-                })
+                self.each(
+                    variables
+                        .into_iter()
+                        .filter(|one| rights.variable(&one.namespace, &one.path, Capability::List)),
+                    |finder, variable| {
+                        finder.offer("vars", &variable.path, &[&variable.namespace, &variable.path])
+                    },
+                )
             }
             _ => false,
         }

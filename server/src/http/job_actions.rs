@@ -50,7 +50,7 @@ pub(super) async fn submission(app: &Arc<App>, request: &Request, id: &str) -> R
 pub(super) async fn revert(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: RevertRequest = api::json::from_slice(&request.body)?;
     same_job(&body.job_id, id)?;
-    let written = app.revert_job(&key_of(request, id), &body).await?;
+    let written = app.revert_job(&request.caller, &key_of(request, id), &body).await?;
     let answer = answer(request, &register_response(&written), written.index);
     Ok(answer.with_header("x-nomad-knownleader", false))
 }
@@ -78,7 +78,7 @@ pub(super) async fn plan(app: &App, request: &Request, id: &str) -> Result<Respo
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
-    let plan = app.plan_job(body, request.namespace())?;
+    let plan = app.plan_job(&request.caller, body, request.namespace())?;
     Ok(answer(request, &plan, plan.index))
 }
 
@@ -99,6 +99,7 @@ pub(super) async fn evaluate(app: &App, request: &Request, id: &str) -> Result<R
 pub(super) async fn scale(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
     check_scaling_request(&body).map_err(ApiError::BadRequest)?;
+    app.accepts_jobs_from(&request.caller)?;
     let written = app.scale_job(key_of(request, id), body).await?;
     let body = RegisterResponse { known_leader: true, ..register_response(&written) };
     Ok(answer(request, &body, written.index))
@@ -109,12 +110,14 @@ pub(super) async fn dispatch(app: &App, request: &Request, id: &str) -> Result<R
     if !body.job_id.is_empty() {
         same_job(&body.job_id, id)?;
     }
+    app.accepts_jobs_from(&request.caller)?;
     launched(request, app.dispatch_job(&key_of(request, id), body, token(request)).await?)
 }
 
 /// The body is the payload itself.
 pub(super) async fn dispatch_payload(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body = DispatchRequest { payload: request.body.to_vec().into(), ..DispatchRequest::default() };
+    app.accepts_jobs_from(&request.caller)?;
     launched(request, app.dispatch_job(&key_of(request, id), body, token(request)).await?)
 }
 

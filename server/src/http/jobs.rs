@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use acl::Capability;
 use api::diff::JobDiff;
 use api::job::Job;
 use api::jobs::{DeregisterResponse, JobVersions, RegisterRequest, RegisterResponse};
@@ -14,6 +15,7 @@ use super::filter_types::{self, FilterView};
 use super::numbers;
 use super::page::{self, Page, Token, seek};
 use crate::app::App;
+use crate::app::access::require;
 use crate::app::admission::check_eval_priority;
 use crate::app::jobs::{JobWriteResult, namespace_or_default};
 use crate::error::ApiError;
@@ -26,7 +28,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     let tables = [Table::Jobs, Table::JobSummaries];
     blocking::read_encoded(app, request, &tables, |state, options| {
         let show = |(job, summary): Listed<'_>| app.json_cache.stub(job, summary, meta);
-        let found = Page::found(listed(state, options), state.last_index(&tables), show);
+        let found = Page::found(listed(state, request, options), state.last_index(&tables), show);
         let stubs = found.value.and_then(|stubs| stubs.into_iter().collect::<Result<Vec<_>, _>>());
         let value = stubs.map(|stubs| json_cache::list(&stubs));
         Found { value, index: found.index, next_token: found.next_token }
@@ -35,10 +37,19 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// The requested page of jobs.
-fn listed<'a>(state: &'a State, options: &'a ReadOptions) -> Result<Page<Listed<'a>>, ApiError> {
+fn listed<'a>(
+    state: &'a State,
+    request: &Request,
+    options: &'a ReadOptions,
+) -> Result<Page<Listed<'a>>, ApiError> {
     let namespace = namespace_or_default(options.namespace.as_deref());
     let jobs = seek::directed(state.seek_jobs(seek::jobs(namespace, options)), options);
-    page::take(jobs.filter(|(job, _)| job.id.starts_with(&options.prefix)), options, token, filter_view())
+    page::take(
+        jobs.filter(|(job, _)| job.id.starts_with(&options.prefix) && request.allows(&job.namespace)),
+        options,
+        token,
+        filter_view(),
+    )
 }
 
 /// A job in a list, with its summary.
@@ -62,7 +73,7 @@ pub(super) async fn register(app: &App, request: &Request) -> Result<Response, A
 /// Registers the job in the body. Its id must equal `path_id`, unless that is empty.
 pub(super) async fn update(app: &App, request: &Request, path_id: &str) -> Result<Response, ApiError> {
     let body: RegisterRequest = api::json::from_slice(&request.body)?;
-    let written = app.register_job(body, path_id, request.namespace()).await?;
+    let written = app.register_job(&request.caller, body, path_id, request.namespace()).await?;
     let answer = register_response(&written);
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
@@ -96,6 +107,13 @@ pub(super) async fn deregister(app: &App, request: &Request, id: &str) -> Result
     };
     check_eval_priority(eval_priority)?;
     let key = JobKey::new(namespace_or_default(request.namespace()), id);
+    require(
+        !purge
+            || request
+                .caller
+                .rights
+                .namespace(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]),
+    )?;
     if no_shutdown_delay {
         app.skip_shutdown_delays(&key).await?;
     }

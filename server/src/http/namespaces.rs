@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
+use acl::Scope;
 use api::namespaces::Namespace;
 use model::job::validate::Faults;
 use state::{Operation, Table};
 
 use super::blocking::{self, Found};
 use crate::app::App;
+use crate::app::access::require;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
@@ -16,8 +18,11 @@ const TABLES: [Table; 1] = [Table::Namespaces];
 /// Lists namespaces. As in Nomad, filters and pagination are ignored.
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
-        let namespaces: Vec<_> =
-            state.namespaces(&options.prefix).map(|namespace| Namespace::from(&**namespace)).collect();
+        let namespaces: Vec<_> = state
+            .namespaces(&options.prefix)
+            .filter(|one| request.caller.rights.anything_in(Scope::Namespace, &one.name))
+            .map(|namespace| Namespace::from(&**namespace))
+            .collect();
         Found::new(namespaces, state.table_index(Table::Namespaces))
     })
     .await
@@ -25,6 +30,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 
 pub(super) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
+    require(request.caller.rights.anything_in(Scope::Namespace, name))?;
     blocking::read(app, request, &TABLES, |state, _| match state.namespace(name) {
         Some(namespace) => Found::new(Namespace::from(&**namespace), namespace.modify_index),
         None => Found::missing("Namespace not found", state.table_index(Table::Namespaces)),

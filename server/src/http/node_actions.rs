@@ -28,7 +28,7 @@ pub(super) async fn drain(app: &Arc<App>, request: &Request, id: &str) -> Result
             drain,
             mark_eligible: body.mark_eligible,
             meta: body.meta.unwrap_or_default(),
-            accessor_id: String::new(),
+            accessor_id: request.caller.accessor_id().to_owned(),
             seed: app.seed(),
         })
         .await?;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use acl::{Capability, Scope};
 use api::jobs::JobStub;
 use api::node_pools::NodePool;
 use model::job::validate::Faults;
@@ -14,6 +15,7 @@ use super::jobs;
 use super::nodes::{self, StubFields};
 use super::page::{self, Page, Token};
 use crate::app::App;
+use crate::app::access::require;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::job_summary::summary_of;
@@ -23,7 +25,11 @@ const TABLES: [Table; 1] = [Table::NodePools];
 
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
-        let mut pools: Vec<_> = state.node_pools(&options.prefix).cloned().collect();
+        let mut pools: Vec<_> = state
+            .node_pools(&options.prefix)
+            .filter(|pool| request.caller.rights.named(Scope::NodePool, &pool.name, Capability::Read))
+            .cloned()
+            .collect();
         if options.reverse {
             pools.reverse();
         }
@@ -62,6 +68,7 @@ async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Res
     if path.is_some_and(|path| path != body.name) {
         return Err(ApiError::BadRequest("Node pool name does not match request path".into()));
     }
+    require(request.caller.rights.named(Scope::NodePool, &body.name, Capability::Write))?;
     let governed = body.scheduler_configuration.is_some();
     let pool = model::NodePool::from(body);
     let faults = pool.faults();
@@ -114,8 +121,7 @@ pub(super) async fn jobs(app: &Arc<App>, request: &Request, name: &str) -> Resul
         let index = if state.has_node_pool(name) { state.last_index(&tables) } else { 0 };
         let namespace = namespace_or_default(options.namespace.as_deref());
         let inside = |job: &model::Job| {
-            (namespace == "*" || job.namespace == namespace)
-                && (name == node_pool::ALL || job.node_pool == name)
+            request.lists(namespace, &job.namespace) && (name == node_pool::ALL || job.node_pool == name)
         };
         let found = state.jobs().filter(|(_, job, _)| inside(job)).map(|(_, job, summary)| (job, summary));
         let mut found: Vec<_> = found.collect();

@@ -1,5 +1,7 @@
 //! The HTTP API of a client-only agent: it answers its own paths and forwards the rest to a server.
 
+mod guarded;
+
 use std::sync::Arc;
 
 use axum::extract::{Request as AxumRequest, State};
@@ -48,6 +50,10 @@ pub trait Proxy: Send + Sync + 'static {
         target: String,
         input: mpsc::Receiver<Bytes>,
     ) -> BoxFuture<'static, Proxied>;
+    /// Whether tokens must be checked; `None` if they need not when the agent last had a session, and it has none now.
+    fn acls_enabled(&self) -> Option<bool>;
+    /// `None` until the agent has started.
+    fn own_node(&self) -> Option<model::NodeId>;
     /// RPC addresses of servers, best first.
     fn servers(&self) -> Vec<String>;
 }
@@ -84,7 +90,13 @@ async fn answer(State(state): State<ProxyState>, request: AxumRequest) -> AxumRe
 }
 
 async fn ask(state: &ProxyState, request: AxumRequest) -> Result<Response, ApiError> {
-    match read(request, &std::env::temp_dir()).await {
+    let request = read(request, &std::env::temp_dir()).await;
+    if let Ok(request) = &request
+        && let Some(answer) = guarded::answer(state, request).await?
+    {
+        return Ok(answer);
+    }
+    match request {
         Ok(request) if request.path == "/v1/agent/self" => with_whole_config(own(state, request).await).await,
         Ok(request) if request.path == "/v1/agent/monitor" && names_no_agent(&request) => {
             Ok(own(state, request).await)
@@ -133,6 +145,9 @@ async fn with_whole_config(answer: Response) -> Result<Response, ApiError> {
 
 /// Opens an exec stream to a local task, or through a server if the allocation is on another node.
 async fn open_stream(state: ProxyState, request: Request) -> Result<ExecStream, ApiError> {
+    if guarded::acls_enabled(&state).await {
+        return open_stream_via_server(&state, &request).await;
+    }
     let (input, incoming) = mpsc::channel(MESSAGES_MAX);
     let mut here = state.proxy.clone().open_stream(request.target(), incoming).await;
     if here.status != StatusCode::NOT_FOUND.as_u16() {
@@ -146,9 +161,13 @@ async fn open_stream(state: ProxyState, request: Request) -> Result<ExecStream, 
         });
         return Ok(ExecStream { status: here.status, input, output });
     }
+    open_stream_via_server(&state, &request).await
+}
+
+async fn open_stream_via_server(state: &ProxyState, request: &Request) -> Result<ExecStream, ApiError> {
     let mut last = ApiError::NoLeader;
     for server in state.proxy.servers() {
-        match open_via_server(&state.peers, &server, &request, 0).await {
+        match open_via_server(&state.peers, &server, request, 0).await {
             Ok(stream) => return Ok(stream),
             Err(error) => last = error,
         }

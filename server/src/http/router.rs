@@ -6,8 +6,10 @@ use std::time::Duration;
 use http::StatusCode;
 use tokio::time::Instant;
 
+use super::guard;
 use super::routes::{Access, Route};
 use crate::app::App;
+use crate::app::access::Caller;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
@@ -17,19 +19,29 @@ pub(super) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
 pub(super) const RETRY: Duration = Duration::from_millis(25);
 
 /// Answers a request locally or by forwarding it.
-pub(super) async fn dispatch(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
+pub(super) async fn dispatch(app: &Arc<App>, mut request: Request) -> Result<Response, ApiError> {
     if let Some(target) = redirect_target(&request) {
         let response = Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", target);
         return Ok(response);
     }
-    let route = Route::find(&request.method, &request.path)?;
+    let find = if app.acls_enabled() { Route::with_acls } else { Route::without_acls };
+    let route = find(&request.method, &request.path)?;
     let region = request.params.get("region").unwrap_or_default();
     if !region.is_empty() && region != app.options.raft.region {
         return Err(ApiError::Server("No path to region".to_owned()));
     }
+    if app.acls_enabled() {
+        return guard::answer(app, &mut request, &route).await;
+    }
+    request.caller = Caller::UNCHECKED;
+    run(app, &request, &route).await
+}
+
+/// Answers a request that its caller may make.
+pub(super) async fn run(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     match route.row.access {
-        Access::Write => write(app, &request, &route).await,
-        Access::Read | Access::Local | Access::Session => route.answer(app, &request).await,
+        Access::Write => write(app, request, route).await,
+        Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
     }
 }
 

@@ -19,6 +19,7 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::app::App;
+use crate::app::access::Rule;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 pub(super) use pattern::Args;
@@ -57,9 +58,8 @@ pub(super) struct Row {
     pub(super) verb: Verb,
     pub(super) path: &'static str,
     pub(super) access: Access,
-    /// Capabilities that each grant access, separated by `|`. Empty if none is required.
-    #[expect(dead_code, reason = "access control is not implemented yet")]
-    pub(super) rights: &'static str,
+    /// Who may ask while ACLs are on.
+    pub(super) rule: Rule,
     pub(super) handler: Handler,
     /// Query parameters, request body and responses. `None` only for [`Verb::Other`].
     operation: Option<api::openapi::Operation>,
@@ -124,6 +124,34 @@ impl Route {
             true => Err(ApiError::NotImplemented(path)),
             false => Err(ApiError::NoRoute),
         }
+    }
+
+    /// Finds the route while ACLs are on.
+    pub(super) fn with_acls(method: &Method, path: &str) -> Result<Route, ApiError> {
+        if table::with_acls::WRONG_METHODS.contains(&(method.as_str(), path)) {
+            return Err(ApiError::MethodNotAllowed);
+        }
+        if table::with_acls::PREFIXES.iter().any(|prefix| path.starts_with(prefix)) {
+            let mut rows = table::with_acls::ROWS.iter().filter(|row| row.verb.takes(method));
+            if let Some(route) = rows.find_map(|row| Some(Route { row, args: pattern::fit(row.path, path)? }))
+            {
+                return Ok(route);
+            }
+        }
+        Route::find(method, path)
+    }
+
+    /// Finds the route while ACLs are off. Nearly every path under `/v1/acl` then leads to the row that says so.
+    pub(super) fn without_acls(method: &Method, path: &str) -> Result<Route, ApiError> {
+        const ACL: &str = "/v1/acl/";
+        let needs_acls =
+            |path: &str| path.strip_prefix(ACL).is_some_and(|rest| !rest.starts_with("identity/"));
+        let found = Route::find(method, path);
+        let disabled = match &found {
+            Ok(route) => needs_acls(route.row.path) && !route.row.path.ends_with("/self"),
+            Err(_) => needs_acls(&api::query::percent_decode(path, false)),
+        };
+        if disabled { Route::find(method, ACL) } else { found }
     }
 
     /// Calls the handler.

@@ -56,7 +56,7 @@ pub(super) async fn policies(app: &Arc<App>, request: &Request) -> Result<Respon
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         let mut found = Vec::new();
-        for of in state.scaled_jobs().filter(|job| namespace == "*" || job.namespace == namespace) {
+        for of in state.scaled_jobs().filter(|job| request.lists(namespace, &job.namespace)) {
             let wanted = of.scaling_policies().filter(|policy| {
                 (job.is_empty() || job == of.id)
                     && policy.kind.starts_with(kind)
@@ -72,7 +72,10 @@ pub(super) async fn policies(app: &Arc<App>, request: &Request) -> Result<Respon
 
 pub(super) async fn policy(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Jobs], |state, _| {
-        let mut all = state.scaled_jobs().flat_map(|job| job.scaling_policies().map(move |own| (job, own)));
+        let mut all = state
+            .scaled_jobs()
+            .filter(|job| request.allows(&job.namespace))
+            .flat_map(|job| job.scaling_policies().map(move |own| (job, own)));
         match all.find(|(_, policy)| policy.id == id && !id.is_empty()) {
             Some((job, policy)) => {
                 let answer = ScalingPolicyAnswer::new(job, policy);

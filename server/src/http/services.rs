@@ -44,6 +44,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         let namespace = namespace_or_default(options.namespace.as_deref());
         let mine = |registration: &&Registration| {
             (namespace == "*" || registration.namespace == namespace)
+                && request.caller.rights.services(&registration.namespace)
                 && registration.service_name.starts_with(&options.prefix)
         };
         let mut by_namespace: BTreeMap<String, BTreeMap<String, BTreeSet<String>>> = BTreeMap::new();
@@ -127,9 +128,11 @@ pub(super) async fn delete(
 /// Lists an allocation's registrations.
 pub(super) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
-    blocking::read(app, request, &TABLES, |state, _| match state.alloc(id) {
-        Some(_) => Found::new(state.services_of_alloc(id).map(shown).collect::<Vec<_>>(), index(state)),
-        None => Found::missing("allocation not found", 0),
+    blocking::read(app, request, &TABLES, |state, _| {
+        match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
+            Some(_) => Found::new(state.services_of_alloc(id).map(shown).collect::<Vec<_>>(), index(state)),
+            None => Found::missing("allocation not found", 0),
+        }
     })
     .await
 }

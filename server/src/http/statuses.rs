@@ -33,7 +33,7 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         let options = &ReadOptions { reverse: !options.reverse, ..options.clone() };
         let namespace = namespace_or_default(options.namespace.as_deref());
         let wanted = |job: &Job| {
-            (namespace == "*" || job.namespace == namespace)
+            request.lists(namespace, &job.namespace)
                 && job.id.starts_with(&options.prefix)
                 && (children || job.parent_id.is_empty())
         };
@@ -57,7 +57,12 @@ pub(super) async fn some(app: &Arc<App>, request: &Request) -> Result<Response, 
             let namespace = if name.namespace.is_empty() { default } else { &name.namespace };
             JobKey::new(namespace, &name.id)
         };
-        take(named.iter().filter_map(|name| state.job(&key(name)).cloned()), options)
+        take(
+            named.iter().filter_map(|name| {
+                state.job(&key(name)).filter(|job| request.allows(&job.namespace)).cloned()
+            }),
+            options,
+        )
     })
     .await
 }

@@ -37,14 +37,23 @@ pub(super) async fn license(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::NO_CONTENT))
 }
 
-/// Access control is disabled, so every ACL request fails.
-pub(super) async fn acl(_: &Arc<App>, _: &Request) -> HandlerResult {
-    Err(ApiError::BadRequest("ACL support disabled".into()))
+/// Nomad's error for a cluster without a gossip key has status 500.
+pub(super) async fn no_gossip_key(app: &Arc<App>, request: &Request) -> HandlerResult {
+    let explained = gossip_keyring(app, request).await.unwrap_or_else(ApiError::into_response);
+    Ok(Response { status: StatusCode::INTERNAL_SERVER_ERROR, ..explained })
 }
 
-/// Without access control there is no token whose policies could be listed.
-pub(super) async fn acl_policy_self(_: &Arc<App>, _: &Request) -> HandlerResult {
-    Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
+pub(super) async fn no_csi_plugin(_: &Arc<App>, _: &Request) -> HandlerResult {
+    Err(ApiError::Server("no such plugin: Drover runs no CSI plugins".into()))
+}
+
+/// Every ACL request while ACLs are off, and an unknown one while they are on.
+pub(super) async fn acl(app: &Arc<App>, _: &Request) -> HandlerResult {
+    Err(if app.acls_enabled() {
+        ApiError::NoRoute
+    } else {
+        ApiError::BadRequest("ACL support disabled".into())
+    })
 }
 
 /// The placeholder token that Nomad returns while access control is disabled.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use acl::Capability;
 use api::variables::VariableDecrypted;
 use http::StatusCode;
 use model::Variable;
@@ -15,6 +16,7 @@ use super::blocking::{self, Found};
 use super::filter_types::FilterView;
 use super::page::{self, Page, Token};
 use crate::app::App;
+use crate::app::access::require;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
@@ -27,6 +29,10 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         let namespace = namespace_or_default(options.namespace.as_deref());
         let namespace = (namespace != "*").then_some(namespace);
         let mut found = state.variables_with_prefix(namespace, &options.prefix);
+        found.retain(|variable| may(request, variable, Capability::List));
+        let found: Vec<_> =
+            found.into_iter().map(|variable| without_foreign_lock(request, variable)).collect();
+        let mut found: Vec<_> = found.iter().collect();
         if options.reverse {
             found.reverse();
         }
@@ -50,7 +56,9 @@ pub(super) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Resul
         let namespace = namespace_or_default(options.namespace.as_deref());
         match state.variable(namespace, path) {
             Some(variable) => {
-                let value = app.open(variable).map(|items| VariableDecrypted::new(variable, Some(items)));
+                let value = app.open(variable).map(|items| {
+                    VariableDecrypted::new(&without_foreign_lock(request, variable), Some(items))
+                });
                 Found { value, index: variable.modify_index, next_token: None }
             }
             None => Found::missing("variable not found", state.table_index(Table::Variables)),
@@ -75,6 +83,9 @@ pub(super) async fn put(app: &Arc<App>, request: &Request, path: &str) -> Result
         named => named.to_owned(),
     };
     let variable = Variable { namespace, path: path.to_owned(), ..Variable::default() };
+    if let Err(denied) = require(may(request, &variable, Capability::Write)) {
+        return Ok(denied.into_response().with_header("x-nomad-index", 0));
+    }
     match operation {
         None => write(app, request, variable, body, cas, false).await,
         Some(LockOperation::Acquire) => write(app, request, variable, body, cas, true).await,
@@ -119,7 +130,7 @@ async fn write(
     let done = app.operate(Operation::PutVariable { variable: Box::new(variable), cas, acquire }).await?;
     match done.answer {
         Answer::Variable(variable) => {
-            let items = if items.is_empty() { opened(app, &variable).await? } else { items };
+            let items = if items.is_empty() { opened(app, request, &variable).await? } else { items };
             Ok(shown(request, &variable, Some(items), done.index))
         }
         Answer::Conflict(variable) => conflict(app, request, &variable).await,
@@ -221,7 +232,25 @@ fn invalid(fault: &str) -> Response {
     refused.with_header("x-nomad-index", 0)
 }
 
-async fn opened(app: &App, variable: &Variable) -> Result<crate::app::variables::Items, ApiError> {
+fn may(request: &Request, variable: &Variable, capability: Capability) -> bool {
+    request.caller.rights.variable(&variable.namespace, &variable.path, capability)
+}
+
+/// A lock's id releases the lock, so only a management token sees the id of a lock that it did not take.
+fn without_foreign_lock(request: &Request, variable: &Arc<Variable>) -> Arc<Variable> {
+    let hidden = variable.lock.is_some() && !request.caller.rights.is_management();
+    if hidden { Arc::new(Variable { lock: None, ..(**variable).clone() }) } else { variable.clone() }
+}
+
+/// The stored items, or none for a caller who may write the variable but not read it.
+async fn opened(
+    app: &App,
+    request: &Request,
+    variable: &Variable,
+) -> Result<crate::app::variables::Items, ApiError> {
+    if !may(request, variable, Capability::Read) {
+        return Ok(Default::default());
+    }
     app.fetch_missing_keys().await;
     app.open(variable)
 }
@@ -238,7 +267,7 @@ fn shown(
 
 /// Responds with the conflicting variable, as JSON with a text content type.
 async fn conflict(app: &App, request: &Request, variable: &Variable) -> Result<Response, ApiError> {
-    let items = opened(app, variable).await?;
+    let items = opened(app, request, variable).await?;
     let mut answer = shown(request, variable, Some(items), variable.modify_index);
     answer.status = StatusCode::CONFLICT;
     let text = http::HeaderValue::from_static("text/plain; charset=utf-8");

@@ -6,6 +6,7 @@ mod definition;
 
 use std::sync::Arc;
 
+use acl::Capability;
 use api::allocations::AllocStub;
 use api::volumes::HostVolume;
 use model::node::DynamicVolume;
@@ -17,19 +18,26 @@ use super::filter_types::{self, FilterView};
 use super::page::{self, Page, Token};
 use super::unsupported;
 use crate::app::App;
+use crate::app::access::require;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 pub(super) use change::{create, delete, register};
 
+/// Any of these lists CSI volumes.
+pub(super) const LIST_CSI: &[Capability] =
+    &[Capability::CsiListVolume, Capability::CsiReadVolume, Capability::CsiMountVolume, Capability::ListJobs];
+
 pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
     if request.param("type") != "host" {
+        require(rights.namespace(namespace, LIST_CSI))?;
         return unsupported::volumes(app, request).await;
     }
-    let namespace = namespace_or_default(request.namespace());
     blocking::read(app, request, &[Table::Nodes], |state, options| {
         let wanted = state.dynamic_volumes().filter(|(node, volume)| {
             ["*", &volume.namespace].contains(&namespace)
+                && rights.namespace(&volume.namespace, &[Capability::HostVolumeRead])
                 && volume.node_id.starts_with(request.param("node_id"))
                 && ["", &node.node_pool].contains(&request.param("node_pool"))
                 && (volume.id.starts_with(&options.prefix) || volume.name.starts_with(&options.prefix))
@@ -53,11 +61,15 @@ pub(super) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 
 pub(super) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Nodes], |state, _| {
-        let Some((node, volume)) = find(state, namespace_or_default(request.namespace()), id) else {
+        let Some((node, volume)) = find(state, namespace_or_default(request.namespace()), id)
+            .filter(|(_, volume)| request.allows(&volume.namespace))
+        else {
             return Found::missing("volume not found", state.table_index(Table::Nodes).max(1));
         };
-        let allocations =
-            users(state, node, volume).map(|alloc| AllocStub::new(alloc, false, false)).collect();
+        let allocations = users(state, node, volume)
+            .filter(|alloc| request.allows(&alloc.namespace))
+            .map(|alloc| AllocStub::new(alloc, false, false))
+            .collect();
         Found::new(HostVolume { allocations, volume: shown(node, volume) }, node.modify_index)
     })
     .await

@@ -236,6 +236,7 @@ impl<'a> Tenure<'a> {
                 | Event::Job { .. }
                 | Event::Launched(_)
                 | Event::NodePool { .. }
+                | Event::Acl { .. }
                 | Event::Service { .. }
                 | Event::Tenure(_) => {}
             }

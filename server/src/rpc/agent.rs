@@ -97,7 +97,10 @@ async fn run_session(
             return send(&to_agent, ToAgent::Refused(refused)).await;
         }
     };
+    let signer =
+        app.session_signer(agent.node_id).await.map_err(|error| Status::unavailable(format!("{error:?}")))?;
     let welcome = Welcome {
+        access: signer.as_ref().map(|signer| signer.access.clone()),
         cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
         epoch: epoch.clone(),
         heartbeat_ttl_ms: app.options.heartbeats.ttl_ms,
@@ -107,19 +110,20 @@ async fn run_session(
         signs: true,
     };
     send(&to_agent, ToAgent::Welcome(welcome)).await?;
-    let session_guard = Sessions::enter(&app, agent.node_id, to_agent.clone());
+    let session_guard = Sessions::enter(&app, agent.node_id, signer.clone(), to_agent.clone());
     if app.raft.epoch() != epoch {
         return Err(Status::unavailable("a snapshot was restored meanwhile"));
     }
     tracing::info!(node = %agent.node_id, "agent session opened");
     let pushing = push_desired(&app, &agent, &session_guard, &to_agent);
     let subscriptions = Subscriptions::default();
-    let answering = subscriptions.answer(&app, &to_agent);
+    let answering = subscriptions.answer(&app, agent.node_id, &to_agent);
     let reading = read(&app, &agent, &mut messages, &to_agent, &subscriptions);
     let ended = tokio::select! {
         ended = pushing => ended,
         ended = answering => ended,
         ended = reading => ended,
+        () = app.signer_removed(signer.as_deref()) => Err(Status::unavailable("the session's key was removed")),
         () = session_guard.ended.cancelled() => Err(Status::unavailable("the agent must reconnect")),
     };
     tracing::info!(node = %agent.node_id, "agent session closed");

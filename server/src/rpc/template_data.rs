@@ -8,8 +8,9 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use model::ServiceRegistration;
+use acl::{Capability, Rights};
 use model::variable::Variable;
+use model::{Allocation, NodeId, ServiceRegistration};
 use prost::Message;
 use proto::v1::data_question::About;
 use proto::v1::server_message::Body as ToAgent;
@@ -22,7 +23,7 @@ use tonic::Status;
 use super::agent::send;
 use crate::app::App;
 
-const TABLES: [Table; 2] = [Table::Variables, Table::Services];
+const TABLES: [Table; 3] = [Table::Acl, Table::Variables, Table::Services];
 /// Maximum number of subscriptions per agent.
 const SUBSCRIPTIONS_MAX: usize = 100_000;
 /// Maximum size of one result, in bytes.
@@ -33,6 +34,8 @@ const BATCH_WINDOW: Duration = Duration::from_millis(20);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Maximum wait for a change before the results are checked anyway.
 const WAIT_MAX: Duration = Duration::from_secs(300);
+
+const DENIED: &str = "Permission denied: attach a policy to the job that lets it read this variable";
 
 /// The subscriptions of one session.
 #[derive(Default)]
@@ -75,6 +78,7 @@ impl Subscriptions {
     pub(super) async fn answer(
         &self,
         app: &Arc<App>,
+        node: NodeId,
         to_agent: &mpsc::Sender<ServerMessage>,
     ) -> Result<(), Status> {
         // The agent may have received an allocation from a server that is ahead of this one.
@@ -88,12 +92,18 @@ impl Subscriptions {
                 app.raft.read_barrier().await.map_err(|error| Status::unavailable(error.to_string()))?;
             }
             let state = app.state();
-            let mut failed = false;
-            for (question, digest) in self.due(&state) {
-                let result = run_query(app, &state, &question).await;
-                failed |= !result.error.is_empty();
+            let rights = |question: &DataQuestion| rights_of(app, &state, node, question);
+            // This server may not have the allocation yet, and its arrival wakes no session.
+            let mut failed = self
+                .lock()
+                .values()
+                .any(|one| !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none());
+            for (question, digest) in self.due(&state, rights) {
+                let result = run_query(app, &state, &rights(&question), &question).await;
+                let settled = ["", DENIED].contains(&result.error.as_str());
+                failed |= !settled;
                 if let Some(subscribed) = self.lock().get_mut(&question.number) {
-                    subscribed.sent_digest = if result.error.is_empty() { Some(digest) } else { None };
+                    subscribed.sent_digest = settled.then_some(digest);
                 }
                 send(to_agent, ToAgent::Told(result)).await?;
             }
@@ -106,19 +116,48 @@ impl Subscriptions {
     }
 
     /// The queries whose result differs from the one last sent.
-    fn due(&self, state: &State) -> Vec<(DataQuestion, u64)> {
+    fn due(&self, state: &State, rights: impl Fn(&DataQuestion) -> Rights) -> Vec<(DataQuestion, u64)> {
         let subscribed = self.lock();
-        let digests = subscribed.values().map(|subscribed| (subscribed, digest(state, &subscribed.question)));
+        let digests = subscribed.values().map(|subscribed| {
+            (subscribed, digest(state, &rights(&subscribed.question), &subscribed.question))
+        });
         let due = digests.filter(|(subscribed, digest)| subscribed.sent_digest != Some(*digest));
         due.map(|(subscribed, digest)| (subscribed.question.clone(), digest)).collect()
     }
 }
 
+/// The allocation that a query names, if it runs on the session's node.
+fn asker<'a>(state: &'a State, node: NodeId, question: &DataQuestion) -> Option<&'a Arc<Allocation>> {
+    state
+        .alloc(question.alloc_id.parse().ok()?)
+        .filter(|alloc| alloc.node_id == node && !alloc.client_status.terminal())
+}
+
+/// A template reads the variables that its task's identity may read. Every task may read services.
+fn rights_of(app: &App, state: &State, node: NodeId, question: &DataQuestion) -> Rights {
+    if !app.acls_enabled() {
+        return Rights::MANAGEMENT;
+    }
+    let has_task = |alloc: &&Arc<Allocation>| {
+        alloc.group().is_some_and(|group| group.tasks.iter().any(|task| task.name == question.task))
+    };
+    asker(state, node, question)
+        .filter(has_task)
+        .map(|alloc| app.rights_of_task(state, alloc, &question.task))
+        .unwrap_or_default()
+}
+
+fn is_listed(rights: &Rights, variable: &Variable) -> bool {
+    rights.variable(&variable.namespace, &variable.path, Capability::List)
+}
+
 /// A hash that changes whenever the query's result does.
-fn digest(state: &State, question: &DataQuestion) -> u64 {
+fn digest(state: &State, rights: &Rights, question: &DataQuestion) -> u64 {
     let mut hasher = DefaultHasher::new();
+    (*rights == Rights::default()).hash(&mut hasher);
     let namespace = &question.namespace;
     match &question.about {
+        Some(About::Variable(path)) if !rights.variable(namespace, path, Capability::Read) => {}
         Some(About::Variable(path)) => {
             state
                 .variable(namespace, path)
@@ -126,7 +165,11 @@ fn digest(state: &State, question: &DataQuestion) -> u64 {
                 .hash(&mut hasher);
         }
         Some(About::Variables(prefix)) => {
-            for found in state.variables_with_prefix(Some(namespace), prefix) {
+            for found in state
+                .variables_with_prefix(Some(namespace), prefix)
+                .into_iter()
+                .filter(|found| is_listed(rights, found))
+            {
                 (&found.path, found.modify_index).hash(&mut hasher);
             }
         }
@@ -152,10 +195,13 @@ fn of_namespace<'s>(
     state.services().filter(move |found| found.namespace == namespace)
 }
 
-async fn run_query(app: &Arc<App>, state: &State, question: &DataQuestion) -> Told {
+async fn run_query(app: &Arc<App>, state: &State, rights: &Rights, question: &DataQuestion) -> Told {
     let mut result = Told { number: question.number, ..Told::default() };
     let namespace = &question.namespace;
     match &question.about {
+        Some(About::Variable(path)) if !rights.variable(namespace, path, Capability::Read) => {
+            DENIED.clone_into(&mut result.error)
+        }
         Some(About::Variable(path)) => {
             if let Some(found) = state.variable(namespace, path) {
                 app.fetch_missing_keys().await;
@@ -168,9 +214,15 @@ async fn run_query(app: &Arc<App>, state: &State, question: &DataQuestion) -> To
                 }
             }
         }
+        // An empty list would be rendered, although the task may well have variables.
+        Some(About::Variables(_)) if *rights == Rights::default() => DENIED.clone_into(&mut result.error),
         Some(About::Variables(prefix)) => {
             let found = state.variables_with_prefix(Some(namespace), prefix);
-            result.variables = found.into_iter().map(|found| variable(found)).collect();
+            result.variables = found
+                .into_iter()
+                .filter(|found| is_listed(rights, found))
+                .map(|found| variable(found))
+                .collect();
         }
         Some(About::Service(name)) => {
             result.instances =

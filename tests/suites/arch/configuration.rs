@@ -21,8 +21,14 @@ fn is_read(name: &str, code: &str) -> bool {
 fn every_key_is_read_or_named_at_the_start() {
     let keys = keys::all();
     assert!(keys.len() > 100, "only {} keys were found; has their declaration changed?", keys.len());
-    let readers =
-        ["crates/runtime/src", "cli/src/agent", "cli/src/agent.rs", "client-agent/src", "server/src/metrics"];
+    let readers = [
+        "crates/runtime/src",
+        "cli/src/agent",
+        "cli/src/agent.rs",
+        "client-agent/src",
+        "server/src/metrics",
+        "server/src/app/access",
+    ];
     // Checking or testing a key does not give it an effect.
     let checkers = ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs"];
     let reads = |path: &PathBuf| {

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
 /// The crates that each crate may depend on. `tests`, `simulation` and `bench` may depend on any.
-const ARROWS: [(&str, &[&str]); 21] = [
+const ARROWS: [(&str, &[&str]); 23] = [
+    ("acl", &["gotext", "hcl1", "model"]),
+    ("hcl1", &[]),
     ("memory", &[]),
     ("artifact", &[]),
     ("gotext", &[]),
@@ -19,7 +21,7 @@ const ARROWS: [(&str, &[&str]); 21] = [
     ("state", &["model"]),
     ("scheduler", &["gotext", "model", "state"]),
     ("controllers", &["model", "state"]),
-    ("runtime", &["model"]),
+    ("runtime", &["hcl1", "model"]),
     ("disk", &[]),
     ("wal", &["disk", "model", "runtime"]),
     ("tables", &["disk", "model", "runtime", "state"]),
@@ -27,6 +29,7 @@ const ARROWS: [(&str, &[&str]); 21] = [
     (
         "server",
         &[
+            "acl",
             "api",
             "controllers",
             "filter",

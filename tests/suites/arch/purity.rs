@@ -5,8 +5,19 @@ use std::path::Path;
 
 use super::files::sources;
 
-const PURE: [&str; 9] =
-    ["gotext", "model", "filter", "jobspec", "template", "api", "state", "scheduler", "controllers"];
+const PURE: [&str; 11] = [
+    "acl",
+    "hcl1",
+    "gotext",
+    "model",
+    "filter",
+    "jobspec",
+    "template",
+    "api",
+    "state",
+    "scheduler",
+    "controllers",
+];
 const IMPURE: [&str; 6] = ["disk", "wal", "tables", "memory", "raft", "runtime"];
 /// Functions that must stay on the list of bans.
 const BANNED: [&str; 5] = [

@@ -40,7 +40,7 @@ pub fn sections(console: Console, job: &Job, summary: Option<&JobSummary>, child
         parts.push(format!("{}\n{block}", console.heading("Parameterized Job")));
     }
     if let Some(summary) = summary {
-        let own = &summary.children;
+        let own = summary.children.clone().unwrap_or_default();
         let rows = [
             ["Pending", "Running", "Dead"].map(str::to_owned),
             [own.pending, own.running, own.dead].map(|count| count.to_string()),

@@ -136,7 +136,7 @@ fn syntax(text: &str, file: &Path, lists: &[&str]) -> Result<Node, ConfigError> 
     } else {
         hcl::parse_with_lists(text, lists).map_err(|e| ConfigError::Syntax {
             file: file.to_owned(),
-            line: e.line,
+            line: e.at.line,
             message: e.message,
         })
     }

@@ -64,6 +64,13 @@ pub struct Server {
     /// Age at which a finished evaluation of a batch job is collected.
     #[serde(rename(serialize = "BatchEvalGCThreshold"), with = "duration")]
     pub batch_eval_gc_threshold: Duration,
+    /// How long an expired ACL token is kept. 1h if unset.
+    #[serde(
+        rename(serialize = "ACLTokenGCThreshold"),
+        serialize_with = "duration::as_text",
+        deserialize_with = "duration::deserialize"
+    )]
+    pub acl_token_gc_threshold: Duration,
     /// Age at which a node that is down is forgotten.
     #[serde(rename(serialize = "NodeGCThreshold"), with = "duration")]
     pub node_gc_threshold: Duration,
@@ -170,6 +177,7 @@ impl Default for Server {
             job_gc_threshold: 4 * HOUR,
             eval_gc_threshold: HOUR,
             batch_eval_gc_threshold: 24 * HOUR,
+            acl_token_gc_threshold: Duration::ZERO,
             node_gc_threshold: 24 * HOUR,
             deployment_gc_threshold: HOUR,
             job_tracked_versions: 6,

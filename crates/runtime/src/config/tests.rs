@@ -86,7 +86,6 @@ fn mistakes_name_file_line_and_key() {
         ("server = true", "agent.hcl:1: server: expected struct Server, found a boolean"),
         ("log_json = \"maybe\"", "agent.hcl:1: log_json: expected a boolean, found \"maybe\""),
         ("a = [", "agent.hcl:1: list opened on line 1 is never closed"),
-        ("acl { enabled = true }", "agent.hcl: acl.enabled is not supported yet"),
         ("vault \"default\" { enabled = true }", "agent.hcl: vault.enabled is not supported yet"),
         ("consul { address = \"127.0.0.1:8500\" }", "agent.hcl: consul is not supported yet"),
         ("server { encrypt = \"a2V5\" }", "agent.hcl: server.encrypt is not supported yet"),

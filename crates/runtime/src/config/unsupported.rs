@@ -20,12 +20,7 @@ const IGNORED: &[&str] = &[
     "rpc",
     "syslog_facility",
     "ui",
-    "acl.policy_ttl",
     "acl.replication_token",
-    "acl.role_ttl",
-    "acl.token_max_expiration_ttl",
-    "acl.token_min_expiration_ttl",
-    "acl.token_ttl",
     "client.alloc_mounts_dir",
     "client.bridge_network_subnet_ipv6",
     "client.client_max_port",
@@ -47,7 +42,6 @@ const IGNORED: &[&str] = &[
     "client.users",
     "limits.rpc_default_write_burst",
     "limits.rpc_default_write_rate",
-    "server.acl_token_gc_threshold",
     "server.client_introduction",
     "server.csi_plugin_gc_threshold",
     "server.csi_volume_claim_gc_interval",
@@ -139,13 +133,6 @@ pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, Config
         && has_other_keys(&node, CONSUL_SWITCHES)
     {
         return refuse("consul");
-    }
-    // Access control stays in the typed blocks, because `enabled = false` is an answer the API shows.
-    if let Some(acl) = child(tree, "acl")
-        && child(acl, "enabled").is_some_and(|enabled| is_set(enabled))
-    {
-        take(tree, "acl");
-        return refuse("acl.enabled");
     }
     let no_effect = |path: &str| format!("{}: {path} is accepted but has no effect", file.display());
     let mut warnings = Vec::new();

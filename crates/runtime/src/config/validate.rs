@@ -49,8 +49,9 @@ impl Config {
         if !self.server.enabled && !self.client.enabled {
             faults.push(ValidateError::NoRole);
         }
-        if self.acl.enabled {
-            faults.push(ValidateError::Unsupported { what: "acl.enabled".to_owned() });
+        if self.acl.enabled && !self.acl.lifetimes().is_sorted() {
+            let problem = "must not exceed acl.token_max_expiration_ttl".to_owned();
+            faults.push(ValidateError::Range { key: "acl.token_min_expiration_ttl", problem });
         }
         self.validate_names(&mut faults);
         self.validate_directories(&mut faults);

@@ -1,5 +1,6 @@
 //! Dispatches an `Operation` to its implementation.
 
+mod acl;
 mod deployment_actions;
 mod drain;
 mod evals;
@@ -50,6 +51,7 @@ impl Tx<'_> {
             Operation::DeleteService { namespace, service, id } => {
                 self.delete_service(namespace, service, id).map(|()| DONE)
             }
+            Operation::ChangeAcl { change } => self.change_acl(change),
             Operation::RemoveRootKey { id } => self.remove_root_key(id),
             Operation::AdvanceDrains { tenure, allocs, nodes, seed } => match self.holds_tenure(*tenure) {
                 Ok(()) => {

@@ -31,9 +31,7 @@ impl Tx<'_> {
         self.write_root_key(fresh);
         keys.sort_by_key(|key| key.create_index);
         let excess = (keys.len() + 1).saturating_sub(KEYS_MAX);
-        let variables = self.state.variables_with_prefix(None, "");
-        let used: BTreeSet<String> = variables.iter().map(|variable| variable.key_id.clone()).collect();
-        // Keep a key that variables are still encrypted with.
+        let used: BTreeSet<String> = self.state.root_keys_in_use().cloned().collect();
         for old in keys.iter().take(excess).filter(|old| !used.contains(&old.id)) {
             self.state.root_keys.by_id.remove(&old.id);
             self.dirty.push(RowKey::root_key(&old.id));

@@ -71,6 +71,8 @@ pub enum Operation {
     ReconcileSummaries,
     /// Deletes a service registration.
     DeleteService { namespace: String, service: String, id: String },
+    /// Changes tokens, policies or another object of access control.
+    ChangeAcl { change: super::acl::AclChange },
     /// Removes an inactive root key.
     RemoveRootKey { id: String },
     /// Migrates allocations off draining nodes, creates evaluations for their jobs and completes drains. `apply` checks

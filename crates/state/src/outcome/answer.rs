@@ -23,6 +23,8 @@ pub enum Answer {
         /// The version that the job was reverted to.
         reverted: Option<u64>,
     },
+    /// An object of access control as it is now.
+    Acl(model::acl::Object),
     /// The variable as it is now.
     Variable(Box<Variable>),
     /// The conflicting variable, redacted as needed. Its index is 0 if it does not exist.

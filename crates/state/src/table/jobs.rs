@@ -41,6 +41,8 @@ pub(crate) struct Tally {
 pub struct JobSummary {
     pub groups: ByGroup<GroupSummary>,
     pub children: ChildrenSummary,
+    /// The API shows no children, as Nomad does once it has recounted a job that launches none.
+    pub childless: bool,
     pub create_index: u64,
     pub modify_index: u64,
 }

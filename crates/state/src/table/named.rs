@@ -6,7 +6,7 @@ use imbl::OrdMap;
 
 /// Rows by name.
 #[derive(Debug, Clone)]
-pub(crate) struct Named<T> {
+pub struct Named<T> {
     rows: OrdMap<String, Arc<T>>,
 }
 
@@ -17,7 +17,7 @@ impl<T> Default for Named<T> {
 }
 
 impl<T> Named<T> {
-    pub(crate) fn get(&self, name: &str) -> Option<&Arc<T>> {
+    pub fn get(&self, name: &str) -> Option<&Arc<T>> {
         self.rows.get(name)
     }
 
@@ -34,7 +34,7 @@ impl<T> Named<T> {
     }
 
     /// Rows whose name has this prefix, by name.
-    pub(crate) fn starting_with<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Arc<T>> + use<'a, T> {
+    pub fn starting_with<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Arc<T>> + use<'a, T> {
         let prefix = prefix.to_owned();
         let rows = self.rows.range(prefix.clone()..);
         rows.take_while(move |(name, _)| name.starts_with(&prefix)).map(|(_, row)| row)

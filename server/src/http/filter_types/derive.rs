@@ -11,6 +11,7 @@ use super::differences::{API_ONLY, RETYPED, STORED_ONLY};
 
 /// The types of lists that can be filtered, under their names in Nomad.
 const ROOTS: &[(&str, Schema)] = &[
+    ("ACLToken", api::acl::TokenStub::schema),
     ("Allocation", api::allocations::Allocation::schema),
     ("Deployment", api::deployments::Deployment::schema),
     ("Evaluation", api::evaluations::Evaluation::schema),

@@ -6,26 +6,6 @@ const CONTRACT: &str = include_str!("../../../../tests/contract/routes.txt");
 
 /// Prefixes of Nomad's routes that are not served yet, with the reason.
 const NOT_SERVED: &[(&str, &str)] = &[
-    ("PUT /v1/acl/bootstrap", "access control is off"),
-    ("GET /v1/acl/policies", "access control is off"),
-    ("GET /v1/acl/policy/:policy", "access control is off"),
-    ("PUT /v1/acl/policy/", "access control is off"),
-    ("DELETE /v1/acl/policy/", "access control is off"),
-    ("GET /v1/acl/tokens", "access control is off"),
-    ("PUT /v1/acl/token", "access control is off"),
-    ("GET /v1/acl/token/:token", "access control is off"),
-    ("DELETE /v1/acl/token/", "access control is off"),
-    ("GET /v1/acl/role", "access control is off"),
-    ("PUT /v1/acl/role", "access control is off"),
-    ("DELETE /v1/acl/role", "access control is off"),
-    ("GET /v1/acl/auth-method", "access control is off"),
-    ("PUT /v1/acl/auth-method", "access control is off"),
-    ("DELETE /v1/acl/auth-method", "access control is off"),
-    ("GET /v1/acl/binding-rule", "access control is off"),
-    ("PUT /v1/acl/binding-rule", "access control is off"),
-    ("DELETE /v1/acl/binding-rule", "access control is off"),
-    ("PUT /v1/acl/oidc/", "access control is off"),
-    ("PUT /v1/acl/login", "access control is off"),
     ("PUT /v1/agent/reload", "answers 501"),
     ("GET /v1/agent/keyring/", "answers 501"),
     ("PUT /v1/agent/keyring/", "answers 501"),
@@ -38,6 +18,7 @@ const NOT_SERVED: &[(&str, &str)] = &[
 
 /// Rows that the contract does not have, with the reason.
 const EXTENSIONS: &[(&str, &str)] = &[
+    ("GET /v1/acl/role/name/:role", "Nomad has it too"),
     ("GET /v1/openapi.json", "the document of this interface"),
     ("GET /v1/job/*job/explain", "why a job is where it is"),
     ("GET /v1/evaluation/:eval/explain", "what an evaluation saw"),

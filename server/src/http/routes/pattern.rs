@@ -5,6 +5,11 @@
 pub(in crate::http) struct Args(Vec<(&'static str, String)>);
 
 impl Args {
+    /// The value of the last path parameter, which names the object that a rule is about.
+    pub(in crate::http) fn last(&self) -> &str {
+        self.0.last().map_or("", |(_, value)| value)
+    }
+
     /// The value of a path parameter, or "" if the pattern has none of that name.
     pub(in crate::http) fn get(&self, name: &str) -> &str {
         self.0.iter().find(|(known, _)| *known == name).map_or("", |(_, value)| value)

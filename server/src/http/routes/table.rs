@@ -9,8 +9,10 @@ mod cluster;
 mod enterprise;
 mod jobs;
 mod operator;
+mod rules;
 mod scheduling;
 mod volumes;
+pub(super) mod with_acls;
 
 use super::Row;
 
@@ -35,21 +37,26 @@ pub(super) fn all() -> impl Iterator<Item = &'static Row> {
     SECTIONS.iter().copied().flatten()
 }
 
-/// Defines rows of the form `Verb "path" Access "rights" => module::handler(path, parameters), operation;`.
+/// Defines rows of the form `Verb "path" Access [rule] => module::handler(path, parameters), operation;`.
+///
+/// `rule` is a [`crate::app::access::Rule`], written with the names in `rules.rs`.
 ///
 /// The handler is called with the app, the request and the named path parameters. `operation` is an
 /// [`api::openapi::Operation`]: the query parameters, request body and responses. `Other` rows only reject requests
 /// and have none; any other row fails to compile without one.
 macro_rules! rows {
     ($(
-        $verb:ident $path:literal $access:ident $rights:literal
+        $verb:ident $path:literal $access:ident [$rule:expr]
             => $module:ident :: $handler:ident ($($arg:ident),*) $(, $operation:expr)?;
     )+) => {
         &[$(Row {
             verb: Verb::$verb,
             path: $path,
             access: Access::$access,
-            rights: $rights,
+            rule: {
+                use $crate::http::routes::table::rules::*;
+                $rule
+            },
             handler: |app, request, _args| {
                 Box::pin($module::$handler(app, request $(, _args.get(stringify!($arg)))*))
             },

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use acl::Capability;
 use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use http::{Method, StatusCode};
 use model::node::DynamicVolume;
@@ -12,6 +13,7 @@ use tokio::time::Instant;
 
 use super::{definition, find, shown, users};
 use crate::app::App;
+use crate::app::access::require;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::http::client;
@@ -21,7 +23,7 @@ use crate::message::{Request, Response};
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
 
 pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let mut volume = asked(request)?;
+    let mut volume = asked(request, Capability::HostVolumeCreate)?;
     if volume.plugin_id.is_empty() {
         MKDIR.clone_into(&mut volume.plugin_id);
     }
@@ -29,7 +31,7 @@ pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result
 }
 
 pub(in crate::http) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let volume = asked(request)?;
+    let volume = asked(request, Capability::HostVolumeRegister)?;
     for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
         if value.is_empty() {
             return Err(ApiError::Server(format!("cannot register volume: {name} is required")));
@@ -44,7 +46,8 @@ pub(in crate::http) async fn delete(
     id: &str,
 ) -> Result<Response, ApiError> {
     let state = app.state();
-    let found = find(&state, namespace_or_default(request.namespace()), id);
+    let found = find(&state, namespace_or_default(request.namespace()), id)
+        .filter(|(_, volume)| request.allows(&volume.namespace));
     let (node, volume) = found.ok_or_else(|| ApiError::Server(format!("no such volume: {id}")))?;
     let allocs: Vec<String> = users(&state, node, volume).map(|alloc| alloc.id.text()).collect();
     if !allocs.is_empty() {
@@ -65,12 +68,13 @@ pub(in crate::http) async fn delete(
         .with_header("x-nomad-index", index))
 }
 
-fn asked(request: &Request) -> Result<DynamicVolume, ApiError> {
+fn asked(request: &Request, needed: Capability) -> Result<DynamicVolume, ApiError> {
     let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
     let mut volume = body.volume.ok_or_else(|| ApiError::Server("missing volume definition".into()))?;
     if volume.namespace.is_empty() {
         namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
     }
+    require(request.caller.rights.namespace(&volume.namespace, &[needed]))?;
     Ok(volume)
 }
 
@@ -104,7 +108,14 @@ async fn ask(
 ) -> Result<Response, ApiError> {
     let body = serde_json::to_vec(volume).map_err(|error| ApiError::Internal(error.to_string()))?;
     let target = format!("{path}?node_id={}", volume.node_id);
-    client::of_node(app, &Request::new(method, &target, cause.headers.clone(), body.into(), 0)).await
+    let mut headers = cause.headers.clone();
+    // The server that holds the node's session must not judge this request by the caller's token.
+    if app.acls_enabled()
+        && let Ok(token) = app.server_token().await?.try_into()
+    {
+        headers.insert("x-nomad-token", token);
+    }
+    client::of_node(app, &Request::new(method, &target, headers, body.into(), 0)).await
 }
 
 async fn registered<T>(app: &App, look: impl Fn(&State) -> Option<T>) -> Result<T, ApiError> {

@@ -44,7 +44,10 @@ impl Tx<'_> {
                     counts.queued = queued;
                 }
             }
-            self.change_summary(&key, |summary| summary.groups = counted);
+            // A cluster that never had ACLs keeps the answer of the first release.
+            let childless = self.state.acl.bootstrap_index > 0
+                && self.state.job(&key).is_some_and(|job| !job.launches_children());
+            self.change_summary(&key, |summary| (summary.groups, summary.childless) = (counted, childless));
         }
     }
 }

@@ -63,7 +63,7 @@ impl Tx<'_> {
         if key.active {
             return Err(Refusal::ActiveRootKey);
         }
-        if self.state.variables_with_prefix(None, "").iter().any(|variable| variable.key_id == id) {
+        if self.state.root_keys_in_use().any(|used| used == id) {
             return Err(Refusal::RootKeyInUse);
         }
         self.state.root_keys.by_id.remove(id);

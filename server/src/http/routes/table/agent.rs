@@ -16,47 +16,47 @@ use crate::http::routes::{Access, Row, Verb};
 use crate::http::{agent, agent_actions, events, monitor, openapi, operator, unsupported, workers};
 
 pub(super) const ROWS: &[Row] = rows! {
-    Get "/v1/status/leader" Local "" => operator::leader(),
+    Get "/v1/status/leader" Local [Public] => operator::leader(),
         no_query().answers(&[Json(String::schema)]);
-    Get "/v1/status/peers" Local "" => operator::peers(),
+    Get "/v1/status/peers" Local [Public] => operator::peers(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
-    Get "/v1/openapi.json" Local "" => openapi::document(),
+    Get "/v1/openapi.json" Local [Public] => openapi::document(),
         no_query().answers(&[Json(Value::schema)]);
-    Get "/v1/regions" Local "" => operator::regions(),
+    Get "/v1/regions" Local [Public] => operator::regions(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
-    Get "/v1/agent/self" Local "agent:read" => agent::own(),
+    Get "/v1/agent/self" Local [AGENT_READ] => agent::own(),
         no_query().answers(&[Json(AgentSelf::schema)]);
-    Get "/v1/agent/health" Local "" => agent::health(),
+    Get "/v1/agent/health" Local [Public] => agent::health(),
         query("type").answers(&[Json(BTreeMap::<String, HealthOf>::schema)]);
-    Get "/v1/agent/members" Local "node:read" => agent::members(),
+    Get "/v1/agent/members" Local [NODE_READ] => agent::members(),
         no_query().answers(&[Json(Members::schema)]);
-    Get "/v1/agent/servers" Local "agent:read" => agent_actions::servers(),
+    Get "/v1/agent/servers" Local [AGENT_READ] => agent_actions::servers(),
         no_query().answers(&[Json(Vec::<String>::schema)]).may_fail_with(&[501]);
-    Put "/v1/agent/servers" Local "agent:write" => agent_actions::set_servers(),
+    Put "/v1/agent/servers" Local [AGENT_WRITE] => agent_actions::set_servers(),
         query("address").always_fails().may_fail_with(&[501]);
-    Put "/v1/agent/join" Local "agent:write" => agent_actions::join(),
+    Put "/v1/agent/join" Local [AGENT_WRITE] => agent_actions::join(),
         query("address").answers(&[Json(Joined::schema)]);
-    Put "/v1/agent/force-leave" Write "agent:write" => agent_actions::force_leave(),
+    Put "/v1/agent/force-leave" Write [AGENT_WRITE] => agent_actions::force_leave(),
         query("node prune");
-    Get "/v1/agent/schedulers" Local "agent:read" => workers::list(),
+    Get "/v1/agent/schedulers" Local [AGENT_READ] => workers::list(),
         no_query().answers(&[Json(Schedulers::schema)]);
-    Get "/v1/agent/schedulers/config" Local "agent:read" => workers::config(),
+    Get "/v1/agent/schedulers/config" Local [AGENT_READ] => workers::config(),
         no_query().answers(&[Json(SchedulersConfig::schema)]);
-    Put "/v1/agent/schedulers/config" Local "agent:write" => workers::set_config(),
+    Put "/v1/agent/schedulers/config" Local [AGENT_WRITE] => workers::set_config(),
         no_query().takes(SchedulersConfig::schema).answers(&[Json(SchedulersConfig::schema)]);
-    Other "/v1/agent/keyring/*rest" Local "" => unsupported::gossip_keyring();
-    Get "/v1/agent/monitor/export" Local "agent:read" => monitor::export(),
+    Other "/v1/agent/keyring/*rest" Local [Public] => unsupported::gossip_keyring();
+    Get "/v1/agent/monitor/export" Local [AGENT_READ] => monitor::export(),
         query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]).may_fail_with(&[501]);
-    Get "/v1/agent/monitor" Local "agent:read" => monitor::stream(),
+    Get "/v1/agent/monitor" Local [AGENT_READ] => monitor::stream(),
         query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]).may_fail_with(&[501]);
-    Get "/v1/agent/host" Local "agent:read" => unsupported::profiling(),
-        no_query().always_fails().may_fail_with(&[403]);
-    Get "/v1/agent/pprof/*rest" Local "agent:read" => unsupported::profiling(),
-        no_query().always_fails().may_fail_with(&[403]);
-    Get "/v1/event/stream" Local "" => events::stream(),
+    Get "/v1/agent/host" Local [AGENT_READ] => unsupported::profiling(),
+        no_query().always_fails();
+    Get "/v1/agent/pprof/*rest" Local [AGENT_READ] => unsupported::profiling(),
+        no_query().always_fails();
+    Get "/v1/event/stream" Local [InHandler] => events::stream(),
         query("index topic namespace").answers(&[Lines(Batch::schema)]);
-    Get "/ui/*rest" Local "" => unsupported::ui(),
+    Get "/ui/*rest" Local [Public] => unsupported::ui(),
         no_query().answers(&[Html]);
-    Get "/v1/metrics" Local "" => operator::metrics(),
+    Get "/v1/metrics" Local [Public] => operator::metrics(),
         query("format").answers(&[Json(Metrics::schema), Text]).may_fail_with(&[415]);
 };

@@ -17,53 +17,54 @@ use crate::http::routes::{Access, Row, Verb};
 use crate::http::{client, unsupported};
 
 pub(super) const ROWS: &[Row] = rows! {
-    Get "/v1/client/fs/logs/:alloc" Session "read-logs" => client::logs(alloc),
+    Get "/v1/client/fs/logs/:alloc" Session [Alloc(&[ReadLogs, ReadFs])] => client::logs(alloc),
         query("namespace task type plain @frames").answers(&[Lines(Frame::schema), Text]);
-    Get "/v1/client/fs/:what/:alloc" Session "read-fs" => client::fs(what, alloc),
+    Get "/v1/client/fs/:what/:alloc" Session [Alloc(&[ReadFs])] => client::fs(what, alloc),
         query("namespace path limit @frames").answers(&[Json(files), Text, Bytes]);
-    Get "/v1/client/fs/:what" Session "read-fs" => client::fs_without_alloc(what),
+    Get "/v1/client/fs/:what" Session [Namespace(&[ReadFs])] => client::fs_without_alloc(what),
         no_query().always_fails().other_responses(&[(200, Text)]);
-    Get "/v1/client/stats" Session "node:read" => client::stats(),
+    Get "/v1/client/stats" Session [NODE_READ] => client::stats(),
         query("@node").answers(&[Json(HostStats::schema)]);
-    Act "/v1/client/gc" Session "node:write" => client::of_node(),
+    Act "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
         query("@node");
-    Put "/v1/client/gc" Session "node:write" => client::of_node(),
+    Put "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
         query("@node");
-    Other "/v1/client/identity" Local "" => unsupported::node_identity();
-    Other "/v1/client/identity/renew" Local "" => unsupported::node_identity();
-    Get "/v1/client/metadata" Session "node:read" => client::of_node(),
+    Other "/v1/client/identity" Local [Public] => unsupported::node_identity();
+    Other "/v1/client/identity/renew" Local [Public] => unsupported::node_identity();
+    Get "/v1/client/metadata" Session [NODE_READ] => client::of_node(),
         query("@node").answers(&[Json(NodeMeta::schema)]);
-    Put "/v1/client/metadata" Session "node:write" => client::apply_metadata(),
+    Put "/v1/client/metadata" Session [NODE_WRITE] => client::apply_metadata(),
         query("@node").takes(NodeMetaApplyRequest::schema).answers(&[Json(NodeMeta::schema)]);
-    Get "/v1/client/allocation/:alloc/stats" Session "read-job" => client::of_alloc(alloc),
+    Get "/v1/client/allocation/:alloc/stats" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
         query("namespace task").answers(&[Json(AllocUsage::schema)]);
-    Get "/v1/client/allocation/:alloc/checks" Session "read-job" => client::of_alloc(alloc),
+    Get "/v1/client/allocation/:alloc/checks" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
         query("namespace").answers(&[Json(Checks::schema)]);
-    Put "/v1/client/allocation/:alloc/signal" Session "alloc-lifecycle" => client::signal(alloc),
+    Put "/v1/client/allocation/:alloc/signal" Session [Alloc(&[AllocLifecycle])] => client::signal(alloc),
         query("namespace").takes(AllocSignalRequest::schema).answers(&[Json(Done::schema)]);
-    Act "/v1/client/allocation/:alloc/restart" Session "alloc-lifecycle" => client::restart(alloc),
+    Act "/v1/client/allocation/:alloc/restart" Session [Alloc(&[AllocLifecycle])] => client::restart(alloc),
         query("namespace").may_take(AllocRestartRequest::schema).answers(&[Json(Done::schema)]);
-    Put "/v1/client/allocation/:alloc/restart" Session "alloc-lifecycle" => client::restart(alloc),
+    Put "/v1/client/allocation/:alloc/restart" Session [Alloc(&[AllocLifecycle])] => client::restart(alloc),
         query("namespace").may_take(AllocRestartRequest::schema).answers(&[Json(Done::schema)]);
-    Get "/v1/client/allocation/:alloc/exec" Session "alloc-exec" => client::without_socket(),
+    Get "/v1/client/allocation/:alloc/exec" Session [Public] => client::without_socket(),
         query("namespace task command tty ws_handshake").with_status(101);
-    Act "/v1/client/allocation/:alloc/gc" Session "submit-job" => client::of_alloc(alloc),
+    Act "/v1/client/allocation/:alloc/gc" Session [Alloc(&[SubmitJob, GcAllocation])] => client::of_alloc(alloc),
         query("namespace");
-    Put "/v1/client/allocation/:alloc/gc" Session "submit-job" => client::of_alloc(alloc),
+    Put "/v1/client/allocation/:alloc/gc" Session [Alloc(&[SubmitJob, GcAllocation])] => client::of_alloc(alloc),
         query("namespace");
-    Get "/v1/client/allocation/:alloc/snapshot" Session "management" => client::of_alloc(alloc),
+    Get "/v1/client/allocation/:alloc/snapshot" Session [OrAgent(&Management)] => client::of_alloc(alloc),
         query("namespace").answers(&[Bytes]);
-    Put "/v1/client/allocation/:alloc/pause" Session "submit-job" => client::not_implemented(),
+    Put "/v1/client/allocation/:alloc/pause" Session [Namespace(&[SubmitJob, PauseAllocation])]
+        => client::not_implemented(),
         no_query().always_fails().may_fail_with(&[501]);
-    Get "/v1/client/allocation/:alloc/:what" Local "" => client::no_resource(),
+    Get "/v1/client/allocation/:alloc/:what" Local [Public] => client::no_resource(),
         no_query().always_fails();
-    Put "/v1/client/allocation/:alloc/:what" Local "" => client::no_resource(),
+    Put "/v1/client/allocation/:alloc/:what" Local [Public] => client::no_resource(),
         no_query().always_fails();
-    Get "/v1/client/allocation/:alloc" Local "" => client::no_resource(),
+    Get "/v1/client/allocation/:alloc" Local [Public] => client::no_resource(),
         no_query().always_fails();
-    Put "/v1/client/volume" Session "management" => client::of_node(),
+    Put "/v1/client/volume" Session [Server] => client::of_node(),
         query("@node").takes(DynamicVolume::schema);
-    Delete "/v1/client/volume/:volume" Session "management" => client::of_node(),
+    Delete "/v1/client/volume/:volume" Session [Server] => client::of_node(),
         query("@node");
 };
 

@@ -21,64 +21,65 @@ use crate::http::{
 };
 
 pub(super) const ROWS: &[Row] = rows! {
-    Get "/v1/namespaces" Read "" => namespaces::list(),
+    Get "/v1/namespaces" Read [InHandler] => namespaces::list(),
         query("@read prefix").answers(&[Json(Vec::<Namespace>::schema)]);
-    Put "/v1/namespace" Write "management" => namespaces::put(),
+    Put "/v1/namespace" Write [Management] => namespaces::put(),
         no_query().takes(Namespace::schema);
-    Get "/v1/namespace/*namespace" Read "" => namespaces::read(namespace),
+    Get "/v1/namespace/*namespace" Read [InHandler] => namespaces::read(namespace),
         query("@read").answers(&[Json(Namespace::schema)]);
-    Put "/v1/namespace/*namespace" Write "management" => namespaces::put_at(namespace),
+    Put "/v1/namespace/*namespace" Write [Management] => namespaces::put_at(namespace),
         no_query().takes(Namespace::schema);
-    Delete "/v1/namespace/*namespace" Write "management" => namespaces::delete(namespace),
+    Delete "/v1/namespace/*namespace" Write [Management] => namespaces::delete(namespace),
         no_query();
-    Get "/v1/node/pools" Read "" => node_pools::list(),
+    Get "/v1/node/pools" Read [InHandler] => node_pools::list(),
         query("@read @page").answers(&[Json(Vec::<NodePool>::schema)]);
-    Put "/v1/node/pools" Write "node-pool:write" => node_pools::put(),
+    Put "/v1/node/pools" Write [InHandler] => node_pools::put(),
         no_query().takes(NodePool::schema);
-    Get "/v1/node/pool/*pool/nodes" Read "node:read" => node_pools::nodes(pool),
+    Get "/v1/node/pool/*pool/nodes" Read [Both(&NODE_READ, &Pool(Read))] => node_pools::nodes(pool),
         query("@read @page resources os").answers(&[Json(Vec::<NodeStub>::schema)]);
-    Get "/v1/node/pool/*pool/jobs" Read "read-job" => node_pools::jobs(pool),
+    Get "/v1/node/pool/*pool/jobs" Read [Pool(Read)] => node_pools::jobs(pool),
         query("@read @page meta").answers(&[Json(Vec::<JobStub>::schema)]);
-    Get "/v1/node/pool/*pool" Read "node-pool:read" => node_pools::read(pool),
+    Get "/v1/node/pool/*pool" Read [Pool(Read)] => node_pools::read(pool),
         query("@read").answers(&[Json(NodePool::schema)]);
-    Put "/v1/node/pool/*pool" Write "node-pool:write" => node_pools::put_at(pool),
+    Put "/v1/node/pool/*pool" Write [Pool(Write)] => node_pools::put_at(pool),
         no_query().takes(NodePool::schema);
-    Delete "/v1/node/pool/*pool" Write "node-pool:delete" => node_pools::delete(pool),
+    Delete "/v1/node/pool/*pool" Write [Pool(Delete)] => node_pools::delete(pool),
         no_query();
-    Get "/v1/nodes" Read "node:read" => nodes::list(),
+    Get "/v1/nodes" Read [NODE_READ] => nodes::list(),
         query("@read @page resources os").answers(&[Json(Vec::<NodeStub>::schema)]);
-    Get "/v1/node/:node/allocations" Read "node:read" => allocations::of_node(node),
+    Get "/v1/node/:node/allocations" Read [NODE_READ] => allocations::of_node(node),
         query("@read").answers(&[Json(Vec::<Allocation>::schema)]);
-    Put "/v1/node/:node/drain" Write "node:write" => node_actions::drain(node),
+    Put "/v1/node/:node/drain" Write [NODE_WRITE] => node_actions::drain(node),
         no_query().takes(NodeUpdateDrainRequest::schema).answers(&[Json(NodeChanged::schema)]);
-    Put "/v1/node/:node/eligibility" Write "node:write" => node_actions::eligibility(node),
+    Put "/v1/node/:node/eligibility" Write [NODE_WRITE] => node_actions::eligibility(node),
         no_query().takes(NodeUpdateEligibilityRequest::schema).answers(&[Json(NodeChanged::schema)]);
-    Put "/v1/node/:node/evaluate" Write "node:write" => node_actions::evaluate(node),
+    Put "/v1/node/:node/evaluate" Write [NODE_WRITE] => node_actions::evaluate(node),
         no_query().answers(&[Json(NodeUpdated::schema)]);
-    Put "/v1/node/:node/purge" Write "node:write" => node_actions::purge(node),
+    Put "/v1/node/:node/purge" Write [NODE_WRITE] => node_actions::purge(node),
         no_query().answers(&[Json(NodeUpdated::schema)]);
-    Get "/v1/node/*node" Read "node:read" => nodes::read(node),
+    Get "/v1/node/*node" Read [OrAgent(&NODE_READ)] => nodes::read(node),
         query("@read").answers(&[Json(Node::schema)]);
-    Get "/v1/services" Read "read-job" => services::list(),
+    Get "/v1/services" Read [Services] => services::list(),
         query("@read prefix filter").answers(&[Json(Vec::<NamespaceServices>::schema)]);
-    Get "/v1/service/:name" Read "read-job" => services::read(name),
+    Get "/v1/service/:name" Read [Services] => services::read(name),
         query("@read @page choose").answers(&[Json(Vec::<ServiceRegistration>::schema)]);
-    Delete "/v1/service/:name/:id" Write "submit-job" => services::delete(name, id),
+    Delete "/v1/service/:name/:id" Write [Namespace(&[SubmitJob, DeleteServiceRegistration])]
+        => services::delete(name, id),
         query("namespace");
-    Put "/v1/search" Read "" => search::by_prefix(),
+    Put "/v1/search" Read [InHandler] => search::by_prefix(),
         query("@read").takes(SearchRequest::schema).answers(&[Json(SearchResponse::schema)]);
-    Put "/v1/search/fuzzy" Read "" => fuzzy::search(),
+    Put "/v1/search/fuzzy" Read [InHandler] => fuzzy::search(),
         query("@read").takes(FuzzySearchRequest::schema).answers(&[Json(FuzzyResponse::schema)]);
-    Get "/v1/vars" Read "" => variables::list(),
+    Get "/v1/vars" Read [InHandler] => variables::list(),
         query("@read @page").answers(&[Json(Vec::<VariableDecrypted>::schema)]);
-    Get "/v1/var/*variable" Read "variables:read" => variables::read(variable),
+    Get "/v1/var/*variable" Read [Variable(Read)] => variables::read(variable),
         query("@read").answers(&[Json(VariableDecrypted::schema)]);
-    Put "/v1/var/*variable" Write "variables:write" => variables::put(variable),
+    Put "/v1/var/*variable" Write [InHandler] => variables::put(variable),
         query("namespace cas lock-acquire lock-renew lock-release").takes(VariableDecrypted::schema)
             .answers(&[Json(VariableDecrypted::schema)]).other_responses(&[(409, JsonAsText(conflict))]);
-    Delete "/v1/var/*variable" Write "variables:destroy" => variables::delete(variable),
+    Delete "/v1/var/*variable" Write [Variable(Destroy)] => variables::delete(variable),
         query("namespace cas").with_status(204).other_responses(&[(409, JsonAsText(conflict))]);
-    Other "/v1/var/*variable" Local "" => variables::unknown_method();
+    Other "/v1/var/*variable" Local [Public] => variables::unknown_method();
 };
 
 /// The body of a conflicting variable write: the current variable, or a message.

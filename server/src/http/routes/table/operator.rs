@@ -13,53 +13,53 @@ use crate::http::routes::{Access, Row, Verb};
 use crate::http::{explain, keyring, operator, operator_config, snapshot, system, unsupported};
 
 pub(super) const ROWS: &[Row] = rows! {
-    Get "/v1/operator/raft/configuration" Local "management" => operator::raft_configuration(),
+    Get "/v1/operator/raft/configuration" Local [Management] => operator::raft_configuration(),
         no_query().answers(&[Json(RaftConfiguration::schema)]);
-    Other "/v1/operator/raft/configuration" Local "" => unsupported::silent_wrong_method();
-    Delete "/v1/operator/raft/peer" Write "management" => system::remove_peer(),
+    Other "/v1/operator/raft/configuration" Local [Public] => unsupported::silent_wrong_method();
+    Delete "/v1/operator/raft/peer" Write [Management] => system::remove_peer(),
         query("id");
-    Other "/v1/operator/raft/peer" Local "" => unsupported::not_found_method();
-    Put "/v1/operator/raft/transfer-leadership" Write "management" => system::transfer(),
+    Other "/v1/operator/raft/peer" Local [Public] => unsupported::not_found_method();
+    Put "/v1/operator/raft/transfer-leadership" Write [Management] => system::transfer(),
         query("id address").answers(&[Json(Transferred::schema)]);
-    Other "/v1/operator/raft/transfer-leadership" Local "" => unsupported::wrong_method();
-    Other "/v1/operator/raft/*rest" Local "" => unsupported::not_found_method();
-    Get "/v1/operator/license" Local "" => unsupported::license(),
+    Other "/v1/operator/raft/transfer-leadership" Local [Public] => unsupported::wrong_method();
+    Other "/v1/operator/raft/*rest" Local [Public] => unsupported::not_found_method();
+    Get "/v1/operator/license" Local [Public] => unsupported::license(),
         no_query().with_status(204);
-    Put "/v1/operator/license" Local "" => unsupported::enterprise(),
+    Put "/v1/operator/license" Local [Public] => unsupported::enterprise(),
         no_query().always_fails().may_fail_with(&[501]);
-    Put "/v1/operator/utilization" Local "" => unsupported::enterprise(),
+    Put "/v1/operator/utilization" Local [Public] => unsupported::enterprise(),
         no_query().always_fails().may_fail_with(&[501]);
-    Put "/v1/system/gc" Write "management" => system::gc(),
+    Put "/v1/system/gc" Write [Management] => system::gc(),
         no_query();
-    Put "/v1/system/reconcile/summaries" Write "management" => system::reconcile(),
+    Put "/v1/system/reconcile/summaries" Write [Management] => system::reconcile(),
         no_query();
-    Put "/v1/operator/whatif" Read "operator:read" => explain::what_if(),
+    Put "/v1/operator/whatif" Read [OPERATOR_READ] => explain::what_if(),
         no_query().takes(WhatIfRequest::schema).answers(&[Json(WhatIf::schema)]);
-    Get "/v1/operator/scheduler/configuration" Read "operator:read" => operator_config::scheduler(),
+    Get "/v1/operator/scheduler/configuration" Read [OPERATOR_READ] => operator_config::scheduler(),
         query("@read").answers(&[Json(SchedulerAnswer::schema)]);
-    Put "/v1/operator/scheduler/configuration" Write "operator:write" => operator_config::set_scheduler(),
+    Put "/v1/operator/scheduler/configuration" Write [OPERATOR_WRITE] => operator_config::set_scheduler(),
         query("cas").takes(SchedulerConfiguration::schema).answers(&[Json(SchedulerUpdated::schema)]);
-    Get "/v1/operator/autopilot/configuration" Read "operator:read" => operator_config::autopilot(),
+    Get "/v1/operator/autopilot/configuration" Read [OPERATOR_READ] => operator_config::autopilot(),
         query("stale").answers(&[Json(Autopilot::schema)]);
-    Put "/v1/operator/autopilot/configuration" Write "operator:write" => operator_config::set_autopilot(),
+    Put "/v1/operator/autopilot/configuration" Write [OPERATOR_WRITE] => operator_config::set_autopilot(),
         query("cas").takes(Autopilot::schema).answers(&[Json(bool::schema)]);
-    Other "/v1/operator/autopilot/configuration" Local "" => operator_config::unknown_method();
-    Get "/v1/operator/autopilot/health" Local "operator:read" => operator_config::autopilot_health(),
+    Other "/v1/operator/autopilot/configuration" Local [Public] => operator_config::unknown_method();
+    Get "/v1/operator/autopilot/health" Local [OPERATOR_READ] => operator_config::autopilot_health(),
         no_query().answers(&[Json(AutopilotHealth::schema)]);
-    Other "/v1/operator/autopilot/health" Local "" => operator_config::unknown_method();
-    Get "/v1/operator/snapshot" Read "management|operator:snapshot-save" => snapshot::save(),
+    Other "/v1/operator/autopilot/health" Local [Public] => operator_config::unknown_method();
+    Get "/v1/operator/snapshot" Read [Cluster(Scope::Operator, SnapshotSave)] => snapshot::save(),
         query("stale").answers(&[Bytes]);
-    Put "/v1/operator/snapshot" Write "management" => snapshot::restore(),
+    Put "/v1/operator/snapshot" Write [Management] => snapshot::restore(),
         no_query().takes_bytes();
-    Get "/.well-known/jwks.json" Read "" => keyring::jwks(),
+    Get "/.well-known/jwks.json" Read [Public] => keyring::jwks(),
         query("@read").answers(&[Json(Jwks::schema)]);
-    Get "/.well-known/openid-configuration" Local "" => keyring::discovery(),
+    Get "/.well-known/openid-configuration" Local [Public] => keyring::discovery(),
         no_query().always_fails();
-    Get "/v1/operator/keyring/keys" Read "management" => keyring::list(),
+    Get "/v1/operator/keyring/keys" Read [Cluster(Scope::Operator, KeyringRead)] => keyring::list(),
         query("@read").answers(&[Json(Vec::<RootKey>::schema)]);
-    Put "/v1/operator/keyring/rotate" Write "management" => keyring::rotate(),
+    Put "/v1/operator/keyring/rotate" Write [Cluster(Scope::Operator, KeyringRotate)] => keyring::rotate(),
         query("full").answers(&[Json(Rotated::schema)]).may_fail_with(&[501]);
-    Delete "/v1/operator/keyring/key/:key" Write "management" => keyring::delete(key),
+    Delete "/v1/operator/keyring/key/:key" Write [Cluster(Scope::Operator, KeyringDelete)] => keyring::delete(key),
         no_query();
-    Other "/v1/operator/keyring/*rest" Local "" => unsupported::wrong_method();
+    Other "/v1/operator/keyring/*rest" Local [Public] => unsupported::wrong_method();
 };

@@ -11,27 +11,27 @@ use crate::http::routes::{Access, Row, Verb};
 use crate::http::{unsupported, volumes};
 
 pub(super) const ROWS: &[Row] = rows! {
-    Get "/v1/volumes" Read "" => volumes::list(),
+    Get "/v1/volumes" Read [InHandler] => volumes::list(),
         query("@read @page type node_id node_pool").answers(&[Json(Vec::<DynamicVolume>::schema)]);
-    Put "/v1/volumes" Local "" => unsupported::put_volumes(),
+    Put "/v1/volumes" Local [CSI_WRITE] => unsupported::put_volumes(),
         query("namespace").takes(VolumesRequest::schema).always_fails();
-    Get "/v1/volume/csi/:volume" Read "" => unsupported::volume(),
+    Get "/v1/volume/csi/:volume" Read [Namespace(&[CsiReadVolume, CsiMountVolume, ReadJob])] => unsupported::volume(),
         query("@read").always_fails();
-    Put "/v1/volume/csi/:volume" Local "" => unsupported::put_volumes(),
+    Put "/v1/volume/csi/:volume" Local [CSI_WRITE] => unsupported::put_volumes(),
         query("namespace").takes(VolumesRequest::schema).always_fails();
-    Delete "/v1/volume/csi/:volume" Local "" => unsupported::delete_volume(volume),
+    Delete "/v1/volume/csi/:volume" Local [Namespace(&[CsiWriteVolume])] => unsupported::delete_volume(volume),
         query("namespace").always_fails();
-    Put "/v1/volume/host/create" Write "host-volume-create" => volumes::create(),
+    Put "/v1/volume/host/create" Write [InHandler] => volumes::create(),
         query("namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]);
-    Put "/v1/volume/host/register" Write "host-volume-register" => volumes::register(),
+    Put "/v1/volume/host/register" Write [InHandler] => volumes::register(),
         query("namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]);
-    Get "/v1/volume/host/:volume" Read "host-volume-read" => volumes::read(volume),
+    Get "/v1/volume/host/:volume" Read [Namespace(&[HostVolumeRead])] => volumes::read(volume),
         query("@read").answers(&[Json(HostVolume::schema)]);
-    Delete "/v1/volume/host/:volume" Write "host-volume-delete" => volumes::delete(volume),
+    Delete "/v1/volume/host/:volume" Write [Namespace(&[HostVolumeDelete])] => volumes::delete(volume),
         query("namespace").answers(&[Json(HostVolumeDeleted::schema)]);
-    Other "/v1/volume/csi/:volume/:endpoint" Local "" => unsupported::no_resource();
-    Get "/v1/plugins" Read "" => unsupported::plugins(),
+    Other "/v1/volume/csi/:volume/:endpoint" Local [Public] => unsupported::no_resource();
+    Get "/v1/plugins" Read [Cluster(Scope::Plugin, List)] => unsupported::plugins(),
         query("@read @page type").answers(&[Json(Vec::<()>::schema)]);
-    Get "/v1/plugin/csi/:plugin" Read "" => unsupported::plugin(),
+    Get "/v1/plugin/csi/:plugin" Read [PLUGIN_READ] => unsupported::plugin(),
         query("@read").always_fails();
 };

@@ -1,0 +1,18 @@
+//! ACL policies and the decisions that follow from them. See `docs/design/access-control.md`.
+//!
+//! [`Policy::parse`] reads a policy's text, and [`Rights`] merges policies and answers what they allow. Nothing here
+//! knows tokens, requests or the time.
+
+mod capability;
+mod error;
+mod policy;
+mod rights;
+mod scope;
+#[cfg(test)]
+mod tests;
+
+pub use capability::Capability;
+pub use error::PolicyError;
+pub use policy::{Block, Policy};
+pub use rights::{Rights, Workload};
+pub use scope::Scope;

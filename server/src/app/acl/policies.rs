@@ -1,0 +1,61 @@
+//! Writes policies and roles.
+
+use std::collections::BTreeSet;
+
+use api::acl::JobAcl;
+use model::acl::{Attachment, Object, Policy, Role};
+
+use super::{cannot_find, check, description_fault, fault, name_fault};
+use crate::app::App;
+use crate::app::operations::Operated;
+use crate::error::ApiError;
+
+impl App {
+    pub(crate) async fn put_policy(&self, asked: api::acl::Policy) -> Result<Operated, ApiError> {
+        let api::acl::Policy { name, description, rules, job_acl, .. } = asked;
+        let JobAcl { namespace, job_id, group, task } = job_acl.clone().unwrap_or_default();
+        let faults = [
+            name_fault(&name),
+            acl::Policy::parse(&rules).err().map(|error| format!("failed to parse rules: {error}")),
+            description_fault(&description),
+            fault(!job_id.is_empty() && namespace.is_empty(), "namespace must be set to set job ID"),
+            fault(!group.is_empty() && job_id.is_empty(), "job ID must be set to set group"),
+            fault(!task.is_empty() && group.is_empty(), "group must be set to set task"),
+        ];
+        check("policy 0 invalid", faults)?;
+        let attachment = job_acl.map(|_| Attachment { namespace, job_id, group, task });
+        self.put_acl(
+            Object::Policy(Policy { name, description, rules, attachment, ..Policy::default() }.into()),
+            false,
+        )
+        .await
+    }
+
+    /// Creates a role, or replaces the one with the given id.
+    pub(crate) async fn put_role(&self, asked: api::acl::Role) -> Result<Operated, ApiError> {
+        let api::acl::Role { id, name, description, policies, .. } = asked;
+        let no_policy = fault(policies.is_empty(), "at least one policy should be specified");
+        check("role 0 invalid", [name_fault(&name), description_fault(&description), no_policy])?;
+        let (state, is_update) = (self.state(), !id.is_empty());
+        if is_update && state.acl().roles.get(&id).is_none() {
+            return Err(cannot_find("role", &id));
+        }
+        let policies = distinct(policies.0.into_iter().map(|link| link.name).collect());
+        if let Some(unknown) = policies.iter().find(|name| state.acl().policies.get(name).is_none()) {
+            return Err(cannot_find("policy", unknown));
+        }
+        let id = if is_update { id } else { self.mint.id() };
+        self.put_acl(
+            Object::Role(Role { id, name, description, policies, ..Role::default() }.into()),
+            is_update,
+        )
+        .await
+    }
+}
+
+/// Keeps the first of equal names.
+pub(super) fn distinct(mut names: Vec<String>) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    names.retain(|name| seen.insert(name.clone()));
+    names
+}

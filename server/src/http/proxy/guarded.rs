@@ -1,0 +1,43 @@
+//! With ACLs on, a client agent decides nothing. It sends its own routes to a server too, which checks the token and
+//! asks the agent over its session.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{HeaderMap, Method, StatusCode};
+
+use super::{ProxyState, from_server, names_no_agent};
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+/// How long an agent without a session tries to learn whether its servers have turned ACLs on.
+const PROBE_LIMIT: Duration = Duration::from_secs(1);
+
+pub(super) async fn acls_enabled(state: &ProxyState) -> bool {
+    if let Some(known) = state.proxy.acls_enabled() {
+        return known;
+    }
+    let probe = Request::new(Method::GET, "/v1/acl/auth-methods?stale", HeaderMap::new(), Bytes::new(), 0);
+    let answer = tokio::time::timeout(PROBE_LIMIT, from_server(state, &probe)).await;
+    matches!(answer, Ok(Ok(answer)) if answer.status != StatusCode::BAD_REQUEST)
+}
+
+/// A server's answer, or `None` if the agent may go on as it does with ACLs off.
+pub(super) async fn answer(state: &ProxyState, request: &Request) -> Result<Option<Response>, ApiError> {
+    let is_self = request.path == "/v1/agent/self";
+    let is_own = is_self || request.path.starts_with("/v1/client/") || request.path == "/v1/agent/monitor";
+    if !is_own || !acls_enabled(state).await {
+        return Ok(None);
+    }
+    let mut request = request.clone();
+    if names_no_agent(&request) {
+        let node = state
+            .proxy
+            .own_node()
+            .ok_or_else(|| ApiError::Server("the client agent has not started yet".into()))?;
+        request.query = format!("node_id={node}&{}", request.query);
+    }
+    let answer = from_server(state, &request).await?;
+    // A caller who may read the server's configuration may read this agent's.
+    Ok(Some(answer).filter(|answer| !is_self || answer.status != StatusCode::OK))
+}
