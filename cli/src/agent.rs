@@ -119,7 +119,7 @@ impl Running {
         let front = tokio_util::task::TaskTracker::new();
         // Not a child of the process's token: client agent and server must stop in order, not both at the signal.
         let components = CancellationToken::new();
-        let http = listeners::http(config, &transport);
+        let http = listeners::http(config, &data_dir, &transport)?;
         let (server, client_only_listeners) = if config.server.enabled {
             let options = server::options(config, &data_dir, &addresses, &http, local.clone());
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };

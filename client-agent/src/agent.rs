@@ -147,6 +147,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         contact: contact.subscribe(),
     });
     let responder = Arc::new(Responder {
+        node_tokens: crate::node_tokens::NodeTokens::load(&options.state_dir, &options.intro_token),
         volumes: Volumes::open(options.volumes, &options.state_dir, Arc::clone(&host)).await,
         host: Arc::clone(&host),
         registry: Arc::clone(&allocs.registry),

@@ -69,7 +69,7 @@ pub(crate) async fn answer(
     let query = Query::parse(query);
     let (read, write) = (matches!(method, "GET" | "HEAD"), matches!(method, "PUT" | "POST"));
     let elsewhere = query.get("node_id");
-    let of_node = matches!(rest, "stats" | "gc" | "metadata") || rest.starts_with("volume");
+    let of_node = matches!(rest, "stats" | "gc" | "metadata" | "identity") || rest.starts_with("volume");
     if of_node && !elsewhere.is_empty() && elsewhere != responder.host.node.id().to_string() {
         return HttpAnswer::text(404, format!("Unknown node {elsewhere}"));
     }
@@ -79,6 +79,14 @@ pub(crate) async fn answer(
         ["gc"] if read || write => alloc::collect_all(responder).await,
         ["metadata"] if read => HttpAnswer::json(&responder.host.node.metadata()),
         ["metadata"] if write => node::apply_metadata(responder, body).await,
+        ["identity"] if read => match responder.node_tokens.claims().await {
+            Some(claims) => HttpAnswer::json(&serde_json::json!({ "Claims": claims })),
+            None => HttpAnswer::text(500, "the servers have not signed an identity for this node yet"),
+        },
+        ["identity", "renew"] if write => {
+            responder.node_tokens.ask_for_renewal();
+            HttpAnswer::json(&serde_json::json!({}))
+        }
         ["volume"] if write => volume::put(Arc::clone(responder), body).await,
         ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,
         ["fs", what] if read => fs::answer(responder, what, "", &query).await,
@@ -89,7 +97,7 @@ pub(crate) async fn answer(
         ["allocation", alloc, "checks"] => alloc::checks(responder, alloc),
         ["allocation", alloc, "snapshot"] if read => snapshot::answer(responder, alloc),
         ["allocation", alloc, "gc"] => alloc::collect(responder, alloc).await,
-        ["allocation", _, "signal"] | ["fs", ..] | ["stats" | "gc" | "metadata"] => {
+        ["allocation", _, "signal"] | ["fs", ..] | ["stats" | "gc" | "metadata" | "identity"] => {
             HttpAnswer::text(405, "Invalid method")
         }
         _ => HttpAnswer::text(501, format!("{path} is not built yet")),

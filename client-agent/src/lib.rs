@@ -31,6 +31,7 @@ mod metrics;
 mod mounts;
 mod network;
 mod node;
+mod node_tokens;
 mod open_files;
 mod options;
 mod outbox;

@@ -30,6 +30,8 @@ pub struct Options {
     pub region: String,
     pub node_class: String,
     pub node_pool: String,
+    /// Introduces a new node to the servers; empty to look for a file.
+    pub intro_token: String,
     /// Free metadata, `${meta.KEY}` in job files.
     pub meta: BTreeMap<String, String>,
     /// `host:port` under which this agent's HTTP server is reached.
@@ -146,6 +148,7 @@ impl Default for Options {
             node_pool: "default".to_owned(),
             meta: BTreeMap::new(),
             http_advertise: "127.0.0.1:4646".to_owned(),
+            intro_token: String::new(),
             transport: transport::Transport::default(),
             cpu_total_compute: None,
             memory_total_mb: None,

@@ -83,6 +83,9 @@ impl Session {
         let mut backoff = Backoff::new(Duration::from_millis(min), Duration::from_millis(max));
         let mut servers = Servers::new(&self.servers, self.mint.clone());
         let cancel = self.cancel.clone();
+        let (responder, signing, node) = (self.responder.clone(), self.signing.clone(), self.host.node.now());
+        let renewing = async move { responder.node_tokens.keep_renewed(&signing, &node).await };
+        let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
         loop {
             let pause = tokio::select! {
                 () = cancel.cancelled() => return,
@@ -131,8 +134,9 @@ impl Session {
 
     async fn enter(&mut self, address: std::net::SocketAddr) -> Result<Established, HelloError> {
         let channel = connect::open(&self.transport, address).await?;
+        let tokens = self.responder.node_tokens.for_hello();
         let established =
-            hello::greet(channel, &self.host.node.now(), &self.secret, &self.cluster_id).await?;
+            hello::greet(channel, &self.host.node.now(), &self.secret, &self.cluster_id, tokens).await?;
         if self.cluster_id.is_empty() {
             let id = &established.welcome.cluster_id;
             self.store.put_cluster_id(id).map_err(|error| HelloError::Store(error.to_string()))?;

@@ -49,12 +49,21 @@ impl Signing {
         alloc: AllocId,
         task: &str,
     ) -> Result<Vec<SignedIdentity>, String> {
+        self.ask(alloc.to_string(), task).await
+    }
+
+    /// Like [`Signing::sign`], for the node's own identity.
+    pub(crate) async fn sign_node(&self) -> Result<Vec<SignedIdentity>, String> {
+        self.ask(String::new(), "").await
+    }
+
+    async fn ask(&self, alloc_id: String, task: &str) -> Result<Vec<SignedIdentity>, String> {
         let (sender, answer) = oneshot::channel();
         let number = {
             let mut inner = self.lock();
             inner.next += 1;
             let number = inner.next;
-            let request = Sign { number, alloc_id: alloc.to_string(), task: task.to_owned() };
+            let request = Sign { number, alloc_id, task: task.to_owned() };
             inner.waiting.insert(number, (request, sender));
             number
         };

@@ -7,11 +7,12 @@ use crate::peer_connection::Topic;
 
 /// What client agents may call: their session, and forwarding of HTTP requests, which the receiver authorizes itself.
 /// Every other method, a new one too, is for servers.
-const CLIENT_METHODS: [&str; 4] = [
+const CLIENT_METHODS: [&str; 5] = [
     "/drover.v1.NodeAgent/Session",
     "/drover.v1.Server/Forward",
     "/drover.v1.Server/ForwardUpload",
     "/drover.v1.Server/Converse",
+    "/drover.v1.Server/Identify",
 ];
 /// Longest method name in the log, in characters.
 const LOGGED_NAME_MAX: usize = 100;

@@ -10,6 +10,7 @@ pub(crate) mod exec_stream;
 pub(crate) mod forward;
 pub(crate) mod health;
 mod identities;
+mod introduction;
 pub(crate) mod job_operations;
 pub(crate) mod jobs;
 mod jwt;

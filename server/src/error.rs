@@ -34,8 +34,15 @@ pub(crate) enum ApiError {
     OutcomeUnknown(String),
     /// A queue is full.
     Busy,
-    /// The body exceeds the size limit.
-    TooLarge,
+    /// The body exceeds a size limit. Holds the description of the limit.
+    TooLarge(String),
+    /// The headers exceed this many bytes.
+    HeadersTooLarge(usize),
+    /// The caller asks more than a limit allows.
+    Throttled {
+        text: String,
+        retry_after_seconds: u64,
+    },
 }
 
 impl ApiError {
@@ -61,7 +68,19 @@ impl ApiError {
             ApiError::Busy => {
                 (StatusCode::TOO_MANY_REQUESTS, "too many requests are waiting to be committed".to_owned())
             }
-            ApiError::TooLarge => (StatusCode::PAYLOAD_TOO_LARGE, "http: request body too large".to_owned()),
+            ApiError::TooLarge(limit) => {
+                (StatusCode::PAYLOAD_TOO_LARGE, format!("http: request body too large: {limit}"))
+            }
+            ApiError::HeadersTooLarge(limit) => (
+                StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+                format!(
+                    "more than {limit} bytes of headers; raise limits.http_max_header_bytes to allow more"
+                ),
+            ),
+            ApiError::Throttled { text, retry_after_seconds } => {
+                return Response::text(StatusCode::TOO_MANY_REQUESTS, text)
+                    .with_header("retry-after", retry_after_seconds);
+            }
         };
         Response::text(status, text)
     }

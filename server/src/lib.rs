@@ -5,6 +5,7 @@
 //! of them.
 
 mod app;
+mod audit;
 mod error;
 mod events;
 mod http;
@@ -31,7 +32,9 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 pub use crate::app::App;
+pub use crate::audit::AuditLog;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
+pub use crate::http::throttle::Throttle;
 pub use crate::limits::{Limits, SearchLimits};
 pub use crate::options::{HttpOptions, Listeners, LocalAgent, Options, StartError};
 pub use controllers::gc::Thresholds;

@@ -1,6 +1,7 @@
 //! HTTP requests and responses, independent of axum and tonic.
 
 use std::io;
+use std::net::{IpAddr, SocketAddr};
 
 use api::query::Params;
 use bytes::Bytes;
@@ -30,6 +31,24 @@ pub(crate) struct Request {
     pub(crate) caller: Caller,
     /// The capabilities in the rule of the request's route.
     pub(crate) needs: &'static [acl::Capability],
+}
+
+/// Where a request came from.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Origin {
+    /// A connection to this agent's HTTP port.
+    Direct { remote: SocketAddr, local: SocketAddr },
+    /// The client agent at this address forwarded it.
+    ClientAgent(IpAddr),
+}
+
+impl Origin {
+    pub(crate) fn ip(self) -> IpAddr {
+        match self {
+            Origin::Direct { remote, .. } => remote.ip(),
+            Origin::ClientAgent(ip) => ip,
+        }
+    }
 }
 
 pub(crate) enum Body {

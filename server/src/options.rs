@@ -33,6 +33,7 @@ pub struct Options {
     pub workers: usize,
     pub http: HttpOptions,
     pub rpc_connections: transport::ConnectionLimits,
+    pub introduction: runtime::config::ClientIntroduction,
     /// Offer `/v1/metrics?format=prometheus`.
     pub prometheus: bool,
     /// Headers added to every response.
@@ -47,7 +48,9 @@ pub struct Options {
 #[derive(Clone, Default)]
 pub struct HttpOptions {
     pub transport: transport::Transport,
-    pub connections: transport::ConnectionLimits,
+    pub limits: runtime::config::Limits,
+    pub throttle: Arc<crate::Throttle>,
+    pub audit: Option<Arc<crate::AuditLog>>,
 }
 
 /// The server's interface to a client agent in the same process.

@@ -182,7 +182,7 @@ impl Sessions {
             let mut inner = self.lock();
             let found = inner.answers.get(&frame.request).filter(|pending| pending.node == node);
             let sender = found.map(|pending| pending.frames.clone());
-            if frame.end {
+            if frame.end && sender.is_some() {
                 inner.answers.remove(&frame.request);
             }
             sender

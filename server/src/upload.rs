@@ -95,7 +95,9 @@ async fn spool<E>(
             part.map_err(|_broken| ApiError::BadRequest("the request body was cut short".to_owned()))?;
         size += part.len() as u64;
         if size > limit {
-            return Err(ApiError::TooLarge);
+            return Err(ApiError::TooLarge(format!(
+                "a backup may have {limit} bytes, which no setting raises"
+            )));
         }
         writer.write_all(&part).await.map_err(failed)?;
     }
@@ -104,7 +106,9 @@ async fn spool<E>(
 }
 
 fn timed_out() -> ApiError {
-    ApiError::BadRequest("the request body did not arrive in time".to_owned())
+    ApiError::BadRequest(format!(
+        "the request body did not arrive in time: a backup may take {UPLOAD_TIMEOUT:?} and pause for {PART_TIMEOUT:?}"
+    ))
 }
 
 #[cfg(test)]
@@ -123,7 +127,7 @@ mod tests {
             assert!(parts.iter().all(|part| part.len() <= PART));
         }
         let refused = spool(body(), &std::env::temp_dir(), 1_000_000).await.unwrap_err();
-        assert_eq!(refused, ApiError::TooLarge);
+        assert!(matches!(refused, ApiError::TooLarge(_)));
         let broken = futures::stream::iter([part(1), Err(io::Error::other("reset"))]);
         assert!(matches!(spool(broken, &std::env::temp_dir(), 1 << 20).await, Err(ApiError::BadRequest(_))));
     }

@@ -34,6 +34,7 @@ pub(super) fn options(
         region: config.region.clone(),
         node_class: client.node_class.clone(),
         node_pool: client.node_pool.clone(),
+        intro_token: client.intro_token.clone(),
         meta: client.meta.clone(),
         http_advertise: addresses.http_advertise.clone(),
         cpu_total_compute: set(i64::from(client.cpu_total_compute)),

@@ -16,6 +16,8 @@ pub(super) enum AgentError {
     Address(#[from] runtime::config::EndpointError),
     #[error("Error loading TLS configuration: {0}")]
     Tls(#[from] transport::TlsError),
+    #[error("Error opening the audit log: {0}")]
+    Audit(std::io::Error),
     #[error("Error setting up logging: {0}")]
     Trace(#[from] trace::InitError),
     #[error("Error listening for signals: {0}")]

@@ -1,18 +1,30 @@
 //! Converts the configuration to the options of the HTTP and RPC listeners.
 
+use super::data_dir::DataDir;
+use super::error::AgentError;
 use runtime::Config;
-use server::HttpOptions;
+use server::{AuditLog, HttpOptions};
+use std::sync::Arc;
 use transport::{ConnectionLimits, Transport};
 
-pub(super) fn http(config: &Config, transport: &Transport) -> HttpOptions {
-    let limits = &config.limits;
-    HttpOptions {
+/// Opens the audit log if it is enabled.
+pub(super) fn http(
+    config: &Config,
+    data_dir: &DataDir,
+    transport: &Transport,
+) -> Result<HttpOptions, AgentError> {
+    let root = match config.data_dir.as_str() {
+        "" if config.server.enabled => data_dir.server.clone(),
+        "" => data_dir.client.clone(),
+        set => set.into(),
+    };
+    let audit = config.audit.enabled.then(|| AuditLog::open(&config.audit, &root).map(Arc::new));
+    Ok(HttpOptions {
         transport: transport.clone(),
-        connections: ConnectionLimits {
-            per_address: limits.http_max_conns_per_client as usize,
-            handshake_timeout: limits.https_handshake_timeout,
-        },
-    }
+        limits: config.limits.clone(),
+        throttle: Arc::default(),
+        audit: audit.transpose().map_err(AgentError::Audit)?,
+    })
 }
 
 pub(super) fn rpc(config: &Config) -> ConnectionLimits {

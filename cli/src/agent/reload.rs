@@ -1,4 +1,4 @@
-//! What SIGHUP reloads: the log level, the log file and the `tls` block with its files.
+//! What SIGHUP reloads: the log level, the files of log and audit log, and the `tls` block with its files.
 
 use super::error::AgentError;
 use super::{settings, tls};
@@ -20,6 +20,9 @@ pub(super) struct Reloader {
 impl Reloader {
     pub(super) fn reload(&self, trace: &Trace) {
         trace.reopen_log();
+        if let Some(audit) = &self.http.audit {
+            audit.reopen();
+        }
         if let Err(error) = self.apply(trace) {
             tracing::error!(%error, "reload failed; the configuration is unchanged");
         }

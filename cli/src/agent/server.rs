@@ -49,6 +49,7 @@ pub(super) fn options(
         workers: server.num_schedulers.map_or(WORKERS, |count| usize::try_from(count).unwrap_or(WORKERS)),
         http: http.clone(),
         rpc_connections: super::listeners::rpc(config),
+        introduction: server.client_introduction.clone(),
         prometheus: config.telemetry.prometheus_metrics,
         http_headers: config
             .http_api_response_headers

@@ -49,6 +49,9 @@ pub(crate) struct AgentArgs {
     /// The node pool of the node
     #[arg(long, value_name = "pool")]
     pub(crate) node_pool: Option<String>,
+    /// The token that introduces a new node. NOMAD_CLIENT_INTRO_TOKEN overrides it
+    #[arg(long, value_name = "token")]
+    pub(crate) client_intro_token: Option<String>,
     /// Node metadata for use in constraints. May be repeated
     #[arg(long, value_name = "key=value")]
     pub(crate) meta: Vec<String>,
@@ -138,6 +141,9 @@ impl AgentArgs {
             alloc_dir: self.alloc_dir.clone(),
             node_class: self.node_class.clone(),
             node_pool: self.node_pool.clone(),
+            intro_token: crate::console::environment("NOMAD_CLIENT_INTRO_TOKEN")
+                .filter(|token| !token.is_empty())
+                .or_else(|| self.client_intro_token.clone()),
             meta,
             network_interface: self.network_interface.clone(),
             acl_enabled: self.acl_enabled,

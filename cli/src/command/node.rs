@@ -3,6 +3,8 @@
 mod config;
 mod drain;
 mod eligibility;
+mod identity;
+mod intro;
 mod meta;
 mod pool;
 pub(super) mod status;
@@ -21,8 +23,8 @@ pub(super) fn command() -> Command {
         config::command(),
         meta::command(),
         pool::command(),
-        Command::unsupported("identity"),
-        Command::unsupported("intro"),
+        identity::command(),
+        intro::command(),
     ];
     Command::group("node", "Interact with nodes", subcommands).completes(Completion::Ids(&["nodes"]))
 }

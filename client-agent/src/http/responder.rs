@@ -12,6 +12,7 @@ use crate::stats;
 use crate::store::Store;
 
 pub(crate) struct Responder {
+    pub(crate) node_tokens: crate::node_tokens::NodeTokens,
     pub(crate) host: Arc<Host>,
     pub(crate) volumes: crate::volumes::Volumes,
     pub(crate) registry: Arc<AllocRegistry>,

@@ -68,6 +68,7 @@ pub(super) async fn greet(
     node: &Node,
     secret: &str,
     cluster_id: &str,
+    tokens: Vec<String>,
 ) -> Result<Established, HelloError> {
     let (outgoing, messages) = mpsc::channel(OUTGOING_MAX);
     let hello = v1::Hello {
@@ -75,6 +76,7 @@ pub(super) async fn greet(
         secret: secret.to_owned(),
         node: encode(node).into(),
         cluster_id: cluster_id.to_owned(),
+        tokens,
     };
     let first = super::message(AgentBody::Hello(hello));
     outgoing.try_send(first).map_err(|_| HelloError::Confused)?;

@@ -20,6 +20,9 @@ shape! {
         "Meta" meta: Option<BTreeMap<String, Option<String>>>,
         "NodeID" node_id: String,
     }
+    /// The claims of a node's identity, without its signature.
+    NodeIdentity { "Claims" claims: BTreeMap<String, serde_json::Value> }
+    NodeIdentityRenewRequest { "NodeID" node_id: String }
     AllocStopResponse {
         "EvalID" eval_id: String,
         "Index" index: u64,

@@ -6,6 +6,7 @@
 mod acl;
 mod address;
 mod artifact;
+mod audit;
 mod client;
 mod decode;
 mod duration;
@@ -13,6 +14,7 @@ mod endpoint;
 mod findings;
 mod flags;
 mod hcl;
+mod introduction;
 mod join;
 mod limits;
 mod load;
@@ -29,9 +31,11 @@ mod validate;
 pub use acl::Acl;
 pub use address::{Addresses, Advertise, Ports};
 pub use artifact::{Artifacts, bytes};
+pub use audit::{Audit, AuditFilter, AuditSink};
 pub use client::{Client, HostNetwork, HostVolume, Reserved};
 pub use endpoint::EndpointError;
 pub use flags::Overrides;
+pub use introduction::ClientIntroduction;
 pub use join::ServerJoin;
 pub use limits::Limits;
 pub use load::{Loaded, load, load_all, parse, values};
@@ -104,9 +108,11 @@ pub struct Config {
     /// Encryption and certificates.
     #[serde(rename(serialize = "TLSConfig"))]
     pub tls: Tls,
+    /// The audit log.
+    pub audit: Audit,
     /// Metrics.
     pub telemetry: Telemetry,
-    /// Connection limits.
+    /// Limits on callers. Each agent counts for itself.
     pub limits: Limits,
     /// Access control.
     #[serde(rename(serialize = "ACL"))]
@@ -141,6 +147,7 @@ impl Default for Config {
             client: Client::default(),
             plugin: BTreeMap::new(),
             tls: Tls::default(),
+            audit: Audit::default(),
             telemetry: Telemetry::default(),
             limits: Limits::default(),
             acl: Acl::default(),

@@ -7,6 +7,7 @@ mod cache;
 mod caller;
 mod freshness;
 mod jobs;
+mod requester;
 mod resolve;
 pub(crate) mod rule;
 pub(crate) mod signed;
@@ -20,6 +21,7 @@ use crate::message::Request;
 pub(crate) use cache::Cache;
 pub(crate) use caller::{Caller, Denial, Identity, require};
 pub(crate) use freshness::{Freshness, keep_fresh};
+pub(crate) use requester::{Requester, RequesterKind};
 pub(crate) use rule::{Rule, Verdict};
 
 /// How often an open stream checks its caller. A timer, unlike a watch of the tables, also notices an expiry, a jump of

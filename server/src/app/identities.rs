@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::App;
 
 impl App {
-    /// Signs every identity of a task on `node`. On failure, the reply carries the error.
+    /// Signs every identity of a task on `node`, or the node's own. On failure, the reply carries the error.
     pub(crate) async fn sign_identities(&self, node: NodeId, asked: &Sign) -> Signed {
         let mut signed = Signed { number: asked.number, ..Signed::default() };
         match self.try_sign(node, asked).await {
@@ -23,6 +23,9 @@ impl App {
     async fn try_sign(&self, node: NodeId, asked: &Sign) -> Result<Vec<SignedIdentity>, String> {
         // The agent may have received the allocation from a server that is ahead of this one.
         self.raft.read_barrier().await.map_err(|error| error.to_string())?;
+        if asked.alloc_id.is_empty() {
+            return Ok(vec![self.node_identity(node).await?]);
+        }
         let id: AllocId = asked.alloc_id.parse().map_err(|_| "invalid allocation id".to_owned())?;
         let state = self.state();
         let alloc = state.alloc(id).filter(|alloc| alloc.node_id == node);

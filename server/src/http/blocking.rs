@@ -172,6 +172,7 @@ mod tests {
             workers: 1,
             http: Default::default(),
             rpc_connections: Default::default(),
+            introduction: Default::default(),
             prometheus: false,
             http_headers: Vec::new(),
             config_json: serde_json::Value::Null,

@@ -162,6 +162,16 @@ pub(super) async fn apply_metadata(app: &Arc<App>, request: &Request) -> Result<
     ask_node(app, &with_canonical_body(request, &body)?, node).await
 }
 
+/// `POST /v1/client/identity/renew`; the body may be left out.
+pub(super) async fn renew_identity(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let body: api::client::NodeIdentityRenewRequest = match api::json::from_slice(&request.body) {
+        Err(JsonError::Empty) => Default::default(),
+        body => body?,
+    };
+    let named = if body.node_id.is_empty() { request.param("node_id") } else { &body.node_id };
+    ask_node(app, request, target_node(app, named, ApiError::Server)?).await
+}
+
 /// The allocation id in an exec path.
 fn exec_alloc(path: &str) -> Option<&str> {
     path.strip_prefix("/v1/client/allocation/")?.strip_suffix("/exec").filter(|id| !id.contains('/'))

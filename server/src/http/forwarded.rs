@@ -2,14 +2,16 @@
 //!
 //! This is the only part of `http` that `rpc` uses.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
+use super::entry::Entry;
 use super::routes::{Access, Route};
 use super::{catch_panic, client, router};
 use crate::app::App;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::message::{Origin, Request, Response};
 
 /// True if only the leader can answer the request.
 pub(crate) fn needs_leader(request: &Request) -> bool {
@@ -17,12 +19,23 @@ pub(crate) fn needs_leader(request: &Request) -> bool {
 }
 
 /// Answers a forwarded request with the same router as a direct one.
-pub(crate) async fn answer(app: &Arc<App>, request: Request) -> Result<Response, ApiError> {
-    let target = request.target();
-    catch_panic::catch_panic(app.metrics, &target, router::dispatch(app, request)).await
+pub(crate) async fn answer(app: &Arc<App>, request: Request, from: IpAddr) -> Result<Response, ApiError> {
+    let (entry, target) = (admit(app, &request, from).await?, request.target());
+    entry.finish(catch_panic::catch_panic(app.metrics, &target, router::dispatch(app, request)).await).await
 }
 
 /// Opens the exec stream that a forwarded request asks for.
-pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
-    client::open_exec_stream(app, request).await
+pub(crate) async fn open_exec_stream(
+    app: &Arc<App>,
+    request: &Request,
+    from: IpAddr,
+) -> Result<ExecStream, ApiError> {
+    admit(app, request, from).await?.finish_exec(client::open_exec_stream(app, request).await).await
+}
+
+async fn admit(app: &App, request: &Request, from: IpAddr) -> Result<Entry, ApiError> {
+    if request.hops > 0 {
+        return Ok(Entry::default());
+    }
+    Entry::admit(app, request, Origin::ClientAgent(from)).await
 }

@@ -6,7 +6,6 @@ use api::acl::{Introduction, IntroductionRequest};
 use api::keyring::{Jwk, Jwks, RootKey, Rotated};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use serde_json::json;
 use state::{Operation, Table};
 
 use super::blocking::{self, Found};
@@ -88,27 +87,14 @@ pub(super) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-/// Default and maximum lifetime of a client introduction token, ns.
-const INTRODUCTION_NS: i64 = 300_000_000_000;
-const INTRODUCTION_MAX_NS: i64 = 1_800_000_000_000;
-
 /// A signed token that introduces a new client node.
 pub(super) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: IntroductionRequest = api::json::from_slice(&request.body)?;
-    if !(0..=INTRODUCTION_MAX_NS).contains(&body.ttl.0) {
-        return Err(ApiError::BadRequest("TTL must be between 0 and 30m0s".to_owned()));
-    }
-    let ttl_ns = if body.ttl.0 == 0 { INTRODUCTION_NS } else { body.ttl.0 };
-    let pool = if body.node_pool.is_empty() { model::node_pool::DEFAULT } else { &body.node_pool };
-    let (region, name) = (&app.options.raft.region, &body.node_name);
-    let now = app.clock.now_ns() / 1_000_000_000;
-    let claims = json!({
-        "aud": "nomadproject.io", "exp": now + ttl_ns / 1_000_000_000, "iat": now, "jti": app.mint.id(), "nbf": now,
-        "nomad_node_name": name, "nomad_node_pool": pool,
-        "sub": format!("node-introduction:{region}:{pool}:{name}:default"),
-    });
-    let token = app.active_key().await?.token(&claims);
-    let jwt = token.ok_or_else(|| ApiError::Internal("failed to sign token".to_owned()))?;
+    let ttl_ns =
+        u64::try_from(body.ttl.0).map_err(|_| ApiError::BadRequest("TTL must not be negative".to_owned()))?;
+    let jwt = app
+        .introduction_token(&body.node_name, &body.node_pool, std::time::Duration::from_nanos(ttl_ns))
+        .await?;
     Ok(Response::json(&Introduction { jwt }, request.params.pretty()))
 }
 

@@ -5,15 +5,15 @@ use std::time::Duration;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use runtime::config::Limits;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
-use transport::{Acceptor, Port, Stream};
+use tower::ServiceExt;
+use transport::{Acceptor, ConnectionLimits, Port, Stream};
 
 use crate::HttpOptions;
+use crate::message::Origin;
 
-/// Timeout for a request's headers, counted from the previous response, so it is also the idle timeout. It exceeds that
-/// of Go clients (90 s) and load balancers (60 s), because a request fails if it races with the close.
-const HEADER_TIMEOUT: Duration = Duration::from_secs(120);
 /// Most connections that are being told of the limit. Further ones are closed at once, to save file descriptors.
 const REFUSALS_MAX: usize = 256;
 
@@ -24,7 +24,12 @@ pub(super) async fn accept(
     options: HttpOptions,
     cancel: CancellationToken,
 ) {
-    let acceptor = Acceptor::new(options.transport.clone(), Port::Http, options.connections);
+    let HttpOptions { transport, limits, .. } = options;
+    let connections = ConnectionLimits {
+        per_address: limits.http_max_conns_per_client as usize,
+        handshake_timeout: limits.https_handshake_timeout,
+    };
+    let acceptor = Acceptor::new(transport, Port::Http, connections);
     let (served, refused) = (tokio_util::task::TaskTracker::new(), tokio_util::task::TaskTracker::new());
     while let Some(accepted) = cancel.run_until_cancelled(listener.accept()).await {
         let (tcp, from) = match accepted {
@@ -42,13 +47,14 @@ pub(super) async fn accept(
             Err(_) if refused.len() < REFUSALS_MAX => &refused,
             Err(_) => continue,
         };
-        let (acceptor, router, cancel) = (acceptor.clone(), router.clone(), cancel.clone());
+        let (acceptor, router, limits, cancel) =
+            (acceptor.clone(), router.clone(), limits.clone(), cancel.clone());
         tracker.spawn(async move {
             let Some(Some(stream)) = cancel.run_until_cancelled(acceptor.accept(tcp, from.ip())).await else {
                 return;
             };
             match slot {
-                Ok(_slot) => connection(stream, router, cancel).await,
+                Ok(_slot) => connection(stream, from, router, &limits, cancel).await,
                 Err(limit) => refuse(stream, &limit).await,
             }
         });
@@ -64,12 +70,26 @@ async fn refuse(stream: Stream, limit: &str) {
     transport::close_with(stream, response.as_bytes()).await;
 }
 
-async fn connection(stream: Stream, router: axum::Router, cancel: CancellationToken) {
-    let service = TowerToHyperService::new(router);
+async fn connection(
+    stream: Stream,
+    remote: std::net::SocketAddr,
+    router: axum::Router,
+    limits: &Limits,
+    cancel: CancellationToken,
+) {
+    let Ok(local) = stream.tcp().local_addr() else { return };
+    let service = TowerToHyperService::new(router.map_request(
+        move |mut request: http::Request<hyper::body::Incoming>| {
+            request.extensions_mut().insert(Origin::Direct { remote, local });
+            request
+        },
+    ));
     let mut connection = std::pin::pin!(
         http1::Builder::new()
             .timer(TokioTimer::new())
-            .header_read_timeout(HEADER_TIMEOUT)
+            .header_read_timeout(Some(limits.http_header_timeout).filter(|timeout| !timeout.is_zero()))
+            // hyper's refusal has no text, so it must come later than the one that names the limit.
+            .max_buf_size(limits.http_max_header_bytes + (1 << 20))
             .max_headers(100)
             .serve_connection(TokioIo::new(stream), service)
             .with_upgrades()
@@ -86,6 +106,11 @@ async fn connection(stream: Stream, router: axum::Router, cancel: CancellationTo
         }
     };
     if let Err(error) = ended {
+        if error.is_parse_too_large() {
+            let limits =
+                "a request may have a URL of 64 KiB, 100 headers and limits.http_max_header_bytes of them";
+            transport::log_refusal(remote.ip(), limits);
+        }
         tracing::trace!(%error, "a connection ended");
     }
 }

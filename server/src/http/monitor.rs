@@ -40,7 +40,7 @@ pub(super) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
     }
     let monitor = Monitor::watch(level, json).map_err(|error| match error {
         MonitorError::Level(_) => ApiError::BadRequest(error.to_string()),
-        MonitorError::Many => ApiError::Busy,
+        MonitorError::Many => ApiError::Throttled { text: error.to_string(), retry_after_seconds: 1 },
     })?;
     Ok(streamed(plain, if plain { lines(monitor).boxed() } else { frames(monitor).boxed() }))
 }

@@ -12,6 +12,8 @@ use crate::message::{Request, Response};
 
 /// The file name shown in diagnostics.
 const NAME: &str = "input.hcl";
+/// Files that are evaluated at a time. Others wait, because raft needs the same pool of threads.
+static AT_ONCE: tokio::sync::Semaphore = tokio::sync::Semaphore::const_new(8);
 
 pub(super) async fn job_file(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: ParseRequest = api::json::from_slice(&request.body)?;
@@ -19,8 +21,13 @@ pub(super) async fn job_file(app: &Arc<App>, request: &Request) -> Result<Respon
         return Err(ApiError::BadRequest("Job spec is empty".to_owned()));
     }
     let app = app.clone();
+    let turn = AT_ONCE.acquire().await;
     // A file within the limits may still take a while to evaluate: other requests must not wait for it.
-    let parsed = tokio::task::spawn_blocking(move || parse(&app, body)).await;
+    let parsed = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        parse(&app, body)
+    })
+    .await;
     let job = parsed.map_err(|error| ApiError::Internal(error.to_string()))??;
     Ok(Response::json(&job, request.params.pretty()))
 }

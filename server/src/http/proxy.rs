@@ -1,9 +1,11 @@
 //! The HTTP API of a client-only agent: it answers its own paths and forwards the rest to a server.
 
 mod guarded;
+mod identify;
 
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::extract::{Request as AxumRequest, State};
 use axum::response::Response as AxumResponse;
 use bytes::Bytes;
@@ -19,14 +21,16 @@ use tokio_util::sync::CancellationToken;
 use super::catch_panic;
 use super::client;
 use super::cross_site;
+use super::entry::Entry;
 use super::listener::accept;
-use super::serve::{outgoing, read};
+use super::read;
+use super::serve::outgoing;
 use super::socket;
 use crate::app::exec_stream::{ExecStream, open_via_server};
 use crate::app::forward::{ForwardResult, forward_to_address};
 use crate::app::peers::Peers;
 use crate::error::ApiError;
-use crate::message::{Body, Request, Response};
+use crate::message::{Body, Origin, Request, Response};
 
 /// Messages of an exec stream buffered in each direction.
 const MESSAGES_MAX: usize = 16;
@@ -65,7 +69,11 @@ pub fn serve_client_only(
     options: crate::HttpOptions,
     cancel: CancellationToken,
 ) -> BoxFuture<'static, ()> {
-    let state = ProxyState { proxy, peers: Arc::new(Peers::new(options.transport.clone())) };
+    let state = ProxyState {
+        proxy,
+        peers: Arc::new(Peers::new(options.transport.clone())),
+        options: options.clone(),
+    };
     let router = axum::Router::new().fallback(answer).with_state(state);
     accept(router, listener, options, cancel).boxed()
 }
@@ -74,14 +82,23 @@ pub fn serve_client_only(
 struct ProxyState {
     proxy: Arc<dyn Proxy>,
     peers: Arc<Peers>,
+    options: crate::HttpOptions,
 }
 
-async fn answer(State(state): State<ProxyState>, request: AxumRequest) -> AxumResponse {
+async fn answer(
+    State(state): State<ProxyState>,
+    Extension(origin): Extension<Origin>,
+    request: AxumRequest,
+) -> AxumResponse {
     if socket::wanted(&request) {
-        return socket::answer(request, |request| open_stream(state, request)).await;
+        let begin = move |request| async move {
+            Entry::admit(&state, &request, origin).await?.finish_exec(open_stream(state, request).await).await
+        };
+        return socket::answer(request, begin).await;
     }
     let target = request.uri().path().to_owned();
-    let answered = catch_panic::catch_panic(Metrics::global(), &target, ask(&state, request)).await;
+    let handle = |request| catch_panic::catch_panic(Metrics::global(), &target, ask(&state, request));
+    let answered = read::and_answer(&state, origin, request, &std::env::temp_dir(), handle).await;
     let mut answer = outgoing(answered.unwrap_or_else(ApiError::into_response));
     if cross_site::is_task_output(&target) {
         cross_site::sandbox(answer.headers_mut());
@@ -89,29 +106,19 @@ async fn answer(State(state): State<ProxyState>, request: AxumRequest) -> AxumRe
     answer
 }
 
-async fn ask(state: &ProxyState, request: AxumRequest) -> Result<Response, ApiError> {
-    let request = read(request, &std::env::temp_dir()).await;
-    if let Ok(request) = &request
-        && let Some(answer) = guarded::answer(state, request).await?
-    {
+async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError> {
+    if let Some(answer) = guarded::answer(state, &request).await? {
         return Ok(answer);
     }
-    match request {
-        Ok(request) if request.path == "/v1/agent/self" => with_whole_config(own(state, request).await).await,
-        Ok(request) if request.path == "/v1/agent/monitor" && names_no_agent(&request) => {
-            Ok(own(state, request).await)
-        }
-        Ok(request) if request.path == "/v1/agent/monitor/export" && names_no_agent(&request) => {
-            Err(super::monitor::NO_EXPORT_OF_CLIENTS)
-        }
+    match request.path.as_str() {
+        "/v1/agent/self" => with_whole_config(own(state, request).await).await,
+        "/v1/agent/monitor" if names_no_agent(&request) => Ok(own(state, request).await),
+        "/v1/agent/monitor/export" if names_no_agent(&request) => Err(super::monitor::NO_EXPORT_OF_CLIENTS),
         // If forwarded, this would change the workers of an arbitrary server.
-        Ok(request)
-            if request.path == "/v1/agent/schedulers/config" && request.method != http::Method::GET =>
-        {
+        "/v1/agent/schedulers/config" if request.method != http::Method::GET => {
             Err(ApiError::BadRequest("Server only endpoint".into()))
         }
-        Ok(request) if request.path.starts_with("/v1/client/identity") => from_server(state, &request).await,
-        Ok(request) if OWN.iter().any(|own| request.path.starts_with(own)) => {
+        path if OWN.iter().any(|own| path.starts_with(own)) => {
             let answer = own(state, request.clone()).await;
             let answer = match answer.status {
                 // The allocation may be on another node, which a server can reach.
@@ -120,8 +127,7 @@ async fn ask(state: &ProxyState, request: AxumRequest) -> Result<Response, ApiEr
             };
             Ok(client::as_streamed(&request.path, answer))
         }
-        Ok(request) => from_server(state, &request).await,
-        Err(error) => Err(error),
+        _ => from_server(state, &request).await,
     }
 }
 

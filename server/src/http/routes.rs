@@ -84,6 +84,13 @@ pub(super) fn openapi_document() -> serde_json::Value {
     }))
 }
 
+/// The name and value of the first parameter in a request's path, such as `job` and its id.
+pub(crate) fn path_parameter(request: &Request) -> Option<(&'static str, String)> {
+    let route = Route::find(&request.method, &request.path).ok()?;
+    let name = route.row.path.split('/').find_map(|segment| segment.strip_prefix([':', '*']))?;
+    Some((name, route.args.get(name).to_owned()))
+}
+
 impl Verb {
     fn takes(self, method: &Method) -> bool {
         match self {

@@ -26,12 +26,6 @@ pub(super) async fn gossip_keyring(_: &Arc<App>, _: &Request) -> HandlerResult {
     ))
 }
 
-pub(super) async fn node_identity(_: &Arc<App>, _: &Request) -> HandlerResult {
-    Err(ApiError::Unsupported(
-        "Drover gives nodes no identity token to read or renew: a client agent signs in with its node's id and secret",
-    ))
-}
-
 /// There is no licence to show.
 pub(super) async fn license(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::NO_CONTENT))

@@ -134,6 +134,9 @@ async fn run_session(
 struct Agent {
     node_id: NodeId,
     secret_hash: String,
+    /// The name and pool that the node was admitted with. It cannot change them during the session.
+    name: String,
+    node_pool: String,
 }
 
 async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
@@ -147,9 +150,12 @@ async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
     check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
     let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
+    // Not fatal: the agent finds a token that is placed in its directory later.
+    app.check_introduction(&node, &hello.tokens).await.map_err(|reason| refuse(reason, false))?;
+    let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
     match app.register_node(node).await {
-        Ok(_) => Ok(Agent { node_id, secret_hash }),
+        Ok(_) => Ok(Agent { node_id, secret_hash, name, node_pool }),
         Err(error) => Err(not_registered(&error)),
     }
 }
@@ -228,6 +234,7 @@ async fn read(
     subscriptions: &Subscriptions,
 ) -> Result<(), Status> {
     let silence = Duration::from_millis(app.options.heartbeats.ttl_ms) * SILENCE_TTLS;
+    let mut signing = None;
     loop {
         let next = tokio::time::timeout(silence, messages.message()).await;
         let Some(message) =
@@ -247,6 +254,14 @@ async fn read(
             Some(FromAgent::InputAck(ack)) => app.sessions.acknowledged(agent.node_id, &ack),
             Some(FromAgent::Node(update)) => re_register(app, agent, &update.node).await?,
             Some(FromAgent::Ask(ask)) => subscriptions.take(ask)?,
+            // A new cluster has no key yet, and heartbeats must be read while this waits for one.
+            Some(FromAgent::Sign(asked)) if asked.alloc_id.is_empty() => {
+                let (app, node, to_agent) = (app.clone(), agent.node_id, to_agent.clone());
+                let answer = async move {
+                    send(&to_agent, ToAgent::Signed(app.sign_identities(node, &asked).await)).await
+                };
+                signing.replace(tokio_util::task::AbortOnDropHandle::new(tokio::spawn(answer)));
+            }
             Some(FromAgent::Sign(asked)) => {
                 let signed = app.sign_identities(agent.node_id, &asked).await;
                 send(to_agent, ToAgent::Signed(signed)).await?;
@@ -260,7 +275,8 @@ async fn read(
 /// Registers a node again after it changed during its session.
 async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), Status> {
     let node: Node = decode(node).map_err(malformed("node"))?;
-    let node = Node { id: agent.node_id, secret_hash: agent.secret_hash.clone(), ..node };
+    let (name, node_pool) = (agent.name.clone(), agent.node_pool.clone());
+    let node = Node { id: agent.node_id, secret_hash: agent.secret_hash.clone(), name, node_pool, ..node };
     let registered = app.register_node(node).await;
     registered.map(drop).map_err(|error| Status::unavailable(error.to_string()))
 }
@@ -276,7 +292,7 @@ async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Resul
     })
 }
 
-/// Sends the requested jobs, and those of the requested allocations that belong to this node.
+/// Sends those of the requested jobs and allocations that belong to this node.
 async fn send_bodies(
     app: &Arc<App>,
     agent: &Agent,
@@ -286,7 +302,12 @@ async fn send_bodies(
     let state = app.state();
     let _timing = timers::SEND_ALLOCS.start();
     let mut parts = Vec::new();
-    for job in &want.jobs {
+    let runs_here = |job: &&proto::v1::JobRef| {
+        state
+            .allocs_of_node(agent.node_id)
+            .any(|alloc| alloc.job_id == job.job_id && alloc.namespace == job.namespace)
+    };
+    for job in want.jobs.iter().filter(runs_here) {
         let key = JobKey::new(&job.namespace, &job.job_id);
         if let Some(job) = state.job_version(&key, job.create_index, job.version) {
             parts.push((true, encode(&**job)));

@@ -13,13 +13,14 @@ use proto::peer_connection;
 use proto::status::RpcError;
 use proto::v1::server_server::Server;
 use proto::v1::{
-    AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, RegisterNodeRequest,
+    AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, Payload, RegisterNodeRequest,
     RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput, WriteReply,
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument;
+use transport::{Peer, Role};
 
 use crate::app::App;
 use crate::app::exec_stream::ExecStream;
@@ -43,8 +44,8 @@ impl PeerService {
 
 impl PeerService {
     /// Decodes a forwarded request and checks that this server may answer it.
-    fn admit(&self, wire: HttpRequest) -> Result<message::Request, Status> {
-        let request = incoming(wire)?;
+    fn admit(&self, wire: HttpRequest, peer: Peer) -> Result<message::Request, Status> {
+        let request = incoming(wire, peer)?;
         // A server that forwarded a write to a non-leader retries on its own. A client-only agent may pick any server;
         // its requests have 0 hops and are forwarded from here.
         if request.hops > 0 && forwarded::needs_leader(&request) && !self.app.leads() {
@@ -53,8 +54,8 @@ impl PeerService {
         Ok(request)
     }
 
-    async fn answer(&self, request: message::Request) -> Result<message::Response, Status> {
-        match forwarded::answer(&self.app, request).await {
+    async fn answer(&self, request: message::Request, peer: Peer) -> Result<message::Response, Status> {
+        match forwarded::answer(&self.app, request, peer.ip).await {
             Ok(response) => Ok(response),
             Err(ApiError::NotLeader) => Err(Status::failed_precondition("not the leader")),
             Err(error) => Ok(error.into_response()),
@@ -62,13 +63,13 @@ impl PeerService {
     }
 
     /// Serves forwarded requests on a peer connection until either server stops.
-    pub(super) async fn serve_connection(self, peer: transport::Stream) {
-        let stop = self.stop.clone();
-        let stream = peer_connection::serve(peer, move |question| {
+    pub(super) async fn serve_connection(self, stream: transport::Stream) {
+        let (stop, peer) = (self.stop.clone(), stream.peer());
+        let stream = peer_connection::serve(stream, move |question| {
             let service = self.clone();
             async move {
                 // Spawned, so that the request completes even if the sender disconnects.
-                let relayed = tokio::spawn(async move { service.relayed(question.body).await });
+                let relayed = tokio::spawn(async move { service.relayed(question.body, peer).await });
                 relayed.await.unwrap_or_else(|error| Err(Status::internal(error.to_string())))
             }
         });
@@ -77,10 +78,10 @@ impl PeerService {
     }
 
     /// Answers one request from a peer connection with a single message.
-    async fn relayed(&self, request: Bytes) -> Result<Bytes, Status> {
-        let request = self.admit(HttpRequest::decode(request).map_err(malformed("request"))?)?;
+    async fn relayed(&self, request: Bytes, peer: Peer) -> Result<Bytes, Status> {
+        let request = self.admit(HttpRequest::decode(request).map_err(malformed("request"))?, peer)?;
         let span = span_of(&request);
-        let answer = self.answer(request).instrument(span).await?;
+        let answer = self.answer(request, peer).instrument(span).await?;
         let (mut chunk, body) = head(answer);
         chunk.body = match body {
             Body::Full(body) => body,
@@ -118,9 +119,10 @@ impl Server for PeerService {
     type ForwardStream = Chunks;
 
     async fn forward(&self, request: Request<HttpRequest>) -> Result<Response<Chunks>, Status> {
-        let request = self.admit(request.into_inner())?;
+        let peer = peer_of(&request)?;
+        let request = self.admit(request.into_inner(), peer)?;
         let span = span_of(&request);
-        let answer = self.answer(request).instrument(span).await?;
+        let answer = self.answer(request, peer).instrument(span).await?;
         Ok(Response::new(chunks(answer)))
     }
 
@@ -130,27 +132,27 @@ impl Server for PeerService {
         &self,
         request: Request<Streaming<UploadInput>>,
     ) -> Result<Response<Chunks>, Status> {
-        let mut inputs = request.into_inner();
+        let (peer, mut inputs) = (peer_of(&request)?, request.into_inner());
         let first = inputs.message().await?.unwrap_or_default();
         let head = first.request.ok_or_else(|| Status::invalid_argument("no request"))?;
-        let request = self.admit(head)?;
+        let request = self.admit(head, peer)?;
         let parts = inputs.map(|input| input.map(|input| input.body));
         let upload = match Upload::receive(parts, &self.app.options.raft.data_dir).await {
             Ok(upload) if upload.size() == first.size => upload,
             Ok(_) => return Err(Status::data_loss("a part of the body is missing")),
             Err(error) => return Ok(Response::new(chunks(error.into_response()))),
         };
-        let answer = self.answer(message::Request { upload: Some(upload), ..request }).await?;
+        let answer = self.answer(message::Request { upload: Some(upload), ..request }, peer).await?;
         Ok(Response::new(chunks(answer)))
     }
 
     type ConverseStream = Chunks;
 
     async fn converse(&self, request: Request<Streaming<ConverseInput>>) -> Result<Response<Chunks>, Status> {
-        let mut messages = request.into_inner();
+        let (peer, mut messages) = (peer_of(&request)?, request.into_inner());
         let first = messages.message().await?.and_then(|first| first.request);
-        let first = incoming(first.ok_or_else(|| Status::invalid_argument("no request"))?)?;
-        let stream = match forwarded::open_exec_stream(&self.app, &first).await {
+        let first = incoming(first.ok_or_else(|| Status::invalid_argument("no request"))?, peer)?;
+        let stream = match forwarded::open_exec_stream(&self.app, &first, peer.ip).await {
             Ok(stream) => stream,
             Err(error) => return Ok(Response::new(refusal(error))),
         };
@@ -170,6 +172,12 @@ impl Server for PeerService {
         let head = HttpChunk { status: u32::from(status), ..HttpChunk::default() };
         let rest = ReceiverStream::new(output).map(|body| Ok(HttpChunk { body, ..HttpChunk::default() }));
         Ok(Response::new(futures::stream::once(async move { Ok(head) }).chain(rest).boxed()))
+    }
+
+    async fn identify(&self, request: Request<HttpRequest>) -> Result<Response<Payload>, Status> {
+        let peer = peer_of(&request)?;
+        let requester = self.app.requester(incoming(request.into_inner(), peer)?.secret()).await;
+        Ok(Response::new(Payload { body: serde_json::json!(requester).to_string().into() }))
     }
 
     async fn alive(&self, request: Request<AliveBatch>) -> Result<Response<AliveReply>, Status> {
@@ -228,14 +236,20 @@ pub(super) fn malformed<E: std::fmt::Display>(what: &'static str) -> impl Fn(E) 
     move |error| RpcError::Malformed { what, why: error.to_string() }.into()
 }
 
-fn incoming(wire: HttpRequest) -> Result<message::Request, Status> {
+fn peer_of<T>(request: &Request<T>) -> Result<Peer, Status> {
+    request.extensions().get().copied().ok_or_else(|| Status::internal("the peer is not known"))
+}
+
+fn incoming(wire: HttpRequest, peer: Peer) -> Result<message::Request, Status> {
     let method = http::Method::from_bytes(wire.method.as_bytes()).map_err(malformed("method"))?;
     let mut headers = http::HeaderMap::new();
     for header in wire.headers {
         let name = http::HeaderName::try_from(header.name).map_err(malformed("header"))?;
         headers.insert(name, http::HeaderValue::from_bytes(&header.value).map_err(malformed("header"))?);
     }
-    Ok(message::Request::new(method, &wire.target, headers, wire.body, wire.hops))
+    // A client agent must not avoid the audit log and the limits by claiming that a server has seen the request.
+    let hops = if peer.role >= Role::Server { wire.hops } else { 0 };
+    Ok(message::Request::new(method, &wire.target, headers, wire.body, hops))
 }
 
 /// A rejected exec stream: the status, then the reason as the only message.

@@ -97,6 +97,7 @@ impl<'a> Session<'a> {
         let hello = {
             let memory = lock(memory);
             v1::Hello {
+                tokens: Vec::new(),
                 node_id: memory.node.id.to_string(),
                 secret: memory.secret.clone(),
                 node: encode(&memory.node).into(),

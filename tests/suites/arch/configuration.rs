@@ -28,6 +28,11 @@ fn every_key_is_read_or_named_at_the_start() {
         "client-agent/src",
         "server/src/metrics",
         "server/src/app/access",
+        "server/src/audit",
+        "server/src/audit.rs",
+        "server/src/http/listener.rs",
+        "server/src/http/read.rs",
+        "server/src/http/throttle.rs",
     ];
     // Checking or testing a key does not give it an effect.
     let checkers = ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs"];

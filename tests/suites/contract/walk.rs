@@ -36,6 +36,8 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("GET /v1/client/fs/stat/{alloc}?path=/alloc", none()),
         ("GET /v1/client/fs/logs/{alloc}?task=main&type=stdout", none()),
         ("GET /v1/client/stats", none()),
+        ("GET /v1/client/identity", none()),
+        ("PUT /v1/client/identity/renew", json!({ "NodeID": "{node}" })),
         ("GET /v1/client/metadata", none()),
         ("PUT /v1/client/metadata", json!({ "Meta": { "rack": "r1", "gone": null } })),
         // A harmless signal, because the task is restarted next.

@@ -45,12 +45,8 @@ async fn every_agent_returns_nomads_keys_and_reports_unsupported_routes() {
         assert_eq!(config["Client"]["HostVolumes"], json!([]));
         assert_eq!(config["Client"]["Enabled"], agent == 1);
         assert!(config["Version"]["Version"].as_str().unwrap().starts_with("1."));
-        for (path, why) in
-            [("/v1/client/identity", "no identity token"), ("/v1/agent/keyring/list", "do not gossip")]
-        {
-            let refusal = cluster.get(agent, path).await.unwrap_err().to_string();
-            assert!(refusal.contains("501") && refusal.contains(why), "{refusal}");
-        }
+        let refusal = cluster.get(agent, "/v1/agent/keyring/list").await.unwrap_err().to_string();
+        assert!(refusal.contains("501") && refusal.contains("do not gossip"), "{refusal}");
     }
     prints(&cluster, "monitor export -on-disk", 1, "No nomad log file defined").await;
     prints(&cluster, "monitor export -service-name nomad", 1, "use journalctl").await;

@@ -21,6 +21,7 @@ mod quorum;
 mod replace;
 mod restore;
 mod rolling;
+mod secured;
 mod tasks;
 mod tls;
 mod volumes;

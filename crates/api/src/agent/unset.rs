@@ -54,8 +54,6 @@ pub(super) const KEYS: &[(&str, Unset, &str)] = &[
     ("Server", Number, "DeploymentQueryRateLimit RaftProtocol"),
     ("Server", Flag, "NonVotingServer"),
     ("Server", Null, "RaftBoltConfig RaftSnapshotInterval"),
-    ("Server.ClientIntroduction", Text, "Enforcement"),
-    ("Server.ClientIntroduction", Number, "DefaultIdentityTTL MaxIdentityTTL"),
     ("Server.PlanRejectionTracker", Number, "NodeThreshold NodeWindow"),
     ("Server.PlanRejectionTracker", Flag, "Enabled"),
     ("TLSConfig", Text, "Checksum"),

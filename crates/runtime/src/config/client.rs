@@ -26,6 +26,9 @@ pub struct Client {
     pub node_class: String,
     /// The node pool.
     pub node_pool: String,
+    /// The token from `node intro create`. Default: the file `intro_token.jwt` in `state_dir`.
+    #[serde(skip_serializing)]
+    pub intro_token: String,
     /// Texts that constraints can ask for as `${meta.key}`.
     pub meta: BTreeMap<String, String>,
     /// Internal switches, such as `driver.raw_exec.enable = "1"`.
@@ -121,6 +124,7 @@ impl Default for Client {
             server_join: ServerJoin::default(),
             node_class: String::new(),
             node_pool: "default".to_owned(),
+            intro_token: String::new(),
             meta: BTreeMap::new(),
             options: BTreeMap::new(),
             network_interface: String::new(),

@@ -44,6 +44,8 @@ pub struct Overrides {
     pub node_class: Option<String>,
     /// `-node-pool`.
     pub node_pool: Option<String>,
+    /// `-client-intro-token`.
+    pub intro_token: Option<String>,
     /// `-meta k=v`, repeated; joined with the files' map.
     pub meta: BTreeMap<String, String>,
     /// `-network-interface`.
@@ -72,6 +74,7 @@ impl Overrides {
         set(&mut config.client.alloc_dir, &self.alloc_dir);
         set(&mut config.client.node_class, &self.node_class);
         set(&mut config.client.node_pool, &self.node_pool);
+        set(&mut config.client.intro_token, &self.intro_token);
         set(&mut config.client.network_interface, &self.network_interface);
         config.log_json = self.log_json.unwrap_or(config.log_json);
         config.server.enabled = self.server.unwrap_or(config.server.enabled);

@@ -118,6 +118,8 @@ pub struct Server {
     pub default_scheduler_config: SchedulerConfig,
     /// Limits of the search endpoint.
     pub search: Search,
+    /// Which new nodes may register.
+    pub client_introduction: super::ClientIntroduction,
 }
 
 /// The three timings of consensus.
@@ -197,6 +199,7 @@ impl Default for Server {
             raft_trailing_logs: 10240,
             default_scheduler_config: SchedulerConfig::default(),
             search: Search::default(),
+            client_introduction: Default::default(),
         }
     }
 }

@@ -90,7 +90,6 @@ fn mistakes_name_file_line_and_key() {
         ("consul { address = \"127.0.0.1:8500\" }", "agent.hcl: consul is not supported yet"),
         ("server { encrypt = \"a2V5\" }", "agent.hcl: server.encrypt is not supported yet"),
         ("sentinel { import \"a\" { path = \"b\" } }", "agent.hcl: sentinel is not supported yet"),
-        ("audit { enabled = true }", "agent.hcl: audit.enabled is not supported yet"),
         (
             "telemetry { statsd_address = \"x:1\" }",
             "agent.hcl: telemetry.statsd_address is not supported yet",

@@ -30,7 +30,6 @@ const IGNORED: &[&str] = &[
     "client.drain_on_shutdown",
     "client.fingerprint",
     "client.gc_volumes_on_node_gc",
-    "client.intro_token",
     "client.no_host_uuid",
     "client.preferred_address_family",
     "client.template.block_query_wait",
@@ -42,7 +41,6 @@ const IGNORED: &[&str] = &[
     "client.users",
     "limits.rpc_default_write_burst",
     "limits.rpc_default_write_rate",
-    "server.client_introduction",
     "server.csi_plugin_gc_threshold",
     "server.csi_volume_claim_gc_interval",
     "server.csi_volume_claim_gc_threshold",
@@ -105,7 +103,7 @@ const REFUSED_WHEN_SET: &[&str] = &[
 ];
 
 /// Blocks that are an error when one of their switches is on, and otherwise have no effect.
-const REFUSED_WHEN_ON: &[(&str, &[&str])] = &[("vault", &["enabled"]), ("audit", &["enabled"])];
+const REFUSED_WHEN_ON: &[(&str, &[&str])] = &[("vault", &["enabled"])];
 
 /// In a `consul` block these may stand, switched off; anything else would be expected to reach Consul.
 const CONSUL_SWITCHES: &[&str] =
@@ -192,7 +190,7 @@ fn take(tree: &mut Node, path: &str) -> Option<Node> {
     }
 }
 
-/// Whether a switch is on in a block or one level of labels below it (`audit`, `vault "name"`).
+/// Whether a switch is on in a block or one level of labels below it (`vault "name"`).
 fn take_anywhere(node: &mut Node, switch: &str) -> bool {
     if take(node, switch).is_some_and(|n| is_set(&n)) {
         return true;

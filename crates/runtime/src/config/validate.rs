@@ -64,6 +64,11 @@ impl Config {
         if self.client.enabled {
             self.validate_client(&mut faults);
         }
+        if self.audit.enabled {
+            self.audit.validate(&mut faults);
+        }
+        self.limits.validate(&mut faults);
+        self.server.client_introduction.validate(&mut faults);
         self.validate_ports(&mut faults);
         faults.extend(self.endpoint_faults().into_iter().map(ValidateError::from));
         faults

@@ -1,8 +1,9 @@
-//! `log_file`: appended to, rotated by size and age under Nomad's names, and reopened on request.
+//! A log file: appended to, rotated by size and age under Nomad's names, and reopened on request.
 
 use crate::clock::Clock;
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -23,7 +24,9 @@ pub struct Rotation {
     pub max_files: i64,
 }
 
-pub(super) struct LogFile {
+/// An open log. Each write must be whole lines, because the file may be rotated between two writes.
+pub struct LogFile {
+    mode: u32,
     path: PathBuf,
     rotation: Rotation,
     open: Mutex<Open>,
@@ -36,8 +39,8 @@ struct Open {
 }
 
 impl Open {
-    fn at(path: &Path) -> io::Result<Self> {
-        let file = File::options().create(true).append(true).open(path)?;
+    fn at(path: &Path, mode: u32) -> io::Result<Self> {
+        let file = File::options().create(true).append(true).mode(mode).open(path)?;
         let found = file.metadata()?;
         Ok(Open { file, bytes: found.len(), created: found.created().unwrap_or_else(|_| SystemTime::now()) })
     }
@@ -45,16 +48,21 @@ impl Open {
 
 impl LogFile {
     pub(super) fn open(path: &Path, rotation: Rotation) -> io::Result<Self> {
+        LogFile::with_mode(path, rotation, 0o666)
+    }
+
+    /// Opens a log whose new files get the permissions `mode`, less the umask.
+    pub fn with_mode(path: &Path, rotation: Rotation, mode: u32) -> io::Result<Self> {
         let path = if path.is_dir() { path.join("nomad.log") } else { path.to_owned() };
-        let open = Mutex::new(Open::at(&path)?);
+        let open = Mutex::new(Open::at(&path, mode)?);
         // Only regular files are rotated, not `/dev/stdout`.
         let rotation = if path.symlink_metadata()?.is_file() { rotation } else { Rotation::default() };
-        Ok(LogFile { path, rotation, open })
+        Ok(LogFile { mode, path, rotation, open })
     }
 
     /// Reopens the file by its name.
-    pub(super) fn reopen(&self) -> io::Result<()> {
-        *self.open.lock().unwrap_or_else(PoisonError::into_inner) = Open::at(&self.path)?;
+    pub fn reopen(&self) -> io::Result<()> {
+        *self.open.lock().unwrap_or_else(PoisonError::into_inner) = Open::at(&self.path, self.mode)?;
         Ok(())
     }
 
@@ -93,7 +101,7 @@ impl Write for &LogFile {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if self.is_due(&open) {
             let rotated = self.rotate();
-            if let Err(error) = Open::at(&self.path).map(|fresh| *open = fresh).and(rotated) {
+            if let Err(error) = Open::at(&self.path, self.mode).map(|fresh| *open = fresh).and(rotated) {
                 // Lines go on in the open file, and the next attempt comes a whole period later.
                 (open.bytes, open.created) = (0, SystemTime::now());
                 let _ = writeln!(io::stderr(), "cannot rotate {}: {error}", self.path.display());

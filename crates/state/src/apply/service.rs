@@ -67,7 +67,8 @@ impl Tx<'_> {
 
     fn put_service(&mut self, name: &str, registration: ServiceRegistration) {
         let old = self.state.services.named(name);
-        if old.is_some_and(|old| old.same(&registration)) {
+        // The agent chooses the id, and must not replace the registration of another node with it.
+        if old.is_some_and(|old| old.same(&registration) || old.node_id != registration.node_id) {
             return;
         }
         let create_index = old.map_or(self.index, |old| old.create_index);

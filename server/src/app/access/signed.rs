@@ -14,7 +14,7 @@ use super::caller::Signature;
 use super::resolve::{NO_ALLOC, NO_KEY, workload};
 use super::{Denial, Identity};
 use crate::app::App;
-use crate::app::jwt::Jwt;
+use crate::app::jwt::{Claims, Jwt};
 use crate::error::ApiError;
 use crate::keystore::Secrets;
 
@@ -23,6 +23,9 @@ const CLOCK_SKEW: i64 = 60;
 /// The subjects of tokens that are not a task's. A job can add claims to its identities, but its subjects have colons.
 const AGENT: &str = "agent";
 const SERVER: &str = "server";
+const MALFORMED: Denial = Denial::Invalid(
+    "failed to parse signed token: go-jose/go-jose: compact JWS format must have three parts",
+);
 
 /// Signs the requests that a server sends over one agent's session.
 pub(crate) struct SessionSigner {
@@ -79,11 +82,13 @@ impl App {
         self.clock.now_ns() / 1_000_000_000
     }
 
-    pub(super) fn verify_signed(&self, state: &State, secret: &str) -> Result<Identity, Denial> {
-        let malformed = Denial::Invalid(
-            "failed to parse signed token: go-jose/go-jose: compact JWS format must have three parts",
-        );
-        let jwt = Jwt::parse(secret).ok_or(malformed)?;
+    /// Verifies that this cluster has signed a token and that its validity has begun. The caller checks the expiry.
+    pub(in crate::app) fn verify_claims(
+        &self,
+        state: &State,
+        secret: &str,
+    ) -> Result<(Arc<Signature>, Claims), Denial> {
+        let jwt = Jwt::parse(secret).ok_or(MALFORMED)?;
         let key_id = jwt.key_id().ok_or(Denial::Invalid("missing key ID header"))?;
         let key = state.root_keys().find(|key| key.id == key_id).ok_or(NO_KEY)?;
         let key = DecodingKey::from_rsa_raw_components(&key.modulus, &key.exponent);
@@ -91,11 +96,15 @@ impl App {
         if claims.time("nbf").is_some_and(|start| start > self.now_seconds() + CLOCK_SKEW) {
             return Err(Denial::Invalid("the signed token is not valid yet; compare the servers' clocks"));
         }
-        let signature = Arc::new(Signature { key_id: key_id.to_owned(), expires: claims.time("exp") });
+        Ok((Arc::new(Signature { key_id: key_id.to_owned(), expires: claims.time("exp") }), claims))
+    }
+
+    pub(super) fn verify_signed(&self, state: &State, secret: &str) -> Result<Identity, Denial> {
+        let (signature, claims) = self.verify_claims(state, secret)?;
         match claims.text("sub") {
             SERVER => Ok(Identity::Server { signature }),
             AGENT => {
-                Ok(Identity::Agent { node: claims.text("node").parse().map_err(|_| malformed)?, signature })
+                Ok(Identity::Agent { node: claims.text("node").parse().map_err(|_| MALFORMED)?, signature })
             }
             subject
                 if claims.is_for(DEFAULT_AUDIENCE)

@@ -26,7 +26,9 @@ pub(super) async fn acls_enabled(state: &ProxyState) -> bool {
 pub(super) async fn answer(state: &ProxyState, request: &Request) -> Result<Option<Response>, ApiError> {
     let is_self = request.path == "/v1/agent/self";
     let is_own = is_self || request.path.starts_with("/v1/client/") || request.path == "/v1/agent/monitor";
-    if !is_own || !acls_enabled(state).await {
+    // Its body may name another node, and it needs a server anyway.
+    let is_renewal = request.path == "/v1/client/identity/renew";
+    if !is_own || !(is_renewal || acls_enabled(state).await) {
         return Ok(None);
     }
     let mut request = request.clone();

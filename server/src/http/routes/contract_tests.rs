@@ -10,8 +10,6 @@ const NOT_SERVED: &[(&str, &str)] = &[
     ("GET /v1/agent/keyring/", "answers 501"),
     ("PUT /v1/agent/keyring/", "answers 501"),
     ("GET /v1/operator/upgrade-check/", "answers 501"),
-    ("GET /v1/client/identity", "answers 501"),
-    ("PUT /v1/client/identity/renew", "answers 501"),
     ("GET /v1/volumes/", "there is no volume to ask about"),
     ("DELETE /v1/volumes/", "there is no volume to ask about"),
 ];

@@ -32,7 +32,7 @@ fn row(key: &Key, value: Option<&String>) -> String {
         Some((effect, default)) => (effect, default.trim_matches([':', ' ', '.']).to_owned()),
         None => (key.comment.as_str(), value.map(|value| as_hcl(value)).unwrap_or_default()),
     };
-    format!("| `{}` | {default} | {effect} |\n", key.name)
+    format!("| `{}` | {default} | {effect} |\n", key.name.trim_start_matches("r#"))
 }
 
 fn as_hcl(debug: &str) -> String {

@@ -12,7 +12,7 @@ use transport::{Port, Settings, Transport};
 
 use super::{ALL_ON, Authority, CA, bin, logged, output};
 
-const FOR_CLIENTS: [&str; 4] = ["Session", "Forward", "ForwardUpload", "Converse"];
+const FOR_CLIENTS: [&str; 5] = ["Session", "Identify", "Forward", "ForwardUpload", "Converse"];
 
 #[derive(Debug, PartialEq)]
 enum Call {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::client::{
     AllocRestartRequest, AllocSignalRequest, AllocUsage, CheckStatus, Done, FileInfo, Frame, HostStats,
-    NodeMeta, NodeMetaApplyRequest,
+    NodeIdentity, NodeIdentityRenewRequest, NodeMeta, NodeMetaApplyRequest,
 };
 use api::openapi::Content::{Bytes, Json, Lines, Text};
 use api::openapi::{no_query, query};
@@ -13,8 +13,8 @@ use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use super::rows;
+use crate::http::client;
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{client, unsupported};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/client/fs/logs/:alloc" Session [Alloc(&[ReadLogs, ReadFs])] => client::logs(alloc),
@@ -29,8 +29,10 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@node");
     Put "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
         query("@node");
-    Other "/v1/client/identity" Local [Public] => unsupported::node_identity();
-    Other "/v1/client/identity/renew" Local [Public] => unsupported::node_identity();
+    Get "/v1/client/identity" Session [NODE_READ] => client::of_node(),
+        query("@node").answers(&[Json(NodeIdentity::schema)]);
+    Put "/v1/client/identity/renew" Session [NODE_WRITE] => client::renew_identity(),
+        query("@node").may_take(NodeIdentityRenewRequest::schema).answers(&[Json(BTreeMap::<String, String>::schema)]);
     Get "/v1/client/metadata" Session [NODE_READ] => client::of_node(),
         query("@node").answers(&[Json(NodeMeta::schema)]);
     Put "/v1/client/metadata" Session [NODE_WRITE] => client::apply_metadata(),

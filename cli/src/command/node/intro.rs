@@ -1,0 +1,46 @@
+//! `node intro create`: create a token that introduces a new node.
+
+use crate::args::{Format, General};
+use crate::command::shared::{print_raw, raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use clap::Args;
+use serde_json::{Value, json};
+
+#[derive(Debug, Args)]
+struct NodeIntroCreate {
+    #[command(flatten)]
+    general: General,
+    /// The name that the node must have. Default: any
+    #[arg(long, value_name = "name")]
+    node_name: Option<String>,
+    /// The pool that the node must be in. Default: default
+    #[arg(long, value_name = "pool")]
+    node_pool: Option<String>,
+    /// How long the token is valid. Default: as the servers are configured, usually 5m
+    #[arg(long, value_name = "duration")]
+    ttl: Option<String>,
+    #[command(flatten)]
+    format: Format,
+}
+
+pub(super) fn command() -> Command {
+    let create =
+        Command::new("create", "Create a token that introduces a new node", run).arity(Arity::none());
+    Command::group("intro", "Introduce new nodes", vec![create])
+}
+
+async fn run(args: &NodeIntroCreate, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let body = json!({ "NodeName": args.node_name, "NodePool": args.node_pool, "TTL": args.ttl });
+    let (token, _) = client(&args.general)?
+        .put::<_, Value>("/v1/acl/identity/client-introduction-token", &[], &body)
+        .await
+        .map_err(|e| Failure::because("Error generating introduction token", &e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &token);
+    }
+    console.line("Successfully generated client introduction token:\n");
+    console.line(token["JWT"].as_str().unwrap_or_default());
+    Ok(0)
+}

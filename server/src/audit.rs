@@ -1,0 +1,172 @@
+//! The audit log: two JSON lines for each HTTP request (`docs/design/audit.md`).
+
+mod event;
+mod mask;
+mod sink;
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+
+use http::StatusCode;
+use model::name_rules::glob;
+use runtime::config::{Audit, AuditFilter};
+use runtime::{Clock, Mint};
+use serde_json::{Value, json};
+use state::State;
+
+use crate::app::access::Requester;
+use crate::error::ApiError;
+use crate::message::{Body, Origin, Request, Response};
+use mask::Mask;
+use sink::Sink;
+
+const RECEIVED: &str = "OperationReceived";
+const COMPLETE: &str = "OperationComplete";
+/// The status that proxies log when the caller leaves before the response.
+const CALLER_LEFT: u16 = 499;
+
+/// An agent's open audit log.
+pub struct AuditLog {
+    sink: Sink,
+    filters: Vec<AuditFilter>,
+    mint: Mint,
+}
+
+/// A request whose second line is due. Dropping it logs that the caller left.
+pub(crate) struct Pending {
+    log: Arc<AuditLog>,
+    /// `None` once the line has been written.
+    payload: Option<Value>,
+    mask: Mask,
+    has_body: bool,
+}
+
+impl AuditLog {
+    /// Opens the sink's file, by default below `data_dir`.
+    ///
+    /// # Errors
+    /// The file cannot be opened. The text names it.
+    pub fn open(config: &Audit, data_dir: &Path) -> io::Result<AuditLog> {
+        let sink = Sink::open(&config.sink.values().next().cloned().unwrap_or_default(), data_dir)?;
+        Ok(AuditLog { sink, filters: config.filter.values().cloned().collect(), mint: Mint::random() })
+    }
+
+    /// Opens the file again by its name before the next line, for `logrotate`.
+    pub fn reopen(&self) {
+        self.sink.reopen();
+    }
+
+    /// Logs a request's arrival. `None` if its second line is filtered out. Only servers have a `state`.
+    pub(crate) async fn received(
+        self: &Arc<Self>,
+        request: &Request,
+        origin: Origin,
+        requester: &Requester,
+        state: Option<Arc<State>>,
+    ) -> Result<Option<Pending>, ApiError> {
+        let path = api::query::percent_decode(&request.path, false);
+        let [first, second] =
+            [RECEIVED, COMPLETE].map(|stage| self.keeps(stage, request.method.as_str(), &path));
+        if !first && !second {
+            return Ok(None);
+        }
+        let mut described = event::describe(request, &path, origin, state.as_deref());
+        let mask = Mask::of(request, &path, &described, state.as_deref());
+        mask.apply(&mut described);
+        described["id"] = self.mint.id().into();
+        let mut payload = json!({ "id": self.mint.id(), "type": "audit", "version": 1, "timestamp": now(), "request": described });
+        if !requester.name.is_empty() || !requester.accessor_id.is_empty() {
+            payload["auth"] = json!(requester);
+        }
+        if first && !self.sink.write(line(RECEIVED, payload.clone())).await {
+            return Err(ApiError::Server(
+                "the audit log cannot be written, so the request was not carried out".into(),
+            ));
+        }
+        Ok(second.then(|| Pending {
+            log: self.clone(),
+            payload: Some(payload),
+            mask,
+            has_body: !request.body.is_empty(),
+        }))
+    }
+
+    fn keeps(&self, stage: &str, method: &str, path: &str) -> bool {
+        let matches = |patterns: &[String], text: &str| {
+            patterns.is_empty() || patterns.iter().any(|pattern| glob(pattern.as_bytes(), text.as_bytes()))
+        };
+        !self.filters.iter().any(|filter| {
+            matches(&filter.stages, stage)
+                && matches(&filter.operations, method)
+                && matches(&filter.endpoints, path)
+        })
+    }
+}
+
+impl Pending {
+    /// The `response` object of the line.
+    pub(crate) fn outcome(&self, response: &Response) -> Value {
+        let mut outcome = json!({ "status_code": response.status.as_u16() });
+        if let Some(error) = self.error_of(response) {
+            outcome["error"] = error.into();
+        }
+        self.mask.apply(&mut outcome);
+        outcome
+    }
+
+    /// Logs the outcome, before the response is sent.
+    pub(crate) async fn complete(mut self, outcome: Value) -> Result<(), ApiError> {
+        if let Some(line) = self.last_line(outcome)
+            && !self.log.sink.write(line).await
+        {
+            return Err(ApiError::OutcomeUnknown("the audit log cannot be written".into()));
+        }
+        Ok(())
+    }
+
+    fn error_of<'a>(&self, response: &'a Response) -> Option<&'a str> {
+        let is_text = response
+            .headers
+            .get("content-type")
+            .is_some_and(|kind| kind.as_bytes().starts_with(b"text/plain"));
+        let text = match &response.body {
+            Body::Full(bytes) if is_text => str::from_utf8(bytes).ok(),
+            _ => None,
+        };
+        match response.status {
+            // As in Nomad, a refused read of a task's file has status 200.
+            status if status < StatusCode::BAD_REQUEST => text.filter(|text| *text == "Permission denied"),
+            StatusCode::FORBIDDEN | StatusCode::TOO_MANY_REQUESTS => text,
+            // These may quote the request's body.
+            status if !self.has_body && matches!(status.as_u16(), 400 | 404 | 413 | 431 | 500..) => text,
+            // Others may hold stored data, as a variable's conflict does.
+            status => status.canonical_reason(),
+        }
+    }
+
+    fn last_line(&mut self, outcome: Value) -> Option<String> {
+        let mut payload = self.payload.take()?;
+        payload["response"] = outcome;
+        Some(line(COMPLETE, payload))
+    }
+}
+
+impl Drop for Pending {
+    fn drop(&mut self) {
+        if let Some(line) =
+            self.last_line(json!({ "status_code": CALLER_LEFT, "error": "the caller disconnected" }))
+        {
+            self.log.sink.write_later(line);
+        }
+    }
+}
+
+fn line(stage: &str, mut payload: Value) -> String {
+    payload["stage"] = stage.into();
+    format!("{}\n", json!({ "created_at": now(), "event_type": "audit", "payload": payload }))
+}
+
+fn now() -> String {
+    api::time::rfc3339(Clock::system().now_ns())
+}

@@ -1,0 +1,74 @@
+//! The `request` object of an audit line. Of a body it takes only a job's id and namespace.
+
+use api::jobs::RegisterRequest;
+use serde_json::{Value, json};
+use state::State;
+
+use super::mask;
+use crate::http::path_parameter;
+use crate::message::{Origin, Request};
+
+/// Longest user agent and job id, in characters.
+const NAME_MAX: usize = 512;
+
+/// `path` is the request's, decoded.
+pub(super) fn describe(request: &Request, path: &str, origin: Origin, state: Option<&State>) -> Value {
+    let user_agent = request.headers.get("user-agent").map(|value| String::from_utf8_lossy(value.as_bytes()));
+    let (namespace, job) = job_of(request, path, state).unzip();
+    let namespace = namespace.filter(|name| !name.is_empty());
+    let mut event = json!({
+        "operation": request.method.as_str(),
+        "endpoint": mask::target(request),
+        "namespace": { "id": short(namespace.as_deref().or(request.namespace()).unwrap_or("default")) },
+        "request_meta": { "user_agent": short(&user_agent.unwrap_or_default()) },
+    });
+    match origin {
+        Origin::Direct { remote, local } => {
+            event["request_meta"]["remote_address"] = json!(remote);
+            event["node_meta"]["ip"] = json!(local);
+        }
+        Origin::ClientAgent(ip) => {
+            event["request_meta"]["remote_address"] = json!(ip);
+            event["request_meta"]["forwarded"] = true.into();
+        }
+    }
+    if let Some(job) = job {
+        event["job"]["id"] = short(&job).into();
+    }
+    if path.starts_with("/v1/client/allocation/") && path.ends_with("/exec") {
+        let command: Vec<String> =
+            api::json::from_slice(request.param("command").as_bytes()).unwrap_or_default();
+        event["exec"] =
+            json!({ "task": request.param("task"), "command": command, "action": request.param("action") });
+    }
+    event
+}
+
+/// The namespace and id of the job that a request is about. The namespace is empty if the query decides it.
+fn job_of(request: &Request, path: &str, state: Option<&State>) -> Option<(String, String)> {
+    let parameter = path_parameter(request);
+    let parameter = parameter.as_ref().map(|(name, value)| (*name, value.as_str()));
+    let of = |namespace: &String, job: &String| (namespace.clone(), job.clone());
+    let in_body = || {
+        let body: RegisterRequest = api::json::from_slice(&request.body).ok()?;
+        let job = body.job?;
+        let namespace = if body.namespace.is_empty() { job.namespace } else { Some(body.namespace) };
+        Some((namespace.filter(|_| request.namespace().is_none()).unwrap_or_default(), job.id?))
+    };
+    match parameter {
+        Some(("job", id)) => Some((in_body().unwrap_or_default().0, id.to_owned())),
+        Some(("alloc", id)) => {
+            state?.alloc(id.parse().ok()?).map(|found| of(&found.namespace, &found.job_id))
+        }
+        Some(("eval", id)) => state?.eval(id.parse().ok()?).map(|found| of(&found.namespace, &found.job_id)),
+        Some(("deployment", id)) => {
+            state?.deployment(id.parse().ok()?).map(|found| of(&found.namespace, &found.job_id))
+        }
+        _ if path == "/v1/jobs" => in_body(),
+        _ => None,
+    }
+}
+
+fn short(text: &str) -> String {
+    text.chars().take(NAME_MAX).collect()
+}
