@@ -1,5 +1,7 @@
 //! Exposes the agent's HTTP API to a task as the socket `secrets/api.sock`, which works in any network mode.
 
+mod guarded;
+
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::os::fd::AsRawFd;
@@ -19,7 +21,11 @@ const SOCKET: &str = "api.sock";
 const CONNECTIONS_MAX: usize = 64;
 
 /// Proxies the socket to the agent's HTTP `address` until the handle is dropped.
-pub(super) fn serve(secrets: &Path, address: &ApiAddress) -> io::Result<AbortOnDropHandle<()>> {
+pub(super) fn serve(
+    secrets: &Path,
+    address: &ApiAddress,
+    acls_enabled: impl Fn() -> bool + Send + 'static,
+) -> io::Result<AbortOnDropHandle<()>> {
     // Go through the directory's descriptor, because the full path may exceed the socket path limit.
     let dir = File::open(secrets)?;
     let path = format!("/proc/self/fd/{}/{SOCKET}", dir.as_raw_fd());
@@ -29,10 +35,10 @@ pub(super) fn serve(secrets: &Path, address: &ApiAddress) -> io::Result<AbortOnD
     }
     let listener = UnixListener::bind(&path)?;
     fs::set_permissions(&path, Permissions::from_mode(0o666))?;
-    Ok(AbortOnDropHandle::new(tokio::spawn(listen(listener, address.to_owned()))))
+    Ok(AbortOnDropHandle::new(tokio::spawn(listen(listener, address.to_owned(), acls_enabled))))
 }
 
-async fn listen(listener: UnixListener, address: ApiAddress) {
+async fn listen(listener: UnixListener, address: ApiAddress, acls_enabled: impl Fn() -> bool) {
     let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok(place) = Arc::clone(&room).acquire_owned().await else { return };
@@ -41,9 +47,11 @@ async fn listen(listener: UnixListener, address: ApiAddress) {
             tokio::task::yield_now().await;
             continue;
         };
-        let address = address.clone();
+        let (address, guarded) = (address.clone(), acls_enabled());
         tokio::spawn(async move {
-            if let Ok(mut agent) = address.connect().await {
+            if guarded {
+                guarded::serve(task, address).await;
+            } else if let Ok(mut agent) = address.connect().await {
                 // Either side may go away at any time.
                 let _ = copy_bidirectional(&mut task, &mut agent).await;
             }
@@ -64,8 +72,8 @@ mod tests {
         let agent = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address =
             ApiAddress { host_port: agent.local_addr().unwrap().to_string(), transport: Default::default() };
-        drop(serve(dir.path(), &address).unwrap());
-        let _serving = serve(dir.path(), &address).unwrap();
+        drop(serve(dir.path(), &address, || false).unwrap());
+        let _serving = serve(dir.path(), &address, || false).unwrap();
         let mut task = UnixStream::connect(dir.path().join(SOCKET)).await.unwrap();
         task.write_all(b"ask").await.unwrap();
         let (mut stream, _) = agent.accept().await.unwrap();

@@ -34,6 +34,8 @@ pub(crate) struct Inner {
     pub(crate) http: BTreeMap<u64, (u32, String, Vec<u8>, bool)>,
     /// Simulate a version without template queries.
     pub(crate) old: bool,
+    /// Announce ACLs, but sign no request.
+    pub(crate) acls: bool,
     /// Variables by path, as templates ask for them.
     pub(crate) variables: BTreeMap<String, BTreeMap<String, String>>,
     /// The current session's template queries, by number.
@@ -165,7 +167,7 @@ impl NodeAgent for Service {
                         servers: Vec::new(),
                         answers: !inner.old,
                         signs: false,
-                        access: None,
+                        access: inner.acls.then(v1::SessionAccess::default),
                     }),
                 }
             };

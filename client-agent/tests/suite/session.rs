@@ -132,3 +132,13 @@ async fn a_stopped_allocation_that_never_was_here_is_complete() {
     assert!(server.task(id, "main").is_none());
     agent.shutdown().await;
 }
+
+#[tokio::test]
+async fn with_acls_an_unsigned_request_is_refused() {
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    server.change(|inner| inner.acls = true);
+    let agent = home.agent(&server).await;
+    eventually("a heartbeat", || server.inspect(|inner| (inner.heartbeats > 0).then_some(()))).await;
+    assert_eq!(server.http(1, "GET", "/v1/client/metadata", "").await.0, 403);
+    agent.shutdown().await;
+}

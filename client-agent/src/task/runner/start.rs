@@ -60,7 +60,10 @@ impl TaskRunner {
     /// Gives the task its socket for the agent's API, unless it has one.
     pub(super) fn serve_api(&mut self) {
         if self.api.is_none() {
-            match api::serve(&self.dirs.secrets, &self.context.http_address) {
+            let host = self.context.host.clone();
+            match api::serve(&self.dirs.secrets, &self.context.http_address, move || {
+                host.access.acls_enabled()
+            }) {
                 Ok(serving) => self.api = Some(serving),
                 Err(error) => {
                     log!(warn, self, %error, "cannot create the task's API socket")
