@@ -26,6 +26,7 @@ mod scaling;
 mod sentinel;
 mod server;
 mod service;
+mod setup;
 mod shared;
 mod status;
 mod system;
@@ -75,7 +76,7 @@ pub(crate) fn root() -> Command {
         top::command(),
         fmt::command(),
         Command::unsupported("check"),
-        Command::unsupported("setup"),
+        setup::command(),
         Command::unsupported("windows"),
     ];
     Command::group(PROGRAM, "", commands)

@@ -194,11 +194,10 @@ impl ApiClient {
         if status.is_success() {
             return Ok((response, call));
         }
-        let body = read(response, &call).await?;
-        Err(HttpError::Status {
-            code: status.as_u16(),
-            body: String::from_utf8_lossy(&body).trim().to_owned(),
-        })
+        let detail = response.headers().get(api::acl::DETAIL_HEADER).and_then(|detail| detail.to_str().ok());
+        let detail = detail.map(|detail| format!("\n\t* {detail}")).unwrap_or_default();
+        let body = String::from_utf8_lossy(&read(response, &call).await?).trim().to_owned() + &detail;
+        Err(HttpError::Status { code: status.as_u16(), body })
     }
 
     /// Builds a URL. Adds the connection's parameters unless present and sorts all by name, as Go does.

@@ -2,6 +2,7 @@
 //!
 //! Views do no I/O and read no clock. The caller decides on ID length and passes the current time.
 
+pub mod acl;
 pub mod alloc;
 pub mod checks;
 pub mod deployment;

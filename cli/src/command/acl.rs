@@ -1,11 +1,10 @@
 //! `acl`: interact with access control.
-//!
-//! The servers do not implement this feature. These commands send their request and print the response.
 
 mod auth_method;
 mod binding_rule;
 mod bootstrap;
 mod policy;
+pub(super) mod request;
 mod role;
 mod token;
 

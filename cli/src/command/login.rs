@@ -1,10 +1,16 @@
 //! `login`: sign in with an authentication method.
 
+mod oidc;
+
+use super::acl::request::{get, put, show};
 use crate::args::{Format, General};
-use crate::console::{Console, Failure, client};
+use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view;
+use api::acl::{AuthMethodStub, LoginRequest};
 use clap::Args;
-use serde_json::Value;
+
+const LOGIN_ERROR: &str = "Error performing login";
 
 #[derive(Debug, Args)]
 struct Login {
@@ -16,6 +22,9 @@ struct Login {
     /// Login token from a third-party identity provider
     #[arg(long, value_name = "token")]
     login_token: Option<String>,
+    /// Where this command waits for the browser's return from an OIDC provider. Default: localhost:4649
+    #[arg(long, value_name = "addr")]
+    oidc_callback_addr: Option<String>,
     #[command(flatten)]
     format: Format,
 }
@@ -26,8 +35,43 @@ pub(super) fn command() -> Command {
         .arity(Arity::none())
 }
 
-async fn run(args: &Login, _console: Console) -> Result<u8, Failure> {
-    let asked = client(&args.general)?.get::<Value>("/v1/acl/auth-methods", &[]).await;
-    asked.map_err(|e| Failure::because("Error listing ACL auth methods", &e))?;
-    Err(Failure::new("Signing in is not supported yet"))
+async fn run(args: &Login, console: Console) -> Result<u8, Failure> {
+    let methods: Vec<AuthMethodStub> =
+        get(&args.general, "/v1/acl/auth-methods", "Error listing ACL auth methods").await?;
+    let method = match args.method.as_deref().unwrap_or_default() {
+        "" => methods
+            .iter()
+            .find(|method| method.default)
+            .ok_or_else(|| Failure::new("Must specify an auth method name, no default found"))?,
+        name => methods
+            .iter()
+            .find(|method| method.name == name)
+            .ok_or_else(|| Failure::new(format!("Error: method {name} not found in the state store. ")))?,
+    };
+    let token = if method.kind == "OIDC" {
+        oidc::login(
+            &args.general,
+            &method.name,
+            args.oidc_callback_addr.as_deref().unwrap_or("localhost:4649"),
+            console,
+        )
+        .await?
+    } else {
+        let login_token =
+            args.login_token.clone().ok_or_else(|| Failure::new("You need to provide a login token."))?;
+        put(
+            &args.general,
+            "/v1/acl/login",
+            &LoginRequest { auth_method_name: method.name.clone(), login_token },
+            LOGIN_ERROR,
+        )
+        .await?
+    };
+    let text = format!(
+        "Successfully logged in via {} and {}\n\n{}",
+        method.kind,
+        method.name,
+        view::acl::token(&token)
+    );
+    show(console, &args.format, &token, text)
 }

@@ -68,7 +68,7 @@ async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-fn open(url: &str) -> Result<(), Failure> {
+pub(super) fn open(url: &str) -> Result<(), Failure> {
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
     let opened = std::process::Command::new(program)
         .arg(url)

@@ -1,18 +1,61 @@
 //! `acl binding-rule`: interact with binding rules.
 
+mod create;
 mod delete;
 mod info;
 mod list;
+mod update;
 
+use crate::command::acl::request::required_flag;
+use crate::console::Failure;
 use crate::definition::Command;
+use api::acl::BindingRule;
+use clap::Args;
+
+const PATH: &str = "/v1/acl/binding-rule";
 
 pub(super) fn command() -> Command {
-    let subcommands = vec![
-        list::command(),
-        info::command(),
-        delete::command(),
-        Command::unsupported("create"),
-        Command::unsupported("update"),
-    ];
+    let subcommands =
+        vec![list::command(), info::command(), delete::command(), create::command(), update::command()];
     Command::group("binding-rule", "Interact with binding rules", subcommands)
+}
+
+/// The flags that `create` and `update` share.
+#[derive(Debug, Default, PartialEq, Args)]
+struct Fields {
+    /// A description of the rule
+    #[arg(long, value_name = "text")]
+    description: Option<String>,
+    /// The auth method that the rule belongs to
+    #[arg(long, value_name = "name")]
+    auth_method: Option<String>,
+    /// A filter over the mapped claims, such as 'dev in list.groups'. Default: every login
+    #[arg(long, value_name = "expression")]
+    selector: Option<String>,
+    /// "role", "policy" or "management"
+    #[arg(long, value_name = "type")]
+    bind_type: Option<String>,
+    /// The role or policy. May hold mapped claims, such as ${value.team}
+    #[arg(long, value_name = "name")]
+    bind_name: Option<String>,
+}
+
+impl Fields {
+    /// Overwrites what the flags give.
+    fn apply(&self, mut old: BindingRule) -> Result<BindingRule, Failure> {
+        if self.bind_type.as_deref() == Some("management") {
+            old.bind_name.clear();
+        }
+        let rule = BindingRule {
+            description: self.description.clone().unwrap_or(old.description),
+            auth_method: self.auth_method.clone().unwrap_or(old.auth_method),
+            selector: self.selector.clone().unwrap_or(old.selector),
+            bind_type: self.bind_type.clone().unwrap_or(old.bind_type),
+            bind_name: self.bind_name.clone().unwrap_or(old.bind_name),
+            ..old
+        };
+        required_flag(!rule.auth_method.is_empty(), "ACL binding rule auth method", "auth-method")?;
+        required_flag(!rule.bind_type.is_empty(), "ACL binding rule bind type", "bind-type")?;
+        Ok(rule)
+    }
 }

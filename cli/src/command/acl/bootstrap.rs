@@ -1,12 +1,13 @@
 //! `acl bootstrap`: create the initial ACL token.
 
 use crate::args::{Format, General};
-use crate::command::shared::passthrough::{Method, send};
+use crate::command::acl::request::{put, show};
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::{BootstrapRequest, Token};
 use clap::Args;
-use serde_json::json;
 
 #[derive(Debug, Args)]
 struct AclBootstrap {
@@ -24,13 +25,17 @@ pub(super) fn command() -> Command {
         .arity(Arity::at_most(1, "This command takes up to one argument"))
 }
 
-async fn run(args: &AclBootstrap, _console: Console) -> Result<u8, Failure> {
+async fn run(args: &AclBootstrap, console: Console) -> Result<u8, Failure> {
     let secret = match &args.file {
         None => String::new(),
         Some(file) => {
             spec::text(file).map_err(|why| Failure::new(format!("Error reading provided token: {why}")))?
         }
     };
-    let body = json!({ "BootstrapSecret": secret.trim() });
-    send(&args.general, &args.format, Method::Put(body), "/v1/acl/bootstrap", "Error bootstrapping").await
+    let body = BootstrapRequest { bootstrap_secret: secret.trim_start_matches('\u{feff}').trim().to_owned() };
+    // A mistake in the flags must not cost the only bootstrap.
+    crate::command::shared::raw(&args.format)?;
+    let token: Token = put(&args.general, "/v1/acl/bootstrap", &body, "Error bootstrapping").await?;
+    show(console, &args.format, &token, view::token(&token))
+        .inspect_err(|_| console.line(view::token(&token)))
 }

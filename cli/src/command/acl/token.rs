@@ -1,11 +1,17 @@
 //! `acl token`: interact with tokens.
 
+mod create;
 mod delete;
 mod info;
 mod list;
 mod self_token;
+mod update;
 
 use crate::definition::Command;
+use api::acl::{RoleLink, Token};
+use clap::Args;
+
+const PATH: &str = "/v1/acl/token";
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
@@ -13,8 +19,49 @@ pub(super) fn command() -> Command {
         info::command(),
         self_token::command(),
         delete::command(),
-        Command::unsupported("create"),
-        Command::unsupported("update"),
+        create::command(),
+        update::command(),
     ];
     Command::group("token", "Interact with tokens", subcommands)
+}
+
+/// The flags that `create` and `update` share.
+#[derive(Debug, Default, PartialEq, Args)]
+struct Fields {
+    /// A name for people to read
+    #[arg(long, value_name = "name")]
+    name: Option<String>,
+    /// "client" (the default) or "management"
+    #[arg(long = "type", value_name = "type")]
+    kind: Option<String>,
+    /// A policy of the token. May be repeated; an update replaces all policies
+    #[arg(long, value_name = "name")]
+    policy: Vec<String>,
+    /// A role of the token, by ID. May be repeated; an update replaces all roles
+    #[arg(long, value_name = "id")]
+    role_id: Vec<String>,
+    /// A role of the token, by name. May be repeated
+    #[arg(long, value_name = "name")]
+    role_name: Vec<String>,
+}
+
+impl Fields {
+    /// Overwrites what the flags give.
+    fn apply(&self, old: Token) -> Token {
+        let by_id = self.role_id.iter().map(|id| RoleLink { id: id.clone(), name: String::new() });
+        let by_name = self.role_name.iter().map(|name| RoleLink { name: name.clone(), id: String::new() });
+        let roles: Vec<_> = by_id.chain(by_name).collect();
+        let keeps_links = self.kind.as_deref() != Some("management");
+        Token {
+            name: self.name.clone().unwrap_or(old.name),
+            kind: self.kind.clone().unwrap_or(old.kind),
+            policies: if self.policy.is_empty() && keeps_links {
+                old.policies
+            } else {
+                self.policy.clone().into()
+            },
+            roles: if roles.is_empty() && keeps_links { old.roles } else { roles.into() },
+            ..old
+        }
+    }
 }

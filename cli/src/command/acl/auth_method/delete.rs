@@ -1,7 +1,8 @@
 //! `acl auth-method delete`: delete an ACL auth method.
 
 use crate::args::NameArgs;
-use crate::command::shared::passthrough::{Method, path_to, send_plain};
+use crate::command::acl::request::delete;
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,7 +12,8 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<acl_auth_method_name>"))
 }
 
-async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
-    let path = path_to("/v1/acl/auth-method", &args.name);
-    send_plain(&args.general, Method::Delete, &path, "Error deleting ACL auth method").await
+async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {
+    delete(&args.general, &path_to(super::PATH, &args.name), "Error deleting ACL auth method").await?;
+    console.line(format!("ACL auth method {} successfully deleted", args.name));
+    Ok(0)
 }

@@ -1,15 +1,18 @@
 //! `acl auth-method list`: list ACL auth methods.
 
 use crate::args::FormatArgs;
-use crate::command::shared::passthrough::{Method, send};
+use crate::command::acl::request::{get, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::AuthMethodStub;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List ACL auth methods", run).arity(Arity::none())
 }
 
-async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {
-    send(&args.general, &args.format, Method::Get, "/v1/acl/auth-methods", "Error listing ACL auth methods")
-        .await
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
+    let all: Vec<AuthMethodStub> =
+        get(&args.general, "/v1/acl/auth-methods", "Error listing ACL auth methods").await?;
+    show(console, &args.format, &all, view::auth_methods(&all))
 }

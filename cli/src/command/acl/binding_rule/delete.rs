@@ -1,7 +1,8 @@
 //! `acl binding-rule delete`: delete an ACL binding rule.
 
 use crate::args::NameArgs;
-use crate::command::shared::passthrough::{Method, path_to, send_plain};
+use crate::command::acl::request::delete;
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,7 +12,8 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<acl_binding_rule_id>"))
 }
 
-async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
-    let path = path_to("/v1/acl/binding-rule", &args.name);
-    send_plain(&args.general, Method::Delete, &path, "Error deleting ACL binding rule").await
+async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {
+    delete(&args.general, &path_to(super::PATH, &args.name), "Error deleting ACL binding rule").await?;
+    console.line(format!("ACL binding rule {} successfully deleted", args.name));
+    Ok(0)
 }

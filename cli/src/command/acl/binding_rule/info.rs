@@ -1,9 +1,12 @@
 //! `acl binding-rule info`: display an ACL binding rule.
 
 use crate::args::NameFormatArgs;
-use crate::command::shared::passthrough::{Method, path_to, send};
+use crate::command::acl::request::{get, show};
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::BindingRule;
 
 pub(super) fn command() -> Command {
     Command::new("info", "Display an ACL binding rule", run)
@@ -11,7 +14,8 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<acl_binding_rule_id>"))
 }
 
-async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
-    let path = path_to("/v1/acl/binding-rule", &args.name);
-    send(&args.general, &args.format, Method::Get, &path, "Error reading ACL binding rule").await
+async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
+    let binding_rule: BindingRule =
+        get(&args.general, &path_to(super::PATH, &args.name), "Error reading ACL binding rule").await?;
+    show(console, &args.format, &binding_rule, view::binding_rule(&binding_rule))
 }

@@ -1,15 +1,18 @@
 //! `acl binding-rule list`: list ACL binding rules.
 
 use crate::args::FormatArgs;
-use crate::command::shared::passthrough::{Method, send};
+use crate::command::acl::request::{get, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::BindingRuleStub;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List ACL binding rules", run).arity(Arity::none())
 }
 
-async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {
-    send(&args.general, &args.format, Method::Get, "/v1/acl/binding-rules", "Error listing ACL binding rules")
-        .await
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
+    let all: Vec<BindingRuleStub> =
+        get(&args.general, "/v1/acl/binding-rules", "Error listing ACL binding rules").await?;
+    show(console, &args.format, &all, view::binding_rules(&all))
 }

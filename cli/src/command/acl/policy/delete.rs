@@ -1,7 +1,8 @@
 //! `acl policy delete`: delete a policy.
 
 use crate::args::NameArgs;
-use crate::command::shared::passthrough::{Method, path_to, send_plain};
+use crate::command::acl::request::delete;
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -9,12 +10,8 @@ pub(super) fn command() -> Command {
     Command::new("delete", "Delete a policy", run).usage("[options] <name>").arity(Arity::one("<policy>"))
 }
 
-async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
-    send_plain(
-        &args.general,
-        Method::Delete,
-        &path_to("/v1/acl/policy", &args.name),
-        "Error deleting ACL policy",
-    )
-    .await
+async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {
+    delete(&args.general, &path_to(super::PATH, &args.name), "Error deleting ACL policy").await?;
+    console.line(format!("Successfully deleted {} policy!", args.name));
+    Ok(0)
 }

@@ -1,17 +1,36 @@
 //! `acl role info`: display an ACL role.
 
-use crate::args::NameFormatArgs;
-use crate::command::shared::passthrough::{Method, path_to, send};
+use crate::args::{Format, General};
+use crate::command::acl::request::{get, show};
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::Role;
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct AclRoleInfo {
+    #[command(flatten)]
+    general: General,
+    /// Take the argument as the role's name
+    #[arg(long)]
+    by_name: bool,
+    #[command(flatten)]
+    format: Format,
+    /// The role's ID or name.
+    #[arg(hide = true)]
+    id: String,
+}
 
 pub(super) fn command() -> Command {
     Command::new("info", "Display an ACL role", run)
-        .usage("[options] <id>")
+        .usage("[options] <acl_role_id>")
         .arity(Arity::one("<acl_role_id>"))
 }
 
-async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
-    let path = path_to("/v1/acl/role", &args.name);
-    send(&args.general, &args.format, Method::Get, &path, "Error reading ACL role").await
+async fn run(args: &AclRoleInfo, console: Console) -> Result<u8, Failure> {
+    let path = path_to(if args.by_name { "/v1/acl/role/name" } else { super::PATH }, &args.id);
+    let role: Role = get(&args.general, &path, "Error reading ACL role").await?;
+    show(console, &args.format, &role, view::role(&role))
 }

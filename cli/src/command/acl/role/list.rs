@@ -1,14 +1,17 @@
 //! `acl role list`: list ACL roles.
 
 use crate::args::FormatArgs;
-use crate::command::shared::passthrough::{Method, send};
+use crate::command::acl::request::{get, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::Role;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List ACL roles", run).arity(Arity::none())
 }
 
-async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {
-    send(&args.general, &args.format, Method::Get, "/v1/acl/roles", "Error listing ACL roles").await
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
+    let all: Vec<Role> = get(&args.general, "/v1/acl/roles", "Error listing ACL roles").await?;
+    show(console, &args.format, &all, view::roles(&all))
 }

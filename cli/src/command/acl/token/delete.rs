@@ -1,7 +1,8 @@
 //! `acl token delete`: delete a token.
 
 use crate::args::NameArgs;
-use crate::command::shared::passthrough::{Method, path_to, send_plain};
+use crate::command::acl::request::delete;
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -11,7 +12,8 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<token_accessor_id>"))
 }
 
-async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {
-    send_plain(&args.general, Method::Delete, &path_to("/v1/acl/token", &args.name), "Error deleting token")
-        .await
+async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {
+    delete(&args.general, &path_to(super::PATH, &args.name), "Error deleting token").await?;
+    console.line(format!("Token {} successfully deleted", args.name));
+    Ok(0)
 }

@@ -1,9 +1,12 @@
 //! `acl token info`: display a token.
 
 use crate::args::NameFormatArgs;
-use crate::command::shared::passthrough::{Method, path_to, send};
+use crate::command::acl::request::{get, show};
+use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::Token;
 
 pub(super) fn command() -> Command {
     Command::new("info", "Display a token", run)
@@ -11,7 +14,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<token_accessor_id>"))
 }
 
-async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
-    let error_prefix = "Error fetching token";
-    send(&args.general, &args.format, Method::Get, &path_to("/v1/acl/token", &args.name), error_prefix).await
+async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
+    let token: Token = get(&args.general, &path_to(super::PATH, &args.name), "Error fetching token").await?;
+    show(console, &args.format, &token, view::token(&token))
 }

@@ -1,15 +1,18 @@
 //! `acl token list`: list tokens.
 
 use crate::args::FormatArgs;
-use crate::command::shared::passthrough::{Method, send};
+use crate::command::acl::request::{get, show};
+use crate::command::shared::now_ns;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::TokenStub;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List tokens", run).arity(Arity::none())
 }
 
-async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {
-    let error_prefix = "Error listing ACL tokens";
-    send(&args.general, &args.format, Method::Get, "/v1/acl/tokens", error_prefix).await
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
+    let all: Vec<TokenStub> = get(&args.general, "/v1/acl/tokens", "Error listing ACL tokens").await?;
+    show(console, &args.format, &all, view::tokens(&all, now_ns()))
 }

@@ -1,0 +1,51 @@
+//! `acl binding-rule update`: update an ACL binding rule.
+
+use crate::args::{Format, General};
+use crate::command::acl::request::{get, put, show};
+use crate::command::shared::passthrough::path_to;
+use crate::command::shared::usage_error;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::BindingRule;
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct AclBindingRuleUpdate {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    fields: super::Fields,
+    #[command(flatten)]
+    format: Format,
+    /// Keep only the rule's ID and auth method
+    #[arg(long)]
+    no_merge: bool,
+    /// The rule's ID.
+    #[arg(hide = true)]
+    id: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("update", "Update an ACL binding rule", run)
+        .usage("[options] <acl_binding_rule_id>")
+        .arity(Arity::one("<acl_binding_rule_id>"))
+}
+
+async fn run(args: &AclBindingRuleUpdate, console: Console) -> Result<u8, Failure> {
+    if args.fields == super::Fields::default() {
+        return Err(usage_error(
+            "acl binding-rule update",
+            "Please provide at least one update for the ACL binding rule",
+        ));
+    }
+    let path = path_to(super::PATH, &args.id);
+    let old: BindingRule = get(&args.general, &path, "Error when retrieving ACL binding rule").await?;
+    let rule = args.fields.apply(if args.no_merge {
+        BindingRule { id: old.id, auth_method: old.auth_method, ..BindingRule::default() }
+    } else {
+        old
+    })?;
+    let rule: BindingRule = put(&args.general, &path, &rule, "Error updating ACL binding rule").await?;
+    show(console, &args.format, &rule, view::binding_rule(&rule))
+}

@@ -1,0 +1,56 @@
+//! `acl policy apply`: create or update a policy.
+
+use crate::args::General;
+use crate::command::acl::request::{put, required};
+use crate::command::shared::passthrough::path_to;
+use crate::command::shared::spec;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use api::acl::{JobAcl, Policy};
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct AclPolicyApply {
+    #[command(flatten)]
+    general: General,
+    /// A description of the policy
+    #[arg(long, value_name = "text")]
+    description: Option<String>,
+    /// Attach the policy to this job. Requires -namespace, which alone attaches it to all jobs of the namespace
+    #[arg(long, value_name = "job")]
+    job: Option<String>,
+    /// Attach the policy to this group. Requires -job
+    #[arg(long, value_name = "group")]
+    group: Option<String>,
+    /// Attach the policy to this task. Requires -group
+    #[arg(long, value_name = "task")]
+    task: Option<String>,
+    /// The policy's name.
+    #[arg(hide = true)]
+    name: String,
+    /// The file with the rules, or `-`.
+    #[arg(hide = true)]
+    path: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("apply", "Create or update a policy", run)
+        .usage("[options] <name> <path>")
+        .arity(Arity::exactly(2, "This command takes two arguments: <name> and <path>"))
+}
+
+async fn run(args: &AclPolicyApply, console: Console) -> Result<u8, Failure> {
+    let rules = spec::text(&args.path).map_err(|why| Failure::new(format!("Failed to read file: {why}")))?;
+    // NOMAD_NAMESPACE must not attach a policy to every task of a namespace, so only the flag counts.
+    let [namespace, job_id, group, task, description] =
+        [&args.general.namespace, &args.job, &args.group, &args.task, &args.description]
+            .map(|flag| flag.clone().unwrap_or_default());
+    required(job_id.is_empty() || !namespace.is_empty(), "-namespace is required if -job is set")?;
+    required(group.is_empty() || !job_id.is_empty(), "-job is required if -group is set")?;
+    required(task.is_empty() || !group.is_empty(), "-group is required if -task is set")?;
+    let job_acl = (!namespace.is_empty()).then_some(JobAcl { namespace, job_id, group, task });
+    let policy = Policy { name: args.name.clone(), description, rules, job_acl, ..Policy::default() };
+    put::<()>(&args.general, &path_to(super::PATH, &args.name), &policy, "Error writing ACL policy").await?;
+    console.line(format!("Successfully wrote {:?} ACL policy!", args.name));
+    Ok(0)
+}

@@ -1,0 +1,47 @@
+//! `acl role update`: update an ACL role.
+
+use crate::args::{Format, General};
+use crate::command::acl::request::{get, put, show};
+use crate::command::shared::passthrough::path_to;
+use crate::command::shared::usage_error;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::Role;
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct AclRoleUpdate {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    fields: super::Fields,
+    #[command(flatten)]
+    format: Format,
+    /// Replace the role instead of adding to it
+    #[arg(long)]
+    no_merge: bool,
+    /// The role's ID.
+    #[arg(hide = true)]
+    id: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("update", "Update an ACL role", run)
+        .usage("[options] <acl_role_id>")
+        .arity(Arity::one("<acl_role_id>"))
+}
+
+async fn run(args: &AclRoleUpdate, console: Console) -> Result<u8, Failure> {
+    if args.fields == super::Fields::default() {
+        return Err(usage_error(
+            "acl role update",
+            "Please provide at least one flag to update the ACL role",
+        ));
+    }
+    let path = path_to(super::PATH, &args.id);
+    let old: Role = get(&args.general, &path, "Error when retrieving ACL role").await?;
+    let role = args.fields.apply(if args.no_merge { Role { id: old.id, ..Role::default() } } else { old })?;
+    let role: Role = put(&args.general, &path, &role, "Error updating ACL role").await?;
+    show(console, &args.format, &role, view::role(&role))
+}

@@ -1,0 +1,37 @@
+//! `acl token update`: update a token.
+
+use crate::args::{Format, General};
+use crate::command::acl::request::{get, put, show};
+use crate::command::shared::passthrough::path_to;
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command};
+use crate::view::acl as view;
+use api::acl::Token;
+use clap::Args;
+
+#[derive(Debug, Args)]
+struct AclTokenUpdate {
+    #[command(flatten)]
+    general: General,
+    #[command(flatten)]
+    fields: super::Fields,
+    #[command(flatten)]
+    format: Format,
+    /// The accessor ID.
+    #[arg(hide = true)]
+    id: String,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("update", "Update a token", run)
+        .usage("[options] <token_accessor_id>")
+        .arity(Arity::one("<token_accessor_id>"))
+}
+
+async fn run(args: &AclTokenUpdate, console: Console) -> Result<u8, Failure> {
+    let path = path_to(super::PATH, &args.id);
+    let old: Token = get(&args.general, &path, "Error fetching token").await?;
+    let token = args.fields.apply(old);
+    let token: Token = put(&args.general, &path, &token, "Error updating token").await?;
+    show(console, &args.format, &token, view::token(&token))
+}

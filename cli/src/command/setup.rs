@@ -1,0 +1,120 @@
+//! `setup`: make Consul or Vault accept the identities of tasks. The objects have the names that Nomad gives them.
+
+mod consul;
+mod vault;
+
+use super::shared::spec;
+use crate::args::{Connection, General};
+use crate::console::{Console, Failure, environment};
+use crate::definition::Command;
+use crate::http::ApiClient;
+use clap::Args;
+use serde_json::Value;
+use transport::ClientTls;
+
+#[derive(Debug, Args)]
+struct Setup {
+    /// Where the cluster's public keys are fetched. Default: http://localhost:4646/.well-known/jwks.json
+    #[arg(long, value_name = "url")]
+    jwks_url: Option<String>,
+    /// The CA certificate of that address
+    #[arg(long, value_name = "path")]
+    jwks_ca_file: Option<String>,
+    /// Remove what this command has created
+    #[arg(long)]
+    destroy: bool,
+    /// Answer every question with yes
+    #[arg(long)]
+    y: bool,
+}
+
+/// Consul or Vault.
+struct Target {
+    client: ApiClient,
+    console: Console,
+    asks: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::group(
+        "setup",
+        "Make Consul or Vault accept the identities of tasks",
+        vec![consul::command(), vault::command()],
+    )
+}
+
+impl Setup {
+    /// The address of the key set, and its CA certificate or the empty text.
+    fn jwks(&self) -> Result<(&str, String), Failure> {
+        let certificate = self.jwks_ca_file.as_deref().map(spec::text).transpose();
+        let certificate =
+            certificate.map_err(|why| Failure::new(format!("Error reading -jwks-ca-file: {why}")))?;
+        Ok((
+            self.jwks_url.as_deref().unwrap_or("http://localhost:4646/.well-known/jwks.json"),
+            certificate.unwrap_or_default(),
+        ))
+    }
+}
+
+impl Target {
+    /// `Null` if there is nothing at the path.
+    async fn read(&self, path: &str) -> Result<Value, Failure> {
+        match self.client.get(path, &[]).await {
+            Ok((found, _)) => Ok(found),
+            Err(error) if error.is_not_found() => Ok(Value::Null),
+            Err(error) => Err(Failure::because(&format!("[✘] Could not read {path}"), &error)),
+        }
+    }
+
+    /// Leaves an object that exists as it is, because an operator may have changed it.
+    async fn create(&self, what: &str, exists: bool, path: &str, body: &Value) -> Result<(), Failure> {
+        if exists {
+            self.console.line(format!("[✔] The {what} already exists."));
+            return Ok(());
+        }
+        self.confirm(&format!("{body:#}\nCreate this {what}?"))?;
+        self.client
+            .put::<_, Value>(path, &[], body)
+            .await
+            .map_err(|e| Failure::because(&format!("[✘] Could not create {what}"), &e))?;
+        self.console.line(format!("[✔] Created {what}."));
+        Ok(())
+    }
+
+    async fn delete(&self, what: &str, path: &str) -> Result<(), Failure> {
+        self.confirm(&format!("Delete the {what}?"))?;
+        self.client
+            .delete::<Value>(path, &[])
+            .await
+            .map_err(|e| Failure::because(&format!("[✘] Could not delete {what}"), &e))?;
+        self.console.line(format!("[✔] Deleted {what}."));
+        Ok(())
+    }
+
+    fn confirm(&self, question: &str) -> Result<(), Failure> {
+        let agreed = !self.asks || self.console.confirm(question, "")?;
+        if agreed {
+            Ok(())
+        } else {
+            Err(Failure::new("Stopped. Run the command again to go on, with -y to skip the questions."))
+        }
+    }
+}
+
+/// A client with the TLS settings of the variables that start with `prefix`. It never sends the cluster's own token.
+fn connect(prefix: &str, address: String, skip_verify: bool) -> Result<ApiClient, Failure> {
+    let [ca_cert, ca_path, client_cert, client_key, server_name] =
+        ["CACERT", "CAPATH", "CLIENT_CERT", "CLIENT_KEY", "TLS_SERVER_NAME"]
+            .map(|name| variable(&format!("{prefix}_{name}")).unwrap_or_default());
+    let tls = ClientTls { ca_cert, ca_path, client_cert, client_key, server_name, skip_verify };
+    ApiClient::new(Connection { address, tls, ..General::default().connection(|_| None) })
+        .map_err(|e| Failure::because("Error initializing client", &e))
+}
+
+fn variable(name: &str) -> Option<String> {
+    environment(name).filter(|value| !value.is_empty())
+}
+
+fn switch(name: &str) -> Option<bool> {
+    variable(name).map(|value| !matches!(value.to_lowercase().as_str(), "0" | "f" | "false"))
+}
