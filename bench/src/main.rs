@@ -8,6 +8,7 @@
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+mod acl;
 mod chaos;
 mod failover;
 mod latency;
@@ -204,6 +205,8 @@ enum Benchmark {
         #[arg(long, default_value = ".")]
         dir: PathBuf,
     },
+    /// Access control: processor time per request with ACLs on and off.
+    Acl(acl::Plan),
     /// Soak test: server memory under an hour of constant load.
     Soak(soak::Plan),
     /// The full suite, on servers started on loopback.
@@ -251,6 +254,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Tasks { bin, dir, containers } => report.add(tasks::run(&bin, &dir, containers).await?),
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         Benchmark::Train { bin, dir } => swarm::train(&bin, &dir).await?,
+        Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),
         Benchmark::Suite(plan) => suite::run(&plan, &mut report).await?,
     }

@@ -13,6 +13,8 @@ const BUFFER_BYTES: usize = 16 << 10;
 pub(crate) struct Wire {
     stream: TcpStream,
     host: String,
+    /// The header line with the token, or empty.
+    token: String,
     request: Vec<u8>,
     answer: Vec<u8>,
 }
@@ -28,7 +30,18 @@ impl Wire {
         let host = address.strip_prefix("http://").unwrap_or(address).trim_end_matches('/').to_owned();
         let stream = TcpStream::connect(&host).await.with_context(|| format!("connecting to {host}"))?;
         stream.set_nodelay(true)?;
-        Ok(Wire { stream, host, request: Vec::new(), answer: Vec::with_capacity(BUFFER_BYTES) })
+        Ok(Wire {
+            stream,
+            host,
+            token: String::new(),
+            request: Vec::new(),
+            answer: Vec::with_capacity(BUFFER_BYTES),
+        })
+    }
+
+    /// Sets the token of the following requests.
+    pub(crate) fn use_token(&mut self, secret: &str) {
+        self.token = format!("x-nomad-token: {secret}\r\n");
     }
 
     /// Sends a GET and reads the whole response.
@@ -44,8 +57,9 @@ impl Wire {
     async fn send(&mut self, method: &str, path: &str, body: &[u8]) -> anyhow::Result<Answer<'_>> {
         self.request.clear();
         let head = format!(
-            "{method} {path} HTTP/1.1\r\nhost: {}\r\ncontent-type: application/json\r\ncontent-length: {}\r\n\r\n",
+            "{method} {path} HTTP/1.1\r\nhost: {}\r\n{}content-type: application/json\r\ncontent-length: {}\r\n\r\n",
             self.host,
+            self.token,
             body.len()
         );
         self.request.extend_from_slice(head.as_bytes());

@@ -37,6 +37,18 @@ impl Agent {
         Agent::start(program, "", &["-dev"], "/v1/nodes", "\"ready\"")
     }
 
+    /// An agent with ACLs on that is not bootstrapped yet: in development mode, or a server without a client.
+    pub fn with_acls(program: &Path, dev: bool) -> Self {
+        let flags: &[&str] = if dev { &["-dev"] } else { &["-server", "-bootstrap-expect=1"] };
+        Agent::start(
+            program,
+            "bind_addr = \"127.0.0.1\"\nacl { enabled = true }\n",
+            flags,
+            "/v1/agent/health",
+            "ok",
+        )
+    }
+
     fn start(program: &Path, block: &str, flags: &[&str], probe: &str, ready: &str) -> Self {
         let dir = tempfile::Builder::new().prefix("drover-contract-").tempdir().unwrap();
         let listeners: Vec<_> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
@@ -55,7 +67,7 @@ impl Agent {
         let agent = Agent { dir, http, child };
         let deadline = Instant::now() + TIMEOUT;
         // Generating the first root key takes a moment. Until then, allocations have no signing key.
-        for (probe, ready) in [(probe, ready), ("/v1/operator/keyring/keys", "\"active\"")] {
+        for (probe, ready) in [(probe, ready), ("/.well-known/jwks.json", "kid")] {
             while !agent.get(probe).is_some_and(|answer| answer.contains(ready)) {
                 assert!(Instant::now() < deadline, "the agent is not ready in time\n{}", agent.log());
                 sleep(PAUSE);

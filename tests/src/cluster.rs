@@ -1,5 +1,6 @@
 //! A test cluster: servers and client agents as processes on loopback, killed on drop.
 
+mod acl;
 mod machine;
 mod setup;
 

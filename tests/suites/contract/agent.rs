@@ -29,6 +29,10 @@ impl Agent {
         Agent::with_tap(agent::Agent::dev(Path::new(PROGRAM)))
     }
 
+    pub(crate) fn with_acls(dev: bool) -> Self {
+        Agent::with_tap(agent::Agent::with_acls(Path::new(PROGRAM), dev))
+    }
+
     fn with_tap(agent: agent::Agent) -> Self {
         Agent { tap: Tap::before(agent.port()), agent }
     }

@@ -4,6 +4,7 @@
 //! and so does a listed step that matches, unless it is marked `timing`.
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
+mod acl;
 mod agent;
 mod described;
 mod tap;
@@ -44,9 +45,14 @@ fn open_steps() -> Vec<Open> {
 
 /// Replays the scenarios for one kind of agent. Returns the differing steps with their scenarios.
 fn replay(agent: &Agent, needs: &str, only: &str) -> Vec<(String, String)> {
+    replay_with(agent, needs, only, &[])
+}
+
+/// Like `replay`, with more flags for the checker.
+fn replay_with(agent: &Agent, needs: &str, only: &str, flags: &[&str]) -> Vec<(String, String)> {
     let checker = Path::new(env!("CARGO_MANIFEST_DIR")).join("contract/contract.py");
     let mut command = Command::new("python3");
-    command.arg(checker).args(["check", "--needs", needs, "--addr", &agent.address()]);
+    command.arg(checker).args(["check", "--needs", needs, "--addr", &agent.address()]).args(flags);
     if !only.is_empty() {
         command.args(["--only", only]);
     }

@@ -2,6 +2,7 @@
 //! acknowledged write may be lost.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
+mod acl;
 mod autopilot;
 mod backup;
 mod clocks;

@@ -1,0 +1,63 @@
+//! Replays the recordings with ACLs on. Only the answers in `overrides.txt` may differ, and they must.
+
+use std::collections::BTreeSet;
+
+use super::agent::Agent;
+use super::{as_described, python, replay_with};
+
+const OVERRIDES: &str = include_str!("overrides.txt");
+/// The secret with which the checker bootstraps a server.
+const ROOT: &str = "b0075742-9a1c-4c1e-8d5b-0f6a2e7d1c03";
+/// The scenarios that need neither the 28,000 requests of the matrices nor a minute for a token to expire.
+const QUICK: [&str; 6] =
+    ["acl.anonymous", "acl.auth_methods", "acl.filtered", "acl.login", "acl.onetime", "acl.tokens"];
+
+/// The overridden answers as `scenario | step | request`.
+fn overrides(dev: bool) -> BTreeSet<String> {
+    let (mut requests, mut all) = ("", BTreeSet::new());
+    for line in OVERRIDES.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        match line.strip_prefix("requests: ") {
+            Some(named) => requests = named,
+            None if line.starts_with("acl.dev.") == dev => {
+                all.extend(requests.split(" | ").map(|request| format!("{line} | {request}")))
+            }
+            None => {}
+        }
+    }
+    all
+}
+
+fn replay_all(dev: bool) {
+    let agent = Agent::with_acls(dev);
+    let differences = replay_with(&agent, if dev { "devacl" } else { "acl" }, "", &["-v"]);
+    let place = |(scenario, line): &(String, String)| {
+        let (step, rest) = line.split_once(": .").unwrap_or((line, ""));
+        format!("{scenario} | {step} | {}", rest.split([':', '[']).next().unwrap())
+    };
+    let (found, listed) = (differences.iter().map(place).collect::<BTreeSet<_>>(), overrides(dev));
+    let unexpected: Vec<_> = found.symmetric_difference(&listed).collect();
+    assert!(unexpected.is_empty(), "differs or is listed, but not both: {unexpected:#?}");
+}
+
+#[test]
+fn a_dev_agent_with_acls_answers_as_recorded() {
+    if python() {
+        replay_all(true);
+    }
+}
+
+#[test]
+fn a_server_with_acls_answers_as_recorded() {
+    if !python() {
+        return;
+    }
+    if std::env::var_os("DROVER_ACL_MATRICES").is_some() {
+        return replay_all(false);
+    }
+    let agent = Agent::with_acls(false);
+    assert_eq!(replay_with(&agent, "acl", "acl.bootstrap", &[]), []);
+    for scenario in QUICK {
+        assert_eq!(replay_with(&agent, "acl", scenario, &["--token", ROOT]), []);
+    }
+    as_described(&agent);
+}
