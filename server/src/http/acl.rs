@@ -21,11 +21,19 @@ use crate::message::{Request, Response};
 
 type Answered = Result<Response, ApiError>;
 
-/// An object as the API shows it to a caller who may read it. A token includes its secret.
-fn shown(app: &App, state: &State, object: &Object) -> Value {
+/// An object as the API shows it to a caller who may read it.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Shown {
+    /// With its secret. A `Value` would sort the fields, which Nomad does not do for tokens.
+    Token(Box<api::acl::Token>),
+    Other(Value),
+}
+
+fn shown(app: &App, state: &State, object: &Object) -> Shown {
     match object {
-        Object::Token(token) => json(app.reveal_token(state, token)),
-        _ => event(object).map(|(_, value)| value).unwrap_or_default(),
+        Object::Token(token) => Shown::Token(app.reveal_token(state, token).into()),
+        _ => Shown::Other(event(object).map(|(_, value)| value).unwrap_or_default()),
     }
 }
 
