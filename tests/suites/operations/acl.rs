@@ -40,7 +40,13 @@ async fn acls_guard_a_running_cluster() {
     let alloc = tasks::start(&cluster).await;
     for server in 0..SERVERS {
         // Rare elections, because the matrix repeats no request.
-        cluster.restart_with(server, &format!("{ACL} server {{ raft_multiplier = 3 }}")).await.unwrap();
+        cluster
+            .restart_with(
+                server,
+                &format!("{ACL} server {{ raft_multiplier = 3 }} audit {{ enabled = true }}"),
+            )
+            .await
+            .unwrap();
         cluster.kill(server).unwrap();
         let traces = cluster.dir().join(format!("traces{server}"));
         cluster.spawn_with(server, &[("DROVER_TRACE_FILE", traces.to_str().unwrap())]).unwrap();

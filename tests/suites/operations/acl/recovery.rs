@@ -53,7 +53,7 @@ pub(super) async fn keys_backups_and_canaries(world: &World) {
     let with_accessor =
         files_with(dir, &pattern(&[one_time["AccessorID"].as_str().unwrap().to_owned()])).join(" ");
     assert!(
-        ["/wal/", "backup", "events"].iter().all(|file| with_accessor.contains(file)),
+        ["/wal/", "/audit", "backup", "events"].iter().all(|file| with_accessor.contains(file)),
         "unreadable: {with_accessor}"
     );
     assert_eq!(files_with(dir, &pattern(&world.canaries.borrow())), [""; 0]);
