@@ -17,6 +17,8 @@ use crate::stack::{PlacementHints, Stack};
 
 /// Number of almost-fitting nodes to list.
 const NEAREST_MAX: usize = 5;
+/// Number of excluded nodes to name for each rule.
+const EXAMPLES_MAX: usize = 20;
 
 /// One filter step and its node counts.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,6 +29,8 @@ pub struct Rule {
     pub ruled_out: u64,
     /// Nodes that remain.
     pub left: u64,
+    /// Names of some excluded nodes. Empty for rules about capacity and other allocations.
+    pub examples: Vec<String>,
 }
 
 /// A feasible node with too little capacity.
@@ -107,28 +111,45 @@ impl Funnel {
     fn step(&mut self, rule: &str, left: u64) {
         let ruled_out = self.left.saturating_sub(left);
         self.left = left;
-        self.rules.push(Rule { rule: rule.to_owned(), ruled_out, left });
+        self.rules.push(Rule { rule: rule.to_owned(), ruled_out, left, examples: Vec::new() });
+    }
+
+    /// Adds a rule and removes the nodes that fail it.
+    fn keep(&mut self, rule: &str, nodes: &mut Vec<&Node>, passes: impl Fn(&Node) -> bool) {
+        let excluded: Vec<_> = nodes.extract_if(.., |node| !passes(node)).collect();
+        self.step(rule, nodes.len() as u64);
+        self.name_examples(rule, &excluded);
+    }
+
+    fn name_examples(&mut self, rule: &str, excluded: &[&Node]) {
+        if let Some(rule) = self.rules.iter_mut().rfind(|known| known.rule == rule) {
+            rule.examples = excluded.iter().take(EXAMPLES_MAX).map(|node| node.name.clone()).collect();
+            rule.examples.sort();
+        }
     }
 
     /// Ready nodes of the job's pool and datacenters.
     fn through_nodes<'a>(&mut self, state: &'a State, job: &Job) -> Vec<&'a Node> {
-        let mut nodes: Vec<&Node> = state.nodes().map(|node| &**node).filter(|node| node.ready()).collect();
-        self.step("ready and eligible", nodes.len() as u64);
-        nodes.retain(|node| job.node_pool == ALL_NODE_POOL || node.node_pool == job.node_pool);
-        self.step(&format!("node pool \"{}\"", job.node_pool), nodes.len() as u64);
-        nodes.retain(|node| datacenter::matches_any(&job.datacenters, &node.datacenter));
-        self.step(&format!("datacenters {}", job.datacenters.join(", ")), nodes.len() as u64);
+        let mut nodes: Vec<&Node> = state.nodes().map(|node| &**node).collect();
+        self.keep("ready and eligible", &mut nodes, Node::ready);
+        let in_pool = |node: &Node| job.node_pool == ALL_NODE_POOL || node.node_pool == job.node_pool;
+        self.keep(&format!("node pool \"{}\"", job.node_pool), &mut nodes, in_pool);
+        let in_datacenter = |node: &Node| datacenter::matches_any(&job.datacenters, &node.datacenter);
+        self.keep(&format!("datacenters {}", job.datacenters.join(", ")), &mut nodes, in_datacenter);
         nodes
     }
 
     /// Counts each infeasible node under its first reason.
     fn through_constraints(&mut self, job: &Job, group: &TaskGroup, nodes: &[&Node]) -> AllocMetric {
         let checker = Checker::new(job, group);
-        let mut metric = AllocMetric::default();
-        for reason in nodes.iter().filter_map(|node| checker.reason_against(node)) {
-            *metric.constraint_filtered.entry(reason).or_default() += 1;
+        let mut excluded: BTreeMap<String, Vec<&Node>> = BTreeMap::new();
+        for (reason, node) in nodes.iter().filter_map(|node| Some((checker.reason_against(node)?, *node))) {
+            excluded.entry(reason).or_default().push(node);
         }
+        let counts = excluded.iter().map(|(reason, nodes)| (reason.clone(), nodes.len() as u64));
+        let metric = AllocMetric { constraint_filtered: counts.collect(), ..AllocMetric::default() };
         self.by_count(&metric.constraint_filtered, &BTreeMap::new());
+        excluded.iter().for_each(|(reason, nodes)| self.name_examples(reason, nodes));
         metric
     }
 
