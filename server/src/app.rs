@@ -38,6 +38,7 @@ use crate::json_cache::JsonCache;
 use crate::keystore::Keystore;
 use crate::leader::liveness::Liveness;
 use crate::leader::locks::Locks;
+use crate::open_pages::OpenPages;
 use crate::options::Options;
 use crate::sessions::Sessions;
 use crate::watch::TableWatch;
@@ -64,6 +65,7 @@ pub struct App {
     pub(crate) events: Events,
     pub(crate) liveness: Liveness,
     pub(crate) json_cache: JsonCache,
+    pub(crate) pages: OpenPages,
     /// Held while a snapshot is being restored.
     pub(crate) restoring: tokio::sync::Mutex<()>,
 }
@@ -117,6 +119,7 @@ impl App {
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             liveness: Liveness::default(),
             json_cache: JsonCache::default(),
+            pages: OpenPages::default(),
             restoring: tokio::sync::Mutex::default(),
             options,
             raft,

@@ -55,6 +55,7 @@ mod socket;
 mod statuses;
 mod system;
 pub(crate) mod throttle;
+mod ui;
 mod unsupported;
 mod validate;
 mod variables;

@@ -16,6 +16,7 @@ mod leader;
 mod limits;
 mod message;
 mod metrics;
+mod open_pages;
 mod options;
 mod rpc;
 mod sessions;

@@ -38,6 +38,7 @@ pub struct Options {
     pub prometheus: bool,
     /// Headers added to every response.
     pub http_headers: Vec<(String, String)>,
+    pub ui: runtime::config::Ui,
     /// The configuration as `/v1/agent/self` shows it, without secrets.
     pub config_json: Value,
     /// The client agent in the same process, if any.

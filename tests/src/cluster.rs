@@ -377,7 +377,7 @@ impl Cluster {
         let answer = self.http.put(format!("{}{path}", self.address(number))).json(body).send().await?;
         let (status, text) = (answer.status(), answer.text().await?);
         ensure!(status.is_success(), "{status}: {text}");
-        Ok(serde_json::from_str(&text)?)
+        Ok(if text.is_empty() { Value::Null } else { serde_json::from_str(&text)? })
     }
 
     /// Sends a DELETE.

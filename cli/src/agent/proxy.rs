@@ -163,6 +163,10 @@ impl Proxy for Local {
     fn servers(&self) -> Vec<String> {
         self.servers.clone()
     }
+
+    fn offers_ui(&self) -> bool {
+        self.config["UI"]["Enabled"] == true
+    }
 }
 
 fn proxied(answer: client_agent::HttpAnswer) -> Proxied {

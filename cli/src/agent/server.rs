@@ -56,6 +56,7 @@ pub(super) fn options(
             .iter()
             .map(|(name, value)| (name.clone(), value.clone()))
             .collect(),
+        ui: config.ui.clone(),
         // Serializing plain data cannot fail, and an empty response is better than a failed start.
         config_json: serde_json::to_value(config).unwrap_or_default(),
         local_agent: config.client.enabled.then_some(local as Arc<dyn server::LocalAgent>),

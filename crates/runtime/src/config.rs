@@ -25,6 +25,7 @@ mod server;
 mod telemetry;
 mod template;
 mod tls;
+mod ui;
 mod unsupported;
 mod validate;
 
@@ -44,6 +45,7 @@ pub use server::{PreemptionConfig, RaftTiming, SchedulerConfig, Search, Server};
 pub use telemetry::Telemetry;
 pub use template::{Template, Wait};
 pub use tls::Tls;
+pub use ui::{Ui, UiLabel, UiLink};
 pub use validate::ValidateError;
 
 use serde::{Deserialize, Serialize};
@@ -110,6 +112,9 @@ pub struct Config {
     pub tls: Tls,
     /// The audit log.
     pub audit: Audit,
+    /// The web interface.
+    #[serde(rename(serialize = "UI"))]
+    pub ui: Ui,
     /// Metrics.
     pub telemetry: Telemetry,
     /// Limits on callers. Each agent counts for itself.
@@ -148,6 +153,7 @@ impl Default for Config {
             plugin: BTreeMap::new(),
             tls: Tls::default(),
             audit: Audit::default(),
+            ui: Ui::default(),
             telemetry: Telemetry::default(),
             limits: Limits::default(),
             acl: Acl::default(),

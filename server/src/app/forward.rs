@@ -28,6 +28,8 @@ const SMALL_BODY_MAX: usize = 64 << 10;
 /// The headers that are forwarded.
 const FORWARDED_HEADERS: [&str; 5] =
     [api::snapshot::KEY_HEADER, "x-nomad-token", "authorization", "content-type", "accept-encoding"];
+/// The further headers that the web interface reads.
+const BROWSER_HEADERS: [&str; 5] = ["cookie", "host", "origin", "x-forwarded-host", "x-forwarded-proto"];
 
 /// The result of forwarding a request.
 pub(crate) enum ForwardResult {
@@ -137,7 +139,8 @@ fn had_no_effect(status: &tonic::Status) -> bool {
 }
 
 pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
-    let carried = FORWARDED_HEADERS.iter().filter_map(|name| {
+    let of_browser: &[&str] = if request.path.starts_with("/ui/") { &BROWSER_HEADERS } else { &[] };
+    let carried = FORWARDED_HEADERS.iter().chain(of_browser).filter_map(|name| {
         let value = request.headers.get(*name)?;
         Some(Header { name: (*name).to_owned(), value: Bytes::copy_from_slice(value.as_bytes()) })
     });

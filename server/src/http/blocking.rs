@@ -175,6 +175,7 @@ mod tests {
             introduction: Default::default(),
             prometheus: false,
             http_headers: Vec::new(),
+            ui: runtime::config::Ui::default(),
             config_json: serde_json::Value::Null,
             local_agent: None,
             raft: raft.clone(),

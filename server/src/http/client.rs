@@ -252,6 +252,9 @@ pub(super) async fn without_socket(app: &Arc<App>, request: &Request) -> Result<
 
 /// Opens an exec stream to the allocation in the path.
 pub(super) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
+    if request.path.starts_with(super::ui::sockets::PREFIX) {
+        return super::ui::sockets::open(app, request).await;
+    }
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;
     let request = &mut request.clone();

@@ -60,6 +60,8 @@ pub trait Proxy: Send + Sync + 'static {
     fn own_node(&self) -> Option<model::NodeId>;
     /// RPC addresses of servers, best first.
     fn servers(&self) -> Vec<String>;
+    /// Whether this agent passes requests for the web interface on to a server.
+    fn offers_ui(&self) -> bool;
 }
 
 /// Serves HTTP for a process without a server, until `cancel`.
@@ -90,6 +92,11 @@ async fn answer(
     Extension(origin): Extension<Origin>,
     request: AxumRequest,
 ) -> AxumResponse {
+    if let Err(off) =
+        super::ui::require_enabled(state.proxy.offers_ui() || !super::ui::owns(request.uri().path()))
+    {
+        return outgoing(off.into_response());
+    }
     if socket::wanted(&request) {
         let begin = move |request| async move {
             Entry::admit(&state, &request, origin).await?.finish_exec(open_stream(state, request).await).await

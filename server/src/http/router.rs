@@ -48,7 +48,7 @@ pub(super) async fn run(app: &Arc<App>, request: &Request, route: &Route) -> Res
 /// The redirect target, if any: `/` goes to the web UI, and repeated slashes are collapsed.
 fn redirect_target(request: &Request) -> Option<String> {
     let clean = match request.path.as_str() {
-        "/" => "/ui/".to_owned(),
+        "/" | "/ui" => "/ui/".to_owned(),
         path if path.contains("//") => {
             let mut clean = path.to_owned();
             while clean.contains("//") {

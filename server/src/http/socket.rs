@@ -16,12 +16,15 @@ use serde::Deserialize;
 use super::client;
 use super::cross_site;
 use super::serve::outgoing;
+use super::ui::sockets;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
 use crate::message::{Body, Request};
 
 /// Largest message, bytes.
 const MESSAGE_BYTES: usize = 256 << 10;
+/// The library's default is 128 KiB, which each open page of the web interface would hold.
+const READ_BUFFER_BYTES: usize = 4 << 10;
 /// How long the first message, which carries the token, may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
 /// The prefix of an exec stream's final message.
@@ -29,12 +32,12 @@ const EXITED: &[u8] = br#"{"exited":true"#;
 /// The protocol's limit on the reason in a close frame, in bytes.
 const REASON_BYTES: usize = 123;
 
-/// True for a WebSocket upgrade on an exec or action path.
+/// True for a WebSocket upgrade on an exec or action path, or for a socket of the web interface.
 pub(super) fn wanted(request: &AxumRequest) -> bool {
     let upgrade = request.headers().get(UPGRADE).and_then(|value| value.to_str().ok());
     request.method() == Method::GET
         && upgrade.is_some_and(|value| value.eq_ignore_ascii_case("websocket"))
-        && client::is_exec_path(request.uri().path())
+        && (client::is_exec_path(request.uri().path()) || request.uri().path().starts_with(sockets::PREFIX))
 }
 
 /// Upgrades the connection and relays messages to and from the stream that `begin` opens.
@@ -50,13 +53,15 @@ where
     let target = parts.uri.path_and_query().map_or("/", |target| target.as_str()).to_owned();
     let asked = Request::new(Method::GET, &target, parts.headers.clone(), Bytes::new(), 0);
     let asked = match client::parse_exec_request(&asked) {
+        _ if asked.path.starts_with(sockets::PREFIX) => asked,
         Ok(asked) => asked,
         Err(error) => return outgoing(error.into_response()),
     };
     match WebSocketUpgrade::from_request_parts(&mut parts, &()).await {
-        Ok(upgrade) => {
-            upgrade.max_message_size(MESSAGE_BYTES).on_upgrade(move |socket| relay(socket, asked, begin))
-        }
+        Ok(upgrade) => upgrade
+            .max_message_size(MESSAGE_BYTES)
+            .read_buffer_size(READ_BUFFER_BYTES)
+            .on_upgrade(move |socket| relay(socket, asked, begin)),
         Err(refusal) => refusal.into_response(),
     }
 }

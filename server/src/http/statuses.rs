@@ -88,10 +88,13 @@ async fn answer(
 }
 
 fn take(jobs: impl Iterator<Item = Arc<Job>>, options: &ReadOptions) -> Result<Page<Arc<Job>>, ApiError> {
-    let filter_view =
-        FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
-    let filter_view = filter_view.with_fields(|job, name| filter_types::job_field(job, name));
-    page::take(jobs, options, |job| Token::Number(job.modify_index), filter_view)
+    page::take(jobs, options, |job| Token::Number(job.modify_index), filter_view())
+}
+
+/// A job as the filter expressions of job lists see it.
+pub(super) fn filter_view() -> FilterView<Arc<Job>> {
+    let view = FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
+    view.with_fields(|job, name| filter_types::job_field(job, name))
 }
 
 fn status(state: &State, job: &Job) -> (JobStatus, u64) {

@@ -140,13 +140,6 @@ pub(super) async fn profiling(_: &Arc<App>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
-/// A placeholder page, because the binary contains no web UI.
-pub(super) async fn ui(_: &Arc<App>, _: &Request) -> HandlerResult {
-    let page = "<!DOCTYPE html>\n<html><head><title>Drover</title></head>\
-                <body><p>This binary was built without a web interface.</p></body></html>\n";
-    Ok(Response::typed(StatusCode::OK, "text/html; charset=utf-8", page.into()))
-}
-
 fn indexed(app: &App, response: Response, index: u64) -> Response {
     blocking::indexed(app, response, index, false)
 }

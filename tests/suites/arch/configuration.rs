@@ -33,6 +33,7 @@ fn every_key_is_read_or_named_at_the_start() {
         "server/src/http/listener.rs",
         "server/src/http/read.rs",
         "server/src/http/throttle.rs",
+        "server/src/http/ui.rs",
     ];
     // Checking or testing a key does not give it an effect.
     let checkers = ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs"];
@@ -44,7 +45,9 @@ fn every_key_is_read_or_named_at_the_start() {
         sources().into_iter().filter(reads).map(|path| fs::read_to_string(path).unwrap()).collect();
     let listed = keys::listed("UNREAD");
     let unread = keys.iter().filter(|key| !is_read(&key.name, &code)).map(keys::Key::path);
-    let unread: Vec<_> = unread.filter(|path| !listed.contains(path)).collect();
+    // Commands read `ui.show_cli_hints` from `/v1/agent/self`.
+    let unread: Vec<_> =
+        unread.filter(|path| !listed.contains(path) && path != "ui.show_cli_hints").collect();
     assert!(unread.is_empty(), "these keys are neither read nor listed in unsupported.rs: {unread:#?}");
 }
 

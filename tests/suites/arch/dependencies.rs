@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
 /// The crates that each crate may depend on. `tests`, `simulation` and `bench` may depend on any.
-const ARROWS: [(&str, &[&str]); 23] = [
+const ARROWS: [(&str, &[&str]); 24] = [
     ("acl", &["gotext", "hcl1", "model"]),
     ("hcl1", &[]),
     ("memory", &[]),
@@ -21,6 +21,7 @@ const ARROWS: [(&str, &[&str]); 23] = [
     ("state", &["model"]),
     ("scheduler", &["gotext", "model", "state"]),
     ("controllers", &["model", "state"]),
+    ("ui", &["acl", "api", "model", "scheduler", "state"]),
     ("runtime", &["hcl1", "model"]),
     ("disk", &[]),
     ("wal", &["disk", "model", "runtime"]),
@@ -41,6 +42,7 @@ const ARROWS: [(&str, &[&str]); 23] = [
             "scheduler",
             "state",
             "transport",
+            "ui",
         ],
     ),
     ("client-agent", &["artifact", "model", "proto", "runtime", "template", "transport"]),
@@ -51,8 +53,13 @@ const ARROWS: [(&str, &[&str]); 23] = [
 ];
 
 /// Libraries and the only crates that may use them.
-const FENCED: [(&str, &[&str]); 3] =
-    [("openraft", &["raft"]), ("sled", &["tables", "client-agent"]), ("axum", &["server"])];
+const FENCED: [(&str, &[&str]); 5] = [
+    ("openraft", &["raft"]),
+    ("sled", &["tables", "client-agent"]),
+    ("axum", &["server"]),
+    ("maud", &["ui"]),
+    ("avt", &["ui"]),
+];
 
 pub(crate) fn metadata() -> Metadata {
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.toml");

@@ -39,3 +39,11 @@ fn files_are_small_and_say_what_they_are_for() {
         assert!(!NAMES_REFUSED.contains(&name.as_str()), "{} needs a more specific name", path.display());
     }
 }
+
+/// All text in the web interface is escaped, so a job's name can never become markup.
+#[test]
+fn no_page_bypasses_escaping() {
+    for path in sources().into_iter().filter(|path| path.starts_with(root().join("crates/ui"))) {
+        assert!(!fs::read_to_string(&path).unwrap().contains("PreEscaped"), "{}", path.display());
+    }
+}

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::files::sources;
 
-const PURE: [&str; 11] = [
+const PURE: [&str; 12] = [
     "acl",
     "hcl1",
     "gotext",
@@ -17,6 +17,7 @@ const PURE: [&str; 11] = [
     "state",
     "scheduler",
     "controllers",
+    "ui",
 ];
 const IMPURE: [&str; 6] = ["disk", "wal", "tables", "memory", "raft", "runtime"];
 /// Functions that must stay on the list of bans.

@@ -72,6 +72,7 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("GET /v1/metrics", none()),
         ("GET /v1/openapi.json", none()),
         ("GET /ui/", none()),
+        ("PUT /ui/jobs/run", none()),
         ("GET /v1/acl/token/self", none()),
         ("PUT /v1/acl/identity/client-introduction-token", json!({ "NodeName": "n" })),
         ("PUT /v1/namespace", json!({ "Name": "other", "Capabilities": { "EnabledTaskDrivers": ["exec"] } })),

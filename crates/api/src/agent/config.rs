@@ -20,12 +20,6 @@ pub fn complete_config(config: &mut Value, version: &str) {
     if let Some(block) = block(config, "Version") {
         block.entry("Version").or_insert(version.into());
     }
-    // The CLI prints links to `/ui/` only if both are set, and no setting turns that path off.
-    if let Some(ui) = block(config, "UI") {
-        for key in ["Enabled", "ShowCLIHints"] {
-            ui.entry(key).or_insert(true.into());
-        }
-    }
     if let Some(client) = block(config, "Client") {
         for (ours, nomads) in RENAMED {
             let value = client.get(ours).map(listed).unwrap_or_default();

@@ -12,7 +12,7 @@ const APPENDED: &[&str] =
     &["server.retry_join", "server.start_join", "server.enabled_schedulers", "client.servers"];
 
 /// Blocks in which an explicit 0 or `false` overrides.
-const EXPLICIT: &[&str] = &["limits", "plugin", "ports"];
+const EXPLICIT: &[&str] = &["limits", "plugin", "ports", "ui"];
 
 /// Lay `later` over `base`.
 pub(crate) fn merge(base: &mut Node, later: Node) {

@@ -112,7 +112,7 @@ fn blocks_without_effect_are_accepted_and_named() {
     let path = write(directory.path(), "a.hcl", text);
     let loaded = load(std::slice::from_ref(&path), false).unwrap();
     let keys: Vec<&str> = loaded.warnings.iter().filter_map(|w| w.split(' ').nth(1)).collect();
-    assert_eq!(keys, ["ui", "client.template.max_stale", "server.raft_protocol"]);
+    assert_eq!(keys, ["client.template.max_stale", "server.raft_protocol"]);
     assert_eq!(loaded.config, Config::default());
 }
 

@@ -19,7 +19,7 @@ const IGNORED: &[&str] = &[
     "reporting",
     "rpc",
     "syslog_facility",
-    "ui",
+    "ui.content_security_policy",
     "acl.replication_token",
     "client.alloc_mounts_dir",
     "client.bridge_network_subnet_ipv6",

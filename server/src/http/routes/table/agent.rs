@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::rows;
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{agent, agent_actions, events, monitor, openapi, operator, unsupported, workers};
+use crate::http::{agent, agent_actions, events, monitor, openapi, operator, ui, unsupported, workers};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/status/leader" Local [Public] => operator::leader(),
@@ -55,7 +55,9 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().always_fails();
     Get "/v1/event/stream" Local [InHandler] => events::stream(),
         query("index topic namespace").answers(&[Lines(Batch::schema)]);
-    Get "/ui/*rest" Local [Public] => unsupported::ui(),
+    Get "/ui/*rest" Local [Public] => ui::answer(),
+        no_query().answers(&[Html]);
+    Put "/ui/*rest" Local [Public] => ui::answer(),
         no_query().answers(&[Html]);
     Get "/v1/metrics" Local [Public] => operator::metrics(),
         query("format").answers(&[Json(Metrics::schema), Text]).may_fail_with(&[415]);

@@ -1,0 +1,116 @@
+//! Actions on jobs and their deployments.
+
+use std::collections::BTreeMap;
+
+use api::job_actions::DispatchResponse;
+use model::wire::Blob;
+use model::{ClientStatus, Job, JobKey};
+use serde_json::{Value, json};
+
+use super::{number, require_typed_name, send, unknown};
+use crate::call::job_target;
+use crate::page::editor::Draft;
+use crate::url::{self, encode};
+use crate::{Call, Context, Interrupt};
+
+pub(super) fn run(cx: &Context) -> Result<String, Interrupt> {
+    register(cx, &Draft::posted(cx)?, number(cx, "index")?)
+}
+
+/// Registers a job unless it has changed since `index`.
+fn register(cx: &Context, draft: &Draft, index: u64) -> Result<String, Interrupt> {
+    let body = json!({ "Job": draft.job, "Submission": draft.submission, "EnforceIndex": true, "JobModifyIndex": index });
+    match send(cx, Call::put(format!("/v1/jobs?namespace={}", encode(draft.key.namespace())), &body)) {
+        Err(error) if error.reason().contains("Enforcing job modify index") => Err(Interrupt::Refused(
+            409,
+            "The job was changed in the meantime, so nothing was submitted.".to_owned(),
+        )),
+        sent => sent.map(|_| url::job(&draft.key)),
+    }
+}
+
+pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Interrupt> {
+    let key = job.key();
+    let put = |suffix: &str, body: Value| send(cx, Call::put(job_target(&key, suffix), &body));
+    match verb {
+        "stop" => send(cx, Call::delete(job_target(&key, ""))),
+        "purge" => {
+            require_typed_name(cx, &job.id)?;
+            send(cx, Call::delete(job_target(&key, "") + "&purge=true")).map(|_| "/ui/jobs".to_owned())
+        }
+        "start" => {
+            // Stopping made a version without a job file, so the file is that of the version before.
+            let file = |version| cx.state.job_submission(&key, version);
+            let submission = json!(file(job.version).or_else(|| file(job.version.saturating_sub(1))));
+            let started = json!(api::job::Job::from(&Job { stop: false, ..job.clone() }));
+            register(cx, &Draft { key: key.clone(), job: started, submission }, job.job_modify_index)
+        }
+        "scale" => {
+            let (count, group) = (number::<u32>(cx, "count")?, cx.field("group"));
+            put(
+                "/scale",
+                json!({ "Count": count, "Target": { "Group": group }, "Message": "Scaled in the web interface" }),
+            )
+        }
+        "revert" => {
+            let (version, current): (u64, u64) = (number(cx, "version")?, number(cx, "current")?);
+            put(
+                "/revert",
+                json!({ "JobID": job.id, "JobVersion": version, "EnforcePriorVersion": current }),
+            )?;
+            Ok(url::job(&key))
+        }
+        "launch" => put("/periodic/force", json!({})),
+        "dispatch" => dispatch(cx, job),
+        "restart" => restart(cx, &key),
+        _ => Err(unknown(cx)),
+    }
+}
+
+fn dispatch(cx: &Context, job: &Job) -> Result<String, Interrupt> {
+    let keys =
+        job.parameterized_job.iter().flat_map(|own| own.meta_required.iter().chain(&own.meta_optional));
+    let mut meta: BTreeMap<_, _> = keys.map(|key| (key, cx.field(&format!("meta-{key}")))).collect();
+    meta.retain(|_, value| !value.is_empty());
+    let body = json!({ "JobID": job.id, "Meta": meta, "Payload": Blob(cx.field("payload").into_bytes()) });
+    let child: DispatchResponse = cx.ask(Call::put(job_target(&job.key(), "/dispatch"), &body))?;
+    Ok(url::job(&JobKey::new(&job.namespace, &child.dispatched_job_id)))
+}
+
+fn restart(cx: &Context, key: &JobKey) -> Result<String, Interrupt> {
+    let running = cx
+        .state
+        .allocs_of_job(key)
+        .filter(|one| one.client_status == ClientStatus::Running && !one.terminal());
+    let results: Vec<_> = running.map(|alloc| super::client::allocation(cx, alloc, "restart")).collect();
+    let failures: Vec<_> = results.iter().filter_map(|result| result.as_ref().err()).collect();
+    match failures.first() {
+        None => Ok(cx.url.with(&[])),
+        Some(Interrupt::Refused(status, reason)) => {
+            let (failed, all) = (failures.len(), results.len());
+            Err(Interrupt::Refused(
+                *status,
+                format!("{failed} of {all} allocations did not restart: {reason}"),
+            ))
+        }
+        Some(other) => Err((*other).clone()),
+    }
+}
+
+/// The form names the deployment, so that a click never applies to a newer one than the page showed.
+pub(super) fn deployment(cx: &Context, job: &Job, verb: &str) -> Result<String, Interrupt> {
+    let id = cx.field("deployment");
+    let (route, body) = match verb {
+        "promote" => (verb, json!({ "DeploymentID": id, "All": true })),
+        "fail" => (verb, json!({ "DeploymentID": id })),
+        "pause" | "resume" => ("pause", json!({ "DeploymentID": id, "Pause": verb == "pause" })),
+        _ => return Err(unknown(cx)),
+    };
+    send(
+        cx,
+        Call::put(
+            format!("/v1/deployment/{route}/{}?namespace={}", encode(&id), encode(&job.namespace)),
+            &body,
+        ),
+    )
+}

@@ -1,0 +1,166 @@
+//! Everything that a page is made from, and the lookups that check the viewer's rights.
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use api::query::Params;
+use model::{Allocation, Evaluation, Job, JobKey, Node};
+use serde::de::DeserializeOwned;
+use state::{Seek, State};
+use uuid::Uuid;
+
+use crate::{Answers, Call, Need, Overview, Rights, Session, Url, shell::Preferences};
+
+/// Evaluates the URL's `filter` expression for a job, or says why it cannot.
+pub type JobFilter<'a> = &'a dyn Fn(&Arc<Job>) -> Result<bool, String>;
+
+/// The input of a page or an action.
+#[derive(Clone, Copy)]
+pub struct Context<'a> {
+    pub state: &'a State,
+    pub url: &'a Url,
+    /// The fields of a posted form.
+    pub form: Option<&'a Params>,
+    pub rights: &'a dyn Rights,
+    pub now_ns: i64,
+    /// False while this server knows no leader, and its snapshot may be old.
+    pub has_leader: bool,
+    pub preferences: Preferences,
+    pub answers: &'a Answers,
+    pub overview: &'a Overview,
+    pub job_filter: JobFilter<'a>,
+}
+
+/// Why there is no page, or why an action did not finish.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Interrupt {
+    /// A call has to be made first.
+    Unanswered,
+    /// An HTTP status and the reason.
+    Refused(u16, String),
+    Redirect(String),
+    /// The response to this call is to be saved under this file name.
+    Download(Call, String),
+}
+
+impl Interrupt {
+    pub(crate) fn invalid(reason: impl Into<String>) -> Interrupt {
+        Interrupt::Refused(400, reason.into())
+    }
+
+    pub(crate) fn denied() -> Interrupt {
+        Interrupt::Refused(403, "Permission denied".to_owned())
+    }
+
+    /// The reason of a refusal; empty otherwise.
+    pub fn reason(&self) -> &str {
+        if let Interrupt::Refused(_, reason) = self { reason } else { "" }
+    }
+}
+
+impl<'a> Context<'a> {
+    pub(crate) fn may(&self, namespace: &str, capabilities: &'static str) -> bool {
+        self.rights.allows(Need::In(namespace, capabilities))
+    }
+
+    pub(crate) fn reads_jobs(&self, namespace: &str) -> bool {
+        self.may(namespace, "read-job")
+    }
+
+    pub(crate) fn require(&self, need: Need<'_>) -> Result<(), Interrupt> {
+        if self.rights.allows(need) { Ok(()) } else { Err(Interrupt::denied()) }
+    }
+
+    /// The namespaces that the viewer may know of.
+    pub(crate) fn namespaces(&self) -> Vec<&'a str> {
+        let names = self.state.namespaces("").map(|namespace| namespace.name.as_str());
+        names.filter(|name| self.rights.allows(Need::Namespace(name))).collect()
+    }
+
+    /// Refuses a list across namespaces to a viewer who has no right in any.
+    pub(crate) fn require_a_namespace(&self) -> Result<(), Interrupt> {
+        if self.namespaces().is_empty() { self.require(Need::Management) } else { Ok(()) }
+    }
+
+    /// The decoded answer to a call.
+    pub(crate) fn ask<T: DeserializeOwned>(&self, call: Call) -> Result<T, Interrupt> {
+        serde_json::from_str(self.answers.text(call)?)
+            .map_err(|error| Interrupt::Refused(502, error.to_string()))
+    }
+
+    /// A field of the posted form, without the carriage returns that browsers add.
+    pub(crate) fn posted(&self, name: &str) -> Option<String> {
+        Some(self.form?.get(name)?.replace("\r\n", "\n"))
+    }
+
+    /// A field of the posted form; empty if it is missing.
+    pub(crate) fn field(&self, name: &str) -> String {
+        self.posted(name).unwrap_or_default()
+    }
+
+    /// The same answer for an object that does not exist and one that the viewer may not see.
+    pub(crate) fn missing(&self, kind: &str, name: &str) -> Interrupt {
+        let hidden = match self.rights.session() {
+            Session::Anonymous | Session::Expired => return Interrupt::denied(),
+            Session::SignedIn => ", or your token may not see it",
+            Session::Open => "",
+        };
+        Interrupt::Refused(404, format!("There is no {kind} “{name}”{hidden}."))
+    }
+
+    /// The job `ID@NAMESPACE`.
+    pub(crate) fn job(&self, name: &str) -> Result<&'a Job, Interrupt> {
+        let (id, namespace) = self.url.scoped(name);
+        self.require(Need::In(namespace, "read-job"))?;
+        let job = self.state.job(&JobKey::new(namespace, id)).filter(|job| job.namespace == namespace);
+        Ok(job.ok_or_else(|| self.missing("job", name))?)
+    }
+
+    pub(crate) fn allocs_by_prefix(&self, prefix: &str) -> impl Iterator<Item = &'a Allocation> {
+        let allocs = id_range(prefix).into_iter().flat_map(|ids| self.state.seek_allocs(&Seek::Ids(ids)));
+        allocs.filter(|alloc| self.reads_jobs(&alloc.namespace)).map(|alloc| &**alloc)
+    }
+
+    pub(crate) fn evals_by_prefix(&self, prefix: &str) -> impl Iterator<Item = &'a Evaluation> {
+        let evals = id_range(prefix).into_iter().flat_map(|ids| self.state.seek_evals(&Seek::Ids(ids)));
+        evals.filter(|eval| self.reads_jobs(&eval.namespace)).map(|eval| &**eval)
+    }
+
+    pub(crate) fn nodes_by_prefix(&self, prefix: &str) -> impl Iterator<Item = &'a Node> {
+        let ids = id_range(prefix).filter(|_| self.rights.allows(Need::NodeRead));
+        ids.into_iter().flat_map(|ids| self.state.seek_nodes(&ids)).map(|node| &**node)
+    }
+
+    pub(crate) fn alloc(&self, prefix: &str) -> Result<&'a Allocation, Interrupt> {
+        self.only("allocation", prefix, self.allocs_by_prefix(prefix))
+    }
+
+    /// The node with this name, or else with this id prefix.
+    pub(crate) fn node(&self, name: &str) -> Result<&'a Node, Interrupt> {
+        self.require(Need::NodeRead)?;
+        let named = || self.state.nodes().map(|node| &**node).filter(|node| node.name == name);
+        if name.parse::<Uuid>().is_err() && named().next().is_some() {
+            return self.only("client", name, named());
+        }
+        self.only("client", name, self.nodes_by_prefix(name))
+    }
+
+    pub(crate) fn only<T>(
+        &self,
+        kind: &str,
+        name: &str,
+        mut found: impl Iterator<Item = T>,
+    ) -> Result<T, Interrupt> {
+        match (found.next(), found.next()) {
+            (Some(one), None) => Ok(one),
+            (None, _) => Err(self.missing(kind, name)),
+            _ => Err(Interrupt::invalid(format!("More than one {kind} matches “{name}”. Use the whole ID."))),
+        }
+    }
+}
+
+/// The ids that begin with `prefix`; `None` if no id can.
+fn id_range(prefix: &str) -> Option<RangeInclusive<Uuid>> {
+    let digits = Some(prefix.replace('-', "")).filter(|digits| !digits.is_empty())?;
+    Some(format!("{digits:0<32}").parse().ok()?..=format!("{digits:f<32}").parse().ok()?)
+}

@@ -1,0 +1,28 @@
+//! The web interface: a URL, a snapshot and the viewer's rights in, a page out.
+//!
+//! This crate does no I/O. A page or a form that needs the HTTP API names a [`Call`]; the server makes the call and
+//! renders again. See docs/design/web-interface.md.
+
+mod act;
+pub mod assets;
+mod call;
+pub mod changes;
+mod context;
+mod health;
+mod page;
+mod part;
+mod path;
+mod rights;
+pub mod shell;
+pub mod terminal;
+mod url;
+
+pub use act::act;
+pub use call::{Answer, Answers, Call};
+pub use context::{Context, Interrupt, JobFilter};
+pub use health::Overview;
+pub use page::Page;
+pub use page::logs::{LogSource, log_sources};
+pub use path::render;
+pub use rights::{Need, Rights, Session};
+pub use url::{Url, encode};

@@ -1,0 +1,122 @@
+//! One client: what is allocated beside what is used, its events and attributes, drain and eligibility.
+
+use api::client::HostStats;
+use maud::{Markup, html};
+use model::Node;
+use model::node::Eligibility;
+use model::resources::fit::ResourceAmount;
+use serde_json::json;
+
+use super::whatif;
+use crate::part::allocations;
+use crate::part::form::{self, Confirm};
+use crate::part::mark::{mark, node_state, tone};
+use crate::part::table::Table;
+use crate::part::text::{card, command, counted, facts, pairs, time};
+use crate::part::usage::{Load, charts};
+use crate::{Call, Context, Need, Page};
+
+/// The page around each tab.
+pub(crate) fn frame(node: &Node) -> Page {
+    let page = Page::new(&node.name).below("Clients", "/ui/clients").state(mark(node_state(node)));
+    page.tabs(&format!("/ui/clients/{}", node.id), &[("Overview", ""), ("Monitor", "/monitor")])
+}
+
+pub(crate) fn page(cx: &Context, node: &Node) -> Page {
+    let details = facts(&[
+        ("ID", &html! { code { (node.id) } }),
+        ("Address", &node.http_addr),
+        ("Datacenter", &node.datacenter),
+        ("Node pool", &node.node_pool),
+        ("Class", &node.node_class),
+        ("Scheduling", &node.eligibility.as_str()),
+        ("Drain deadline", &time(node.drain.as_ref().map_or(0, |drain| drain.force_deadline_ns))),
+    ]);
+    let reason = match node_state(node) {
+        "down" | "disconnected" => "This client has stopped sending heartbeats.",
+        "draining" => "The allocations of this client are moving to others.",
+        "ineligible" => "This client takes no new allocations. Those that it has keep running.",
+        _ => "",
+    };
+    let volumes = node.host_volumes.iter().map(|(name, volume)| (name.clone(), volume.path.clone()));
+    let body = html! {
+        @if !reason.is_empty() { p #reason class={ "notice " (tone(node_state(node))) } { (reason) } }
+        section #details .card { (details) }
+        (card("Resources", html! { (Load::of(cx.state, node).bars()) @if !node.is_unreachable() { (used(cx, node)) } }))
+        (card("Allocations", allocations::table(cx, cx.state.allocs_of_node(node.id))))
+        (card("Events", events(cx, node)))
+        (card("Drivers", drivers(cx, node)))
+        (pairs("Host volumes", &volumes.collect()))
+        (pairs("Meta", &node.meta))
+        (pairs("Attributes", &node.attributes))
+    };
+    frame(node).actions(actions(cx, node)).body(body)
+}
+
+fn used(cx: &Context, node: &Node) -> Markup {
+    match cx.ask::<HostStats>(Call::optional(format!("/v1/client/stats?node_id={}", node.id))) {
+        Ok(stats) => {
+            let memory_mb = (stats.memory.total >> 20) as i64;
+            let host = ResourceAmount { cpu: node.resources.cpu_shares, memory_mb, disk_mb: 0 };
+            charts(stats.ticks, stats.memory.used, host)
+        }
+        Err(error) => html! { p.quiet { "The client reports no usage: " (error.reason()) } },
+    }
+}
+
+fn actions(cx: &Context, node: &Node) -> Markup {
+    let command = |words| command(words, &[&node.id.short()]);
+    let button = |label, action, words| form::button(cx, label, action, &[], &command(words));
+    let drain =
+        Confirm { label: "Drain client", action: "node-drain", command: command("node drain -enable") };
+    html! {
+        @if cx.rights.allows(Need::OperatorRead) {
+            a.button href={ "/ui/whatif?change=lose&client=" (node.id) } { "What if it fails?" }
+        }
+        @if cx.rights.allows(Need::NodeWrite) {
+            @if node.drain.is_some() { (button("Stop drain", "node-undrain", "node drain -disable")) }
+            @else {
+                @if node.eligibility == Eligibility::Eligible {
+                    (button("Mark ineligible", "node-ineligible", "node eligibility -disable"))
+                } @else { (button("Mark eligible", "node-eligible", "node eligibility -enable")) }
+                (drain.render(cx, || drain_dialog(cx, node)))
+            }
+        }
+    }
+}
+
+fn drain_dialog(cx: &Context, node: &Node) -> Markup {
+    html! {
+        p { b { (node.name) } " has " (counted(Load::of(cx.state, node).allocs, "allocation")) " and will take no new ones." }
+        @if let Ok(outcome) = whatif::simulate(cx, &json!({ "Drain": node.id.text() })) { (whatif::verdict(cx, &outcome)) }
+        (form::input(cx, "Deadline (empty for none)", "deadline", "1h"))
+        label.check { input type="checkbox" name="force"; "Force: stop all allocations at once" }
+        label.check { input type="checkbox" name="keep-system"; "Leave system jobs running" }
+    }
+}
+
+fn events(cx: &Context, node: &Node) -> Markup {
+    let events: Vec<_> = node.events.iter().rev().collect();
+    Table::new("events", &events, |event| format!("{}{}", event.time_ns, event.message))
+        .time("Time", |event| event.time_ns)
+        .text("Subsystem", |event| &event.subsystem)
+        .minor()
+        .text("Message", |event| &event.message)
+        .short()
+        .render(cx)
+}
+
+fn drivers(cx: &Context, node: &Node) -> Markup {
+    let drivers: Vec<_> = node.drivers.iter().collect();
+    Table::new("drivers", &drivers, |(name, _)| (*name).clone())
+        .text("Driver", |(name, _)| name)
+        .status(|(_, driver)| match (driver.detected, driver.healthy) {
+            (false, _) => "not detected",
+            (true, false) => "unhealthy",
+            (true, true) => "healthy",
+        })
+        .text("Description", |(_, driver)| &driver.health_description)
+        .minor()
+        .short()
+        .render(cx)
+}

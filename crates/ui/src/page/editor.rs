@@ -1,0 +1,151 @@
+//! The job editor: write, plan, run.
+
+use api::plan::PlanResponse;
+use maud::{Markup, html};
+use model::{Job, JobKey};
+use serde_json::{Value, json};
+
+use super::{templates, versions, whatif};
+use crate::call::job_target;
+use crate::health::reason;
+use crate::part::text::card;
+use crate::part::{diff, form};
+use crate::url::encode;
+use crate::{Call, Context, Interrupt, Page};
+
+/// The job in the posted form.
+pub(crate) struct Draft {
+    pub(crate) key: JobKey,
+    pub(crate) job: Value,
+    pub(crate) submission: Value,
+}
+
+impl Draft {
+    /// Reads JSON itself, and has the API parse HCL.
+    pub(crate) fn posted(cx: &Context) -> Result<Draft, Interrupt> {
+        let (source, variables, namespace) =
+            (cx.field("source"), cx.field("variables"), cx.field("namespace"));
+        let source = source.trim_start_matches('\u{feff}');
+        let is_json = source.trim_start().starts_with('{');
+        let mut job: Value = if is_json {
+            let parsed = serde_json::from_str(source);
+            let parsed: Value =
+                parsed.map_err(|error| Interrupt::invalid(format!("Invalid JSON: {error}")))?;
+            parsed.get("Job").cloned().unwrap_or(parsed)
+        } else {
+            let body = json!({ "JobHCL": source, "Variables": variables });
+            cx.ask(Call::put(format!("/v1/jobs/parse?namespace={}", encode(&namespace)), &body))?
+        };
+        let field = |name: &str| job[name].as_str().filter(|text| !text.is_empty());
+        let id = field("ID").ok_or_else(|| Interrupt::invalid("The job has no ID."))?;
+        let key = JobKey::new(field("Namespace").unwrap_or(&namespace), id);
+        job["Namespace"] = key.namespace().into();
+        let format = if is_json { "json" } else { "hcl2" };
+        Ok(Draft {
+            key,
+            job,
+            submission: json!({ "Source": source, "Format": format, "Variables": variables }),
+        })
+    }
+}
+
+pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
+    cx.require_a_namespace()?;
+    let source = match cx.url.param("template") {
+        "" => cx.url.param("sourceString").to_owned(),
+        name => templates::source(cx, name)?,
+    };
+    let page = Page::new("Run a job").below("Jobs", "/ui/jobs").without_updates();
+    let page = page.actions(html! { a.button href="/ui/jobs/run/templates" { "Choose from template" } });
+    Ok(page.body(editor(cx, &source, "", cx.url.scoped("").1)))
+}
+
+pub(crate) fn edit(cx: &Context, job: &Job) -> Page {
+    let (source, variables) = match versions::submission(cx, job) {
+        Some(file) => (file.source.clone(), variables_of(file)),
+        None => (versions::json(job), String::new()),
+    };
+    let page = super::job::page_below(&job.key(), &format!("Edit {}", job.id)).without_updates();
+    page.body(editor(cx, &source, &variables, &job.namespace))
+}
+
+/// The values that a job was submitted with, as a variables file.
+fn variables_of(file: &model::job::JobSubmission) -> String {
+    let flags = file.variable_flags.iter().map(|(name, value)| match value.starts_with(['[', '{']) {
+        true => format!("{name} = {value}\n"),
+        false => format!("{name} = {}\n", json!(value.replace("${", "$${").replace("%{", "%%{"))),
+    });
+    flags.chain([file.variables.clone()]).collect()
+}
+
+fn editor(cx: &Context, source: &str, variables: &str, namespace: &str) -> Markup {
+    let namespaces = cx.namespaces();
+    let has_variables = !cx.posted("variables").as_deref().unwrap_or(variables).is_empty();
+    let planned = cx.form.map(|_| plan(cx));
+    let fields = html! {
+        (form::text_area(cx, "Job definition (HCL or JSON)", "source", source, 22))
+        details open[has_variables] {
+            summary { "HCL variables" }
+            (form::text_area(cx, "Values, as in a variables file", "variables", variables, 4))
+        }
+        div.tools {
+            button.primary[!matches!(planned, Some(Ok(_)))] title="drover job plan" { "Plan" }
+            (form::select(cx, "Namespace, unless the job names one", "namespace", &namespaces, namespace))
+            label { "Upload file" input type="file" data-fills="field-source"; }
+        }
+    };
+    html! {
+        @match &planned {
+            Some(Ok(plan)) => div #plan { (plan) },
+            Some(Err(error)) => (fault(&cx.field("source"), error.reason())),
+            None => {},
+        }
+        section #editor .card { (form::post(cx, "plan", &[], fields)) }
+    }
+}
+
+/// An error, with the line that it names.
+fn fault(source: &str, message: &str) -> Markup {
+    let after = ["input.hcl:", " at line "].into_iter().find_map(|before| message.split_once(before));
+    let digits = after.and_then(|(_, rest)| rest.split(|letter: char| !letter.is_ascii_digit()).next());
+    let number = digits.and_then(|digits| digits.parse::<usize>().ok());
+    let line = number.and_then(|number| Some((number, source.lines().nth(number.checked_sub(1)?)?)));
+    html! {
+        div.notice.failed role="alert" {
+            (message)
+            @if let Some((number, text)) = line { pre { a href="#field-source" data-line=(number) { "Line " (number) } ": " (text) } }
+        }
+    }
+}
+
+fn plan(cx: &Context) -> Result<Markup, Interrupt> {
+    let Draft { key, job, .. } = Draft::posted(cx)?;
+    let plan: PlanResponse =
+        cx.ask(Call::put(job_target(&key, "/plan"), &json!({ "Job": job, "Diff": true })))?;
+    let mut outcome = whatif::simulate(cx, &json!({ "Job": job })).unwrap_or_default();
+    // A link to a second page of moves would lose the form.
+    outcome.moves.truncate(crate::part::table::PAGE_ROWS);
+    let failed = plan.failed_tg_allocs.unwrap_or_default();
+    // The form carries the text that was planned, so that later edits cannot run without a plan.
+    let [source, variables, namespace] = ["source", "variables", "namespace"].map(|name| cx.field(name));
+    let index = plan.job_modify_index.to_string();
+    let hidden =
+        [("source", &*source), ("variables", &variables), ("namespace", &namespace), ("index", &index)];
+    let run =
+        html! { div.actions { button.primary title={ "drover job run -check-index " (index) } { "Run" } } };
+    let body = html! {
+        @if failed.is_empty() { p.notice.running { "All tasks can be placed." } }
+        @for (group, metric) in &failed { p.notice.unplaced { "Group " (group) " cannot be placed: " (reason::of_metric(metric)) "." } }
+        @if !plan.warnings.is_empty() { p.notice.unplaced { (plan.warnings) } }
+        @if let Some(changes) = &plan.diff {
+            @for group in changes.task_groups.iter().flatten() {
+                p { b { (group.name) } @for (what, count) in group.updates.iter().flatten() { " " span.tag { (count) " " (what) } } }
+            }
+            (diff::job(changes))
+        }
+        (form::post(cx, "job-run", &hidden, run))
+    };
+    Ok(
+        html! { (card(&format!("Plan for {} in {}", key.id(), key.namespace()), body)) (whatif::moves(cx, &outcome)) },
+    )
+}

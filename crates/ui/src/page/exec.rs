@@ -1,0 +1,48 @@
+//! The choice of a running task, and the terminal in it (`assets/terminal.js`).
+
+use maud::{Markup, html};
+use model::{Allocation, Job};
+
+use super::allocation::{task_state, tasks};
+use crate::part::table::Table;
+use crate::part::text::{alloc_link, card, command_in, link};
+use crate::{Context, Interrupt, Need, Page, url};
+
+/// `chosen` is the group and the task, as far as the URL names them.
+pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Interrupt> {
+    cx.require(Need::In(&job.namespace, "alloc-exec"))?;
+    let key = job.key();
+    let allocs =
+        cx.state.allocs_of_job(&key).filter(|alloc| alloc.id.text().starts_with(cx.url.param("allocation")));
+    let mut running: Vec<_> = allocs.flat_map(|alloc| tasks(alloc).map(move |task| (alloc, task))).collect();
+    running.retain(|(alloc, task)| {
+        task_state(alloc, task) == "running" && [alloc.task_group.as_str(), task].starts_with(chosen)
+    });
+    let page = super::job::page_below(&key, "Exec").without_updates();
+    if let Some((alloc, task)) = running.first().filter(|_| chosen.len() == 2 || running.len() == 1) {
+        let place = html! { "Task " (task) " of " (alloc_link(alloc.id)) " on " (alloc.node_name) };
+        return Ok(page.state(place).body(terminal(alloc, task)));
+    }
+    let table = Table::new("running tasks", &running, |(alloc, task)| format!("{}{task}", alloc.id))
+        .column("Task", |(alloc, task)| link(task, &url::exec(alloc, task)))
+        .text("Allocation", |(alloc, _)| &alloc.name)
+        .text("Client", |(alloc, _)| &alloc.node_name);
+    Ok(page.body(card("Choose a task", table.ordered_by("Allocation").render(cx))))
+}
+
+fn terminal(alloc: &Allocation, task: &str) -> Markup {
+    let command = command_in(&alloc.namespace, "alloc exec", &["-task", task, &alloc.id.short(), "/bin/sh"]);
+    html! {
+        section.card data-script="terminal" data-allocation=(alloc.id) data-task=(task) {
+            form.tools {
+                input name="command" value="/bin/sh" aria-label="Command" required autocapitalize="off";
+                button title=(command) { "Connect" }
+            }
+            div.terminal {
+                div.screen role="log" aria-label="Terminal output" { (super::logs::needs_scripts(&command)) }
+                textarea aria-label="Terminal input" autocapitalize="off" autocomplete="off" spellcheck="false" {}
+            }
+            div.spread.quiet { span role="status" { "Not connected." } span { "Shift+Tab leaves the terminal." } }
+        }
+    }
+}

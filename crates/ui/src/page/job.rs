@@ -1,0 +1,144 @@
+//! A job's heading, tabs and actions, and its overview.
+
+use std::cmp::Reverse;
+
+use maud::{Markup, html};
+use model::{ClientStatus, Job};
+
+use super::{group, jobs};
+use crate::health::{Health, reason};
+use crate::part::form::{self, Confirm};
+use crate::part::mark::{Counts, mark, tone};
+use crate::part::text::{card, command_in, counted, external_link, facts, pairs, time};
+use crate::part::{allocations, deployment, why};
+use crate::{Context, Page, url};
+
+const TABS: [(&str, &str); 10] = [
+    ("Overview", ""),
+    ("Definition", "/definition"),
+    ("Versions", "/versions"),
+    ("Deployments", "/deployments"),
+    ("Allocations", "/allocations"),
+    ("Evaluations", "/evaluations"),
+    ("Clients", "/clients"),
+    ("Services", "/services"),
+    ("Variables", "/variables"),
+    ("Logs", "/logs"),
+];
+
+/// The page around each tab.
+pub(crate) fn frame(cx: &Context, job: &Job) -> Page {
+    let page = match job.parent_key() {
+        Some(parent) => page_below(&parent, &job.id),
+        None => Page::new(&job.id).below("Jobs", "/ui/jobs"),
+    };
+    let tabs = if job.launches_children() { &TABS[..3] } else { &TABS };
+    page.state(mark(Health::of(cx.state, job).word()))
+        .actions(actions(cx, job))
+        .tabs(&url::job(&job.key()), tabs)
+}
+
+/// A page whose breadcrumbs lead to a job.
+pub(crate) fn page_below(job: &model::JobKey, title: &str) -> Page {
+    Page::new(title).below("Jobs", "/ui/jobs").below(job.id(), url::job(job))
+}
+
+fn actions(cx: &Context, job: &Job) -> Markup {
+    let (key, kind) = (job.key(), jobs::kind(job));
+    let may = |capabilities| cx.may(&job.namespace, capabilities);
+    let command = |words| command_in(&job.namespace, words, &[&job.id]);
+    let confirm = |label, action, words| Confirm { label, action, command: command(words) };
+    let running =
+        cx.state.allocs_of_job(&key).filter(|alloc| alloc.client_status == ClientStatus::Running).count();
+    html! {
+        @if job.stop {
+            @if may("submit-job|register-job") { (form::button(cx, "Start job", "job-start", &[], &command("job start"))) }
+            @if may("submit-job|purge-job") {
+                (confirm("Purge job", "job-purge", "job stop -purge").by_name(cx, &job.id, "The job and all its versions are removed."))
+            }
+        } @else {
+            @if kind == "parameterized" && may("dispatch-job") {
+                a.button.primary href={ (url::job(&key)) "/dispatch" } { "Dispatch job" }
+            }
+            @if kind == "periodic" && may("submit-job|dispatch-job|force-periodic-job") {
+                (form::button(cx, "Force launch", "job-launch", &[], &command("job periodic force")))
+            }
+            @if may("submit-job|register-job") && job.parent_id.is_empty() {
+                a.button href={ (url::job(&key)) "/definition?isEditing=true" } { "Edit job" }
+            }
+            @if running > 0 && may("alloc-exec") {
+                a.button href=(url::job(&key).replacen("jobs", "exec", 1)) data-key="x" { "Exec" }
+            }
+            @if running > 0 && may("alloc-lifecycle") {
+                (confirm("Restart all", "job-restart", "job restart -batch-size=100%").render(cx, || html! {
+                    p { "The tasks of " (counted(running, "running allocation")) " restart at the same time." }
+                }))
+            }
+            @if may("submit-job|deregister-job") {
+                (confirm("Stop job", "job-stop", "job stop").render(cx, || html! {
+                    p { "This stops " (counted(running, "running allocation")) " of " b { (job.id) } ". You can start the job again." }
+                }))
+            }
+        }
+    }
+}
+
+pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
+    let (key, health) = (job.key(), Health::of(cx.state, job));
+    let rollout = cx.state.latest_deployment(&key);
+    html! {
+        @if let Some(reason) = reason::of_job(cx.state, job, health) {
+            p #reason class={ "notice " (tone(health.word())) } {
+                (reason)
+                @if let Some(alloc) = reason::worst_alloc(cx.state, job) {
+                    " " a href={ "/ui/allocations/" (alloc.id) "/logs" } { "Read its logs" }
+                }
+            }
+        }
+        @if health == Health::Unplaced { (why::not_placed(cx, job)) }
+        @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::DeploymentFailed) {
+            (deployment::progress(cx, rollout))
+        }
+        section #details .card { (Counts::of(cx.state, job, None).legend()) (details(cx, job)) }
+        @if job.launches_children() { (card("Launched jobs", children(cx, job))) }
+        @else {
+            (card("Task groups", group::table(cx, job)))
+            (card("Allocations", allocations::table(cx, cx.state.allocs_of_job(&key))))
+        }
+        (pairs("Meta", &job.meta))
+    }
+}
+
+fn details(cx: &Context, job: &Job) -> Markup {
+    let schedule: Vec<_> = job.periodic.iter().flat_map(|periodic| periodic.texts()).collect();
+    let periodic = job.periodic.as_ref().filter(|_| job.has_active_schedule());
+    let next_ns = periodic.and_then(|periodic| periodic.schedule()?.next(cx.now_ns));
+    html! {
+        @if let Some(ui) = &job.ui {
+            p.lines { (ui.description) @for link in &ui.links { " · " (external_link(&link.label, &link.url)) } }
+        }
+        (facts(&[
+            ("Name", &if job.name == job.id { "" } else { &job.name }),
+            ("Type", &jobs::kind(job)),
+            ("Version", &job.version),
+            ("Priority", &job.priority),
+            ("Namespace", &job.namespace),
+            ("Node pool", &job.node_pool),
+            ("Datacenters", &job.datacenters.join(", ")),
+            ("Submitted", &time(job.submit_time_ns)),
+            ("Schedule", &schedule.join(", ")),
+            ("Next launch", &time(next_ns.unwrap_or(0))),
+        ]))
+        @if !job.payload.is_empty() { details { summary { "Payload" } pre { (String::from_utf8_lossy(&job.payload)) } } }
+    }
+}
+
+fn children(cx: &Context, job: &Job) -> Markup {
+    let prefix = format!("{}/", job.id);
+    let children =
+        cx.state.jobs_with_prefix(&job.namespace, &prefix).filter(|(child, _)| child.parent_id == job.id);
+    let mut rows: Vec<_> =
+        children.map(|(job, _)| jobs::Row { job, health: Some(Health::of(cx.state, job)) }).collect();
+    rows.sort_by_key(|row| Reverse(row.job.create_index));
+    jobs::table(cx, &rows)
+}

@@ -1,0 +1,79 @@
+//! The servers: which one leads, and how far the others lag.
+
+use api::agent::{Member, Members};
+use api::operator::{AutopilotHealth, ServerHealth};
+use maud::{Markup, html};
+
+use crate::part::table::{Key, Table};
+use crate::part::text::{card, counted, link, pairs};
+use crate::url::encode;
+use crate::{Call, Context, Interrupt, Need, Page};
+
+pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
+    let (members, health) = fetch(cx)?;
+    let summary = html! {
+        (counted(members.len(), "server"))
+        @if let Some(health) = &health { ", of which " (health.failure_tolerance) " may fail without an outage" }
+    };
+    Ok(Page::new("Servers").state(summary).body(card("All servers", table(cx, &members, health.as_ref()))))
+}
+
+pub(crate) fn one(cx: &Context, name: &str) -> Result<Page, Interrupt> {
+    let (mut members, health) = fetch(cx)?;
+    members.retain(|member| {
+        member.name == name || member.name.rsplit_once('.').is_some_and(|(own, _)| own == name)
+    });
+    let member = members.first().ok_or_else(|| cx.missing("server", name))?;
+    let body = html! { (card("Health", table(cx, &members, health.as_ref()))) (pairs("Tags", &member.tags)) };
+    Ok(frame(&member.name).body(body))
+}
+
+/// The page around each tab.
+pub(crate) fn frame(name: &str) -> Page {
+    let tabs = [("Overview", ""), ("Monitor", "/monitor")];
+    Page::new(name).below("Servers", "/ui/servers").tabs(&format!("/ui/servers/{}", encode(name)), &tabs)
+}
+
+fn fetch(cx: &Context) -> Result<(Vec<Member>, Option<AutopilotHealth>), Interrupt> {
+    let members: Members = cx.ask(Call::get("/v1/agent/members"))?;
+    let asked =
+        cx.require(Need::OperatorRead).and_then(|()| cx.ask(Call::optional("/v1/operator/autopilot/health")));
+    // An unhealthy cluster answers 429, with the same body.
+    Ok((members.members, asked.or_else(|refusal| serde_json::from_str(refusal.reason())).ok()))
+}
+
+fn table(cx: &Context, members: &[Member], health: Option<&AutopilotHealth>) -> Markup {
+    let known = health.map_or(&[][..], |health| &health.servers);
+    let newest = known.iter().map(|server| server.last_index).max().unwrap_or(0);
+    let leader: String = cx.ask(Call::optional("/v1/status/leader")).unwrap_or_default();
+    let rows: Vec<(&Member, Option<&ServerHealth>)> = members
+        .iter()
+        .map(|member| (member, known.iter().find(|server| server.name == member.name)))
+        .collect();
+    let address = |member: &Member| format!("{}:{}", member.addr, tag(member, "port"));
+    Table::new("servers", &rows, |(member, _)| member.name.clone())
+        .column("Name", |(member, health)| html! {
+            (link(&member.name, &format!("/ui/servers/{}", encode(&member.name))))
+            @if health.map_or(address(member) == leader, |health| health.leader) { " " span.tag { "leader" } }
+            @if health.is_some_and(|health| !health.voter) { " " span.tag { "non-voter" } }
+        })
+        .by(|(member, _)| Key::Text(&member.name))
+        .status(|(member, health)| match health {
+            Some(health) if !health.healthy && member.status == "alive" => "unhealthy",
+            _ => &member.status,
+        })
+        .column("Entries behind", |(_, health)| html! { @if let Some(health) = health { (newest - health.last_index) } })
+        .minor()
+        .column("Address", |(member, _)| html! { code { (address(member)) } })
+        .minor()
+        .text("Datacenter", |(member, _)| tag(member, "dc"))
+        .minor()
+        .text("Version", |(member, _)| tag(member, "build"))
+        .minor()
+        .ordered_by("Name")
+        .render(cx)
+}
+
+fn tag<'a>(member: &'a Member, name: &str) -> &'a str {
+    member.tags.get(name).map_or("", String::as_str)
+}

@@ -1,0 +1,82 @@
+//! Host volumes. CSI is not built, and its pages say so.
+
+use maud::html;
+
+use crate::part::allocations;
+use crate::part::mark::mark;
+use crate::part::table::{Key, Table};
+use crate::part::text::{bytes, card, facts, link, node_link, time};
+use crate::url::encode;
+use crate::{Context, Interrupt, Need, Page};
+
+fn frame() -> Page {
+    Page::new("Storage").tabs("/ui/storage", &[("Volumes", ""), ("CSI plugins", "/plugins")])
+}
+
+pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
+    cx.require_a_namespace().or_else(|_| cx.require(Need::NodeRead))?;
+    let dynamic: Vec<_> =
+        cx.state.dynamic_volumes().filter(|(_, one)| cx.may(&one.namespace, "host-volume-read")).collect();
+    let dynamic = Table::new("dynamic host volumes", &dynamic, |(_, one)| one.id.clone())
+        .column("Name", |(_, one)| {
+            link(
+                &one.name,
+                &format!("/ui/storage/volumes/dynamic/{}@{}", encode(&one.id), encode(&one.namespace)),
+            )
+        })
+        .by(|(_, one)| Key::Text(&one.name))
+        .status(|(_, one)| &one.state)
+        .column("Client", |(node, _)| node_link(cx, node.id))
+        .text("Namespace", |(_, one)| &one.namespace)
+        .minor()
+        .text("Plugin", |(_, one)| &one.plugin_id)
+        .minor();
+    let configured = cx.state.nodes().flat_map(|node| node.host_volumes.values().map(move |one| (node, one)));
+    let configured: Vec<_> =
+        configured.filter(|(node, one)| !node.dynamic_volumes.contains_key(&one.name)).collect();
+    let configured =
+        Table::new("static host volumes", &configured, |(node, one)| format!("{}{}", node.id, one.name))
+            .text("Name", |(_, one)| &one.name)
+            .column("Client", |(node, _)| node_link(cx, node.id))
+            .text("Path", |(_, one)| &one.path)
+            .minor()
+            .text("Access", |(_, one)| if one.read_only { "read" } else { "read and write" });
+    Ok(frame().body(html! {
+        (card("Dynamic host volumes", dynamic.ordered_by("Name").render(cx)))
+        @if cx.rights.allows(Need::NodeRead) { (card("Static host volumes", configured.ordered_by("Name").short().render(cx))) }
+    }))
+}
+
+pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
+    let id = cx.url.scoped(name).0;
+    let found = cx
+        .state
+        .dynamic_volumes()
+        .filter(|(_, one)| one.id.starts_with(id) && cx.may(&one.namespace, "host-volume-read"));
+    let (node, volume) = cx.only("volume", id, found)?;
+    let details = facts(&[
+        ("ID", &html! { code { (volume.id) } }),
+        ("Namespace", &volume.namespace),
+        ("Client", &node_link(cx, node.id)),
+        ("Plugin", &volume.plugin_id),
+        ("Path", &volume.host_path),
+        ("Capacity", &html! { @if volume.capacity_bytes > 0 { (bytes(volume.capacity_bytes)) } }),
+        ("Created", &time(volume.create_time_ns)),
+    ]);
+    let users = cx.state.allocs_of_node(node.id).filter(|alloc| alloc.mounts(&volume.name));
+    let body =
+        html! { section #details .card { (details) } (card("Allocations", allocations::table(cx, users))) };
+    Ok(Page::new(&volume.name).below("Storage", "/ui/storage").state(mark(&volume.state)).body(body))
+}
+
+pub(crate) fn csi() -> Page {
+    frame().without_updates().body(card(
+        "CSI is not supported",
+        html! {
+            p {
+                "Drover runs no CSI plugins and has no CSI volumes. " code { "drover volume create" }
+                " creates a dynamic host volume, and " code { "drover volume status" } " lists them."
+            }
+        },
+    ))
+}

@@ -1,0 +1,12 @@
+//! The pieces that several pages are made of.
+
+pub(crate) mod allocations;
+pub(crate) mod cluster;
+pub(crate) mod deployment;
+pub(crate) mod diff;
+pub(crate) mod form;
+pub(crate) mod mark;
+pub(crate) mod table;
+pub(crate) mod text;
+pub(crate) mod usage;
+pub(crate) mod why;

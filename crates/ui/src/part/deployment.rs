@@ -1,0 +1,74 @@
+//! A deployment's progress by group, and what a person can do about it.
+
+use maud::{Markup, html};
+use model::{Deployment, DeploymentStatus};
+
+use super::form::{self, Confirm};
+use super::mark::mark;
+use super::table::Table;
+use super::text::{card, command_in, time};
+use super::usage::{bar, percent};
+use crate::Context;
+use crate::health::awaits_promotion;
+
+pub(crate) fn progress(cx: &Context, deployment: &Deployment) -> Markup {
+    let groups: Vec<_> = deployment.task_groups.iter().collect();
+    let table = Table::new("deployed groups", &groups, |(name, _)| (*name).clone())
+        .text("Task group", |(name, _)| name)
+        .column("Healthy", |(_, group)| html! {
+            span.gauge.running {
+                (bar(percent(group.healthy_allocs, group.desired_total)))
+                span { (group.healthy_allocs) "/" (group.desired_total) }
+            }
+        })
+        .column("Canaries", |(_, group)| html! {
+            @if group.promoted { "promoted" }
+            @else if group.desired_canaries > 0 { (group.placed_canaries.len()) "/" (group.desired_canaries) }
+            @else { "none" }
+        })
+        .number("Placed", |(_, group)| group.placed_allocs)
+        .minor()
+        .number("Unhealthy", |(_, group)| group.unhealthy_allocs)
+        .minor()
+        .time("Progress deadline", |(_, group)| group.require_progress_by_ns)
+        .minor();
+    card(
+        &format!("Deployment of version {}", deployment.job_version),
+        html! {
+            div.spread {
+                p { (mark(deployment.status.as_str())) " · " (deployment.status_description) " · " (time(deployment.create_time_ns)) }
+                @if deployment.status.active() { div.actions { (actions(cx, deployment)) } }
+            }
+            (table.short().render(cx))
+        },
+    )
+}
+
+fn actions(cx: &Context, deployment: &Deployment) -> Markup {
+    let (id, namespace) = (deployment.id.text(), &deployment.namespace);
+    let command =
+        |verb: &str| command_in(namespace, &format!("deployment {verb}"), &[&deployment.id.short()]);
+    let hidden = [("deployment", id.as_str())];
+    let paused = deployment.status == DeploymentStatus::Paused;
+    let (label, verb) = if paused { ("Resume deployment", "resume") } else { ("Pause deployment", "pause") };
+    let fail = Confirm { label: "Fail deployment", action: "deployment-fail", command: command("fail") };
+    html! {
+        @if awaits_promotion(deployment) && cx.may(namespace, "submit-job|promote-deployment") {
+            (form::post(cx, "deployment-promote", &hidden, html! { button.primary title=(command("promote")) { "Promote canaries" } }))
+        }
+        @if cx.may(namespace, "submit-job|pause-deployment") {
+            (form::button(cx, label, &format!("deployment-{verb}"), &hidden, &command(verb)))
+        }
+        @if cx.may(namespace, "submit-job|fail-deployment") {
+            (fail.render(cx, || html! {
+                input type="hidden" name="deployment" value=(id);
+                p {
+                    "No more allocations of version " (deployment.job_version) " are placed."
+                    @if deployment.task_groups.values().any(|group| group.auto_revert) {
+                        " The job reverts to its last stable version."
+                    }
+                }
+            }))
+        }
+    }
+}

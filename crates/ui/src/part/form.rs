@@ -1,0 +1,132 @@
+//! Fields, buttons and dialogs. All of them work without scripts.
+//!
+//! A form posts to the page that shows it, and its field `do` names the action (`act.rs`). If the action fails, the same
+//! page is rendered again, and the fields keep what was typed.
+
+use maud::{Markup, html};
+
+use crate::Context;
+
+/// A form for the action `action`, with hidden fields.
+pub(crate) fn post(cx: &Context, action: &str, hidden: &[(&str, &str)], body: Markup) -> Markup {
+    html! {
+        form method="post" action=(cx.url.with(&[])) data-id=(action) {
+            input type="hidden" name="do" value=(action);
+            @for (name, value) in hidden { input type="hidden" name=(name) value=(value); }
+            (body)
+        }
+    }
+}
+
+/// A button that acts at once. Its tooltip is the command that does the same.
+pub(crate) fn button(
+    cx: &Context,
+    label: &str,
+    action: &str,
+    hidden: &[(&str, &str)],
+    command: &str,
+) -> Markup {
+    post(cx, action, hidden, html! { button title=(command) { (label) } })
+}
+
+/// A button that opens this page again with one parameter changed.
+pub(crate) fn reopen(cx: &Context, label: &str, name: &str, value: &str) -> Markup {
+    html! {
+        form action=(cx.url.path()) data-id=(label) {
+            @for (other, value) in cx.url.lasting_params() {
+                @if other != name { input type="hidden" name=(other) value=(value); }
+            }
+            button name=(name) value=(value) { (label) }
+        }
+    }
+}
+
+/// An action that interrupts or destroys something, and therefore asks first.
+pub(crate) struct Confirm<'a> {
+    pub(crate) label: &'a str,
+    pub(crate) action: &'a str,
+    pub(crate) command: String,
+}
+
+impl Confirm<'_> {
+    /// The button, and after a click on it the dialog, whose content only then is computed.
+    pub(crate) fn render(&self, cx: &Context, content: impl FnOnce() -> Markup) -> Markup {
+        self.with_dialog(cx, (cx.url.param("confirm") == self.action).then(content))
+    }
+
+    /// The same for what cannot be undone: the viewer has to type the object's name.
+    pub(crate) fn by_name(&self, cx: &Context, name: &str, consequence: &str) -> Markup {
+        self.render(cx, || html! {
+            p { (consequence) " This cannot be undone." }
+            label { span { "Type " code { (name) } " to confirm" } input name="confirmation" required autocomplete="off"; }
+        })
+    }
+
+    fn with_dialog(&self, cx: &Context, content: Option<Markup>) -> Markup {
+        html! {
+            (reopen(cx, self.label, "confirm", self.action))
+            @if let Some(content) = content {
+                dialog open aria-label=(self.label) {
+                    (post(cx, self.action, &[], html! {
+                        h2 { (self.label) "?" }
+                        (content)
+                        p.command { code { (self.command) } }
+                        div.actions {
+                            a.button href=(cx.url.with(&[])) data-cancel { "Cancel" }
+                            button.danger { "Yes, " (self.label.to_lowercase()) }
+                        }
+                    }))
+                }
+            }
+        }
+    }
+}
+
+pub(crate) fn input(cx: &Context, label: &str, name: &str, value: &str) -> Markup {
+    html! { label { (label) input name=(name) value=(cx.posted(name).as_deref().unwrap_or(value)) autocomplete="off"; } }
+}
+
+pub(crate) fn text_area(cx: &Context, label: &str, name: &str, value: &str, rows: usize) -> Markup {
+    html! {
+        div.field {
+            label for={ "field-" (name) } { (label) }
+            // Browsers drop the first line break of a text area.
+            textarea id={ "field-" (name) } name=(name) rows=(rows) spellcheck="false" autocapitalize="off" {
+                "\n" (cx.posted(name).as_deref().unwrap_or(value))
+            }
+        }
+    }
+}
+
+pub(crate) fn select(cx: &Context, label: &str, name: &str, options: &[&str], chosen: &str) -> Markup {
+    let chosen = cx.posted(name).unwrap_or_else(|| chosen.to_owned());
+    html! {
+        div.field {
+            label for={ "field-" (name) } { (label) }
+            select id={ "field-" (name) } name=(name) { @for option in options { option selected[*option == chosen] { (option) } } }
+        }
+    }
+}
+
+/// The search field and the selections above a list. Each selection is a label, a parameter and its values.
+pub(crate) fn filters(
+    cx: &Context,
+    label: &str,
+    selections: &[(&str, &str, &[&str])],
+    more: Markup,
+) -> Markup {
+    html! {
+        form #filters action=(cx.url.path()) {
+            input type="search" name="search" value=(cx.url.param("search")) aria-label=(label) placeholder=(label);
+            @for (label, name, values) in selections.iter().filter(|(_, _, values)| values.len() > 1) {
+                @let selected = cx.url.selection(name);
+                select name=(name) aria-label=(label) {
+                    option value="" { (label) ": all" }
+                    @for value in *values { option selected[selected(value) && !selected("")] { (value) } }
+                }
+            }
+            (more)
+            button { "Filter" }
+        }
+    }
+}

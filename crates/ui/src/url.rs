@@ -1,0 +1,126 @@
+//! URLs below `/ui`: reading the requested one, and writing those of objects.
+
+use std::collections::BTreeMap;
+
+use api::query::percent_decode;
+use model::id::{DEFAULT_NAMESPACE, JobKey};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
+/// Parameters that concern one request, which links do not pass on.
+const TRANSIENT: [&str; 5] = ["after", "done", "confirm", "ott", "sourceString"];
+
+/// A requested URL.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Url {
+    /// The decoded segments after `/ui`.
+    segments: Vec<String>,
+    params: BTreeMap<String, String>,
+}
+
+impl Url {
+    /// Reads a path with its query. The path is split before it is decoded, because ids may contain `%2F`.
+    pub fn parse(target: &str) -> Url {
+        let (path, query) = target.split_once('?').unwrap_or((target, ""));
+        let segments = path.split('/').filter(|segment| !segment.is_empty()).skip(1);
+        let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+        Url {
+            segments: segments.map(|segment| percent_decode(segment, false)).collect(),
+            params: pairs
+                .map(|(name, value)| (percent_decode(name, true), percent_decode(value, true)))
+                .collect(),
+        }
+    }
+
+    /// The decoded segments after `/ui`.
+    pub fn segments(&self) -> Vec<&str> {
+        self.segments.iter().map(String::as_str).collect()
+    }
+
+    /// A parameter of the query; empty if it is missing.
+    pub fn param(&self, name: &str) -> &str {
+        self.params.get(name).map_or("", String::as_str)
+    }
+
+    /// This URL with some parameters changed; an empty value removes one. The result is always below `/ui`.
+    pub fn with(&self, changes: &[(&str, &str)]) -> String {
+        let mut params: BTreeMap<&str, &str> = self.lasting_params().collect();
+        params.extend(changes.iter().copied());
+        let set = params.iter().filter(|(_, value)| !value.is_empty());
+        let query: Vec<_> = set.map(|(name, value)| format!("{}={}", encode(name), encode(value))).collect();
+        if query.is_empty() { self.path() } else { format!("{}?{}", self.path(), query.join("&")) }
+    }
+
+    pub(crate) fn lasting_params(&self) -> impl Iterator<Item = (&str, &str)> {
+        let params = self.params.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        params.filter(|(name, _)| !TRANSIENT.contains(name))
+    }
+
+    pub(crate) fn path(&self) -> String {
+        let segments: Vec<_> =
+            self.segments.iter().map(|segment| encode(segment).replace("%40", "@")).collect();
+        format!("/ui/{}", segments.join("/"))
+    }
+
+    /// This URL with another id in its second segment.
+    pub(crate) fn with_id(&self, id: &str) -> String {
+        let mut url = self.clone();
+        url.segments[1] = id.to_owned();
+        url.with(&[])
+    }
+
+    /// Splits `NAME@NAMESPACE` at the last `@`. Without one, the namespace is that of the query.
+    pub(crate) fn scoped<'a>(&'a self, text: &'a str) -> (&'a str, &'a str) {
+        text.rsplit_once('@').unwrap_or(match self.param("namespace") {
+            "" | "*" => (text, DEFAULT_NAMESPACE),
+            namespace => (text, namespace),
+        })
+    }
+
+    /// A test for the values that a parameter selects: all, one, or a JSON list as in Nomad's bookmarks.
+    pub(crate) fn selection(&self, name: &str) -> impl Fn(&str) -> bool + use<> {
+        let selected: Vec<String> = match self.param(name) {
+            "" | "*" => Vec::new(),
+            text => serde_json::from_str(text).unwrap_or_else(|_| vec![text.to_owned()]),
+        };
+        move |value| selected.is_empty() || selected.iter().any(|one| one == value)
+    }
+
+    /// A test for texts that contain the `search` parameter, in any case.
+    pub(crate) fn search(&self) -> impl Fn(&str) -> bool + use<> {
+        let wanted = self.param("search").trim().to_lowercase();
+        move |text| {
+            let lower = || text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
+            wanted.is_empty()
+                || if lower() { text.contains(&wanted) } else { text.to_lowercase().contains(&wanted) }
+        }
+    }
+}
+
+/// Encodes text as one path segment or one value of a query.
+pub fn encode(text: &str) -> String {
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
+/// Encodes a path and keeps its slashes.
+pub(crate) fn encode_path(path: &str) -> String {
+    encode(path).replace("%2F", "/")
+}
+
+pub(crate) fn job(key: &JobKey) -> String {
+    format!("/ui/jobs/{}@{}", encode(key.id()), encode(key.namespace()))
+}
+
+pub(crate) fn task(alloc: &model::Allocation, task: &str) -> String {
+    format!("/ui/allocations/{}/{}", alloc.id, encode(task))
+}
+
+pub(crate) fn exec(alloc: &model::Allocation, task: &str) -> String {
+    let [job, namespace, group, task] =
+        [&alloc.job_id, &alloc.namespace, &alloc.task_group, task].map(encode);
+    format!("/ui/exec/{job}@{namespace}/{group}/{task}?allocation={}", alloc.id)
+}
+
+pub(crate) fn variable(namespace: &str, path: &str) -> String {
+    format!("/ui/variables/var/{}@{}", encode_path(path), encode(namespace))
+}

@@ -1,0 +1,16 @@
+job "greeting" {
+  type = "batch"
+
+  parameterized {
+    meta_required = ["name"]
+  }
+
+  task "greet" {
+    driver = "raw_exec"
+
+    config {
+      command = "/bin/echo"
+      args    = ["Hello, ${NOMAD_META_name}"]
+    }
+  }
+}

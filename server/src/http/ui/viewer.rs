@@ -1,0 +1,112 @@
+//! The person in front of a page: their token, their rights, and the `/v1` requests made in their name.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::BoxStream;
+use http::{HeaderMap, HeaderValue};
+use ui::{Answer, Call, Need, Session};
+
+use super::cookie;
+use crate::app::App;
+use crate::app::exec_stream::ExecStream;
+use crate::error::ApiError;
+use crate::http::{client, router};
+use crate::message::{Body, Request, Response};
+
+/// How long a page waits for what it can do without, such as the usage that a silent client would report.
+const OPTIONAL_LIMIT: Duration = Duration::from_secs(1);
+const CALL_LIMIT: Duration = Duration::from_secs(60);
+/// Largest streamed answer that is read into a page, in bytes.
+const ANSWER_BYTES: usize = 32 << 20;
+
+#[derive(Clone)]
+pub(super) struct Viewer {
+    pub(super) app: Arc<App>,
+    /// The browser's request.
+    pub(super) request: Request,
+    /// The token's secret; empty without one.
+    pub(super) secret: String,
+}
+
+/// What a viewer may do now.
+pub(super) struct Rights(Session);
+
+impl ui::Rights for Rights {
+    fn allows(&self, _: Need<'_>) -> bool {
+        self.0 == Session::Open
+    }
+
+    fn session(&self) -> Session {
+        self.0
+    }
+}
+
+impl Viewer {
+    pub(super) async fn of(app: &Arc<App>, request: &Request) -> Viewer {
+        let secret = cookie::TOKEN.open(app, request).await.unwrap_or_default();
+        Viewer { app: app.clone(), request: request.clone(), secret }
+    }
+
+    /// With access control on, pages grant nothing.
+    pub(super) async fn rights(&self) -> Rights {
+        let open = self.app.options.config_json["ACL"]["Enabled"] == false;
+        Rights(if open { Session::Open } else { Session::Anonymous })
+    }
+
+    /// Gives a call to the router, as if the viewer had sent it.
+    pub(super) async fn send(&self, call: &Call) -> Response {
+        router::dispatch(&self.app, self.request_for(call)).await.unwrap_or_else(ApiError::into_response)
+    }
+
+    /// The same for an exec stream.
+    pub(super) async fn exec(&self, call: &Call) -> Result<ExecStream, ApiError> {
+        client::open_exec_stream(&self.app, &client::parse_exec_request(&self.request_for(call))?).await
+    }
+
+    /// Sends a call and reads its whole answer.
+    pub(super) async fn ask(&self, call: &Call) -> Answer {
+        let limit = if call.optional { OPTIONAL_LIMIT } else { CALL_LIMIT };
+        let answered = tokio::time::timeout(limit, async { read(self.send(call).await).await }).await;
+        answered.unwrap_or_else(|_| Answer { status: 504, body: format!("no answer within {limit:?}") })
+    }
+
+    fn request_for(&self, call: &Call) -> Request {
+        let mut headers = HeaderMap::new();
+        if let Some(secret) = HeaderValue::from_str(&self.secret).ok().filter(|secret| !secret.is_empty()) {
+            headers.insert("x-nomad-token", secret);
+        }
+        Request::new(
+            call.method.parse().unwrap_or_default(),
+            &call.target,
+            headers,
+            call.body.clone().into(),
+            0,
+        )
+    }
+}
+
+pub(super) fn chunks(body: Body) -> BoxStream<'static, std::io::Result<bytes::Bytes>> {
+    match body {
+        Body::Full(bytes) => futures::stream::iter([Ok(bytes)]).boxed(),
+        Body::Stream(chunks) => chunks,
+    }
+}
+
+pub(super) async fn read(response: Response) -> Answer {
+    let (mut chunks, mut body) = (chunks(response.body), Vec::new());
+    while let Some(chunk) = chunks.next().await {
+        match chunk {
+            Ok(chunk) if body.len() < ANSWER_BYTES => body.extend_from_slice(&chunk),
+            Ok(_) => {
+                return Answer {
+                    status: 502,
+                    body: format!("the answer exceeds {} MiB", ANSWER_BYTES >> 20),
+                };
+            }
+            Err(error) => return Answer { status: 502, body: error.to_string() },
+        }
+    }
+    Answer { status: response.status.as_u16(), body: String::from_utf8_lossy(&body).into_owned() }
+}
