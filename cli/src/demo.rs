@@ -89,7 +89,7 @@ async fn show(cluster: &mut Cluster, console: Console, exit: bool) -> Result<(),
         let hints = if exit { Vec::new() } else { cluster.hints(&overview) };
         screen.show(&overview, &hints);
         if !registered && overview.is_ready() {
-            register(&overview, &mut screen).await?;
+            register(&overview, &mut screen, exit).await?;
             registered = true;
         }
         if registered && overview.is_done() && exit {
@@ -112,10 +112,12 @@ fn overdue(clock: &Clock, began: Ticks, achieved: bool) -> Result<(), Failure> {
 }
 
 /// Registers the example jobs through a follower, which forwards them to the leader.
-async fn register(overview: &Overview, screen: &mut Screen) -> Result<(), Failure> {
+async fn register(overview: &Overview, screen: &mut Screen, exit: bool) -> Result<(), Failure> {
     let (name, address) = overview.follower().ok_or_else(|| Failure::new("no follower is available"))?;
     let client = ApiClient::at(&address).map_err(|e| Failure::because("Error initializing client", &e))?;
-    for job in [jobs::service(), jobs::batch()] {
+    // These two wait for the user, so a demo that ends by itself has no use for them.
+    let to_explore = [jobs::parameterized(), jobs::unplaced()].into_iter().filter(|_| !exit);
+    for job in [jobs::service(), jobs::batch()].into_iter().chain(to_explore) {
         let id = job["ID"].as_str().unwrap_or_default().to_owned();
         let body = serde_json::json!({ "Job": job });
         client

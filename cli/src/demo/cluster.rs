@@ -87,6 +87,7 @@ impl Cluster {
         let address = format!("http://{address}");
         let program = program();
         let mut hints = vec![
+            format!("{address}/ui    # the web interface: open it in a browser"),
             format!("{program} job status -address {address} {}", super::jobs::SERVICE),
             format!("{program} alloc logs -address {address} -f -job {}", super::jobs::SERVICE),
             format!("{program} node status -address {address}"),

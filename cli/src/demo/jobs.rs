@@ -1,4 +1,4 @@
-//! The example jobs: a service that counts, and a batch job that ends.
+//! The example jobs: a service that counts, a batch job that ends, one to dispatch, and one that no node can run.
 
 use serde_json::{Value, json};
 
@@ -24,6 +24,26 @@ pub(super) fn service() -> Value {
 /// A shell that counts to three.
 pub(super) fn batch() -> Value {
     job(BATCH, "batch", 1, "for n in 1 2 3; do echo \"step $n\"; sleep 0.5; done; echo done")
+}
+
+/// A shell that counts as far as its dispatch says.
+pub(super) fn parameterized() -> Value {
+    let mut job =
+        job("demo-count", "batch", 1, "for n in $(seq \"$NOMAD_META_to\"); do echo $n; sleep 1; done");
+    job["ParameterizedJob"] = json!({ "MetaOptional": ["to"], "Payload": "forbidden" });
+    job["Meta"] = json!({ "to": "10" });
+    job["UI"] = json!({ "Description": "Dispatch this job, and follow it in the logs." });
+    job
+}
+
+/// A job whose constraint no node meets, so that there is something to explain.
+pub(super) fn unplaced() -> Value {
+    let mut job = job("demo-gpu", "batch", 1, "echo found a node");
+    job["Constraints"] = json!([{ "LTarget": "${meta.gpu}", "Operand": "=", "RTarget": "true" }]);
+    let description =
+        "This job waits on purpose. It starts after: drover node meta apply -node-id ID gpu=true";
+    job["UI"] = json!({ "Description": description });
+    job
 }
 
 fn job(id: &str, kind: &str, count: usize, script: &str) -> Value {
@@ -52,7 +72,7 @@ fn job(id: &str, kind: &str, count: usize, script: &str) -> Value {
 mod tests {
     #[test]
     fn the_examples_are_valid_jobs() {
-        for job in [super::service(), super::batch()] {
+        for job in [super::service(), super::batch(), super::parameterized(), super::unplaced()] {
             let job: api::job::Job = api::json::from_value(&job).unwrap();
             job.into_model().unwrap();
         }
