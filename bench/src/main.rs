@@ -196,6 +196,8 @@ enum Benchmark {
         #[arg(long, value_delimiter = ',', default_value = "8000,80000")]
         jobs: Vec<usize>,
     },
+    /// The web interface: page times, page sizes and many open pages, on simulated client agents.
+    Ui(swarm::ui::Plan),
     /// The training load for profile-guided optimization (`bench/profile`). Prints no figures.
     Train {
         /// The drover binary, built to write a profile.
@@ -253,6 +255,7 @@ async fn main() -> anyhow::Result<()> {
         }
         Benchmark::Tasks { bin, dir, containers } => report.add(tasks::run(&bin, &dir, containers).await?),
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
+        Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
         Benchmark::Train { bin, dir } => swarm::train(&bin, &dir).await?,
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),

@@ -6,6 +6,7 @@ mod lost;
 mod many;
 mod single;
 mod train;
+pub(crate) mod ui;
 mod watchers;
 
 pub(crate) use fleet::Fleet;
