@@ -31,13 +31,10 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
-    if args.authenticate {
-        return Err(Failure::new("ui -authenticate is not supported: there is no access control yet"));
-    }
     let client = client(&args.general)?;
     let base = client.url("", &[("region", ""), ("namespace", "")]);
     let base = base.split('?').next().unwrap_or_default();
-    let url = match args.identifier.as_deref().filter(|id| !id.is_empty()) {
+    let mut url = match args.identifier.as_deref().filter(|id| !id.is_empty()) {
         None => base.to_owned(),
         Some(id) => {
             let (context, id) = find::anything(&client, id).await?;
@@ -59,6 +56,15 @@ async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
             format!("{base}/ui/{path}")
         }
     };
+    if args.authenticate {
+        // Unlike the token itself, a one-time token is worthless once it stands in the browser's history.
+        let (answer, _) = client
+            .put::<_, Value>("/v1/acl/token/onetime", &[], &Value::Null)
+            .await
+            .map_err(|e| Failure::because("Could not get one-time token", &e))?;
+        let secret = answer["OneTimeToken"]["OneTimeSecretID"].as_str().unwrap_or_default();
+        url = format!("{url}{}ott={secret}", if url.contains('?') { '&' } else { '?' });
+    }
     if args.show_url {
         console.line(format!("URL for web UI: {url}"));
         return Ok(0);

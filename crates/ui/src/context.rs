@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use acl::Capability::{self, ReadJob};
 use api::query::Params;
 use model::{Allocation, Evaluation, Job, JobKey, Node};
 use serde::de::DeserializeOwned;
@@ -21,7 +22,7 @@ pub struct Context<'a> {
     pub url: &'a Url,
     /// The fields of a posted form.
     pub form: Option<&'a Params>,
-    pub rights: &'a dyn Rights,
+    pub rights: &'a Rights,
     pub now_ns: i64,
     /// False while this server knows no leader, and its snapshot may be old.
     pub has_leader: bool,
@@ -59,12 +60,12 @@ impl Interrupt {
 }
 
 impl<'a> Context<'a> {
-    pub(crate) fn may(&self, namespace: &str, capabilities: &'static str) -> bool {
+    pub(crate) fn may(&self, namespace: &str, capabilities: &[Capability]) -> bool {
         self.rights.allows(Need::In(namespace, capabilities))
     }
 
     pub(crate) fn reads_jobs(&self, namespace: &str) -> bool {
-        self.may(namespace, "read-job")
+        self.may(namespace, &[ReadJob])
     }
 
     pub(crate) fn require(&self, need: Need<'_>) -> Result<(), Interrupt> {
@@ -100,8 +101,8 @@ impl<'a> Context<'a> {
 
     /// The same answer for an object that does not exist and one that the viewer may not see.
     pub(crate) fn missing(&self, kind: &str, name: &str) -> Interrupt {
-        let hidden = match self.rights.session() {
-            Session::Anonymous | Session::Expired => return Interrupt::denied(),
+        let hidden = match self.rights.session {
+            Session::Anonymous | Session::Expired | Session::Unconfirmed => return Interrupt::denied(),
             Session::SignedIn => ", or your token may not see it",
             Session::Open => "",
         };
@@ -111,7 +112,7 @@ impl<'a> Context<'a> {
     /// The job `ID@NAMESPACE`.
     pub(crate) fn job(&self, name: &str) -> Result<&'a Job, Interrupt> {
         let (id, namespace) = self.url.scoped(name);
-        self.require(Need::In(namespace, "read-job"))?;
+        self.require(Need::In(namespace, &[ReadJob]))?;
         let job = self.state.job(&JobKey::new(namespace, id)).filter(|job| job.namespace == namespace);
         Ok(job.ok_or_else(|| self.missing("job", name))?)
     }

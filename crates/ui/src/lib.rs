@@ -24,5 +24,6 @@ pub use health::Overview;
 pub use page::Page;
 pub use page::logs::{LogSource, log_sources};
 pub use path::render;
-pub use rights::{Need, Rights, Session};
+use rights::Need;
+pub use rights::{Rights, Session};
 pub use url::{Url, encode};

@@ -88,7 +88,7 @@ impl Page {
         let current = current
             .or_else(|| self.tabs.iter().rposition(|(_, url)| below_object(&path) == below_object(url)));
         html! {
-            @if !cx.has_leader {
+            @if !cx.has_leader && matches!(cx.rights.session, Session::Open | Session::SignedIn) {
                 p #no-leader .notice.unplaced role="alert" {
                     "This server has no leader. The page shows its last known state, at index "
                     (cx.state.index()) ", and changes will fail."
@@ -119,10 +119,13 @@ impl Page {
 
 /// The page that replaces one that cannot be shown. A viewer without a valid token is asked to sign in.
 pub(crate) fn refusal(cx: &Context, status: u16, reason: &str) -> Page {
-    let (title, reason) = match (status, cx.rights.session()) {
+    let (title, reason) = match (status, cx.rights.session) {
         (403, Session::Anonymous | Session::Expired) => return settings::sign_in(cx),
         (403, Session::SignedIn) => {
             ("Permission denied", "The policies of your token do not allow this page.")
+        }
+        (403, Session::Unconfirmed) => {
+            ("No leader", "This server cannot confirm tokens until it reaches a leader.")
         }
         (404, _) => ("Not found", reason),
         _ => ("This page cannot be shown", reason),

@@ -1,14 +1,16 @@
 //! What the viewer may see and do. Pages ask before they show anything from the snapshot.
 
+use acl::{Capability, Scope};
+
 /// A right, as the `/v1` route with the same data requires it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Need<'a> {
-    /// A namespace and capabilities separated by `|`, of which one is enough.
-    In(&'a str, &'static str),
+pub(crate) enum Need<'a> {
+    /// A namespace and capabilities, of which one is enough.
+    In(&'a str, &'a [Capability]),
     /// Any capability in this namespace.
     Namespace(&'a str),
-    /// A namespace, a variable's path, and `list`, `read`, `write` or `destroy`.
-    Variable(&'a str, &'a str, &'static str),
+    /// A namespace, a variable's path, and a capability.
+    Variable(&'a str, &'a str, Capability),
     NodeRead,
     NodeWrite,
     AgentRead,
@@ -24,11 +26,29 @@ pub enum Session {
     Anonymous,
     /// The browser has a token that has expired or was deleted.
     Expired,
+    /// The server has been without a leader for too long to trust its tokens.
+    Unconfirmed,
     SignedIn,
 }
 
-/// The rights of one viewer.
-pub trait Rights {
-    fn allows(&self, need: Need<'_>) -> bool;
-    fn session(&self) -> Session;
+/// The rights of one viewer at one moment.
+pub struct Rights {
+    pub granted: acl::Rights,
+    pub session: Session,
+}
+
+impl Rights {
+    pub(crate) fn allows(&self, need: Need<'_>) -> bool {
+        let granted = &self.granted;
+        match need {
+            Need::In(namespace, any_of) => granted.namespace(namespace, any_of),
+            Need::Namespace(name) => granted.anything_in(Scope::Namespace, name),
+            Need::Variable(namespace, path, capability) => granted.variable(namespace, path, capability),
+            Need::NodeRead => granted.cluster(Scope::Node, Capability::Read),
+            Need::NodeWrite => granted.cluster(Scope::Node, Capability::Write),
+            Need::AgentRead => granted.cluster(Scope::Agent, Capability::Read),
+            Need::OperatorRead => granted.cluster(Scope::Operator, Capability::Read),
+            Need::Management => granted.is_management(),
+        }
+    }
 }

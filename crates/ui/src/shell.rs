@@ -104,7 +104,7 @@ fn menu(cx: &Context, site: &Site) -> Markup {
         None | Some("allocations" | "exec") => "jobs",
         Some(section) => section,
     };
-    let signed_out = matches!(cx.rights.session(), Session::Anonymous | Session::Expired);
+    let signed_out = matches!(cx.rights.session, Session::Anonymous | Session::Expired);
     html! {
         nav #menu popover aria-label="Main" {
             @for (name, path, keys, need) in MENU {

@@ -8,7 +8,7 @@ use super::visitor::Visitor;
 
 #[tokio::test]
 async fn everything_works_without_scripts() {
-    let cluster = site::cluster(1, 1).await;
+    let mut cluster = site::cluster(1, 1).await;
     site::seed(&cluster, 1).await;
     let visitor = Visitor::at(cluster.address(1));
     for [_, path, text] in site::seeded_pages(&cluster).await {
@@ -20,6 +20,8 @@ async fn everything_works_without_scripts() {
     variables_are_not_overwritten_unseen(&cluster, &visitor).await;
     the_remaining_actions_reach_the_api(&cluster, &visitor).await;
     long_lists_are_sorted_paged_and_patched(&cluster, &visitor).await;
+    site::reconfigure(&mut cluster, 1, "ui { enabled = false }");
+    visitor.sees("jobs", "switched off").await;
 }
 
 async fn bookmarks_of_nomad_lead_to_their_page(cluster: &Cluster, visitor: &Visitor) {

@@ -70,8 +70,10 @@ impl Visitor {
 
     pub(crate) async fn sees(&self, path: &str, text: &str) {
         eventually(text, || async {
-            let seen = self.get(path).await;
-            if seen.text.contains(text) { Ok(()) } else { Err(seen) }
+            let asked = self.http.get(format!("{}/ui/{path}", self.site)).header("cookie", &self.cookie);
+            let page = asked.send().await?.text().await?;
+            anyhow::ensure!(page.contains(text), "{page}");
+            Ok(())
         })
         .await;
     }

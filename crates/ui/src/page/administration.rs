@@ -23,7 +23,7 @@ pub(crate) fn page(cx: &Context, plural: &str, id: Option<&str>) -> Result<Page,
         return Ok(page.body(card("Sentinel is not supported", text)));
     }
     let kind = Kind::named(plural).ok_or_else(|| cx.missing("page", &cx.url.path()))?;
-    if cx.rights.session() == Session::Open && plural != "namespaces" {
+    if cx.rights.session == Session::Open && plural != "namespaces" {
         return Ok(page.body(super::settings::access_control_is_off()));
     }
     let Some(id) = id else {

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use acl::Capability::{AllocExec, AllocLifecycle};
 use api::client::{AllocUsage, CheckStatus};
 use maud::{Markup, html};
 use model::resources::fit::ResourceAmount;
@@ -62,10 +63,10 @@ fn actions(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
     let running = task.or_else(|| tasks(alloc).find(|task| task_state(alloc, task) == "running"));
     let restart = if task.is_some() { "Restart task" } else { "Restart allocation" };
     html! {
-        @if let Some(task) = running.filter(|_| cx.may(&alloc.namespace, "alloc-exec")) {
+        @if let Some(task) = running.filter(|_| cx.may(&alloc.namespace, &[AllocExec])) {
             a.button href=(url::exec(alloc, task)) data-key="x" { "Exec" }
         }
-        @if cx.may(&alloc.namespace, "alloc-lifecycle") {
+        @if cx.may(&alloc.namespace, &[AllocLifecycle]) {
             (confirm("Send signal", "alloc-signal", "alloc signal -s SIGNAL").render(cx, || html! {
                 p { (which) " receives the signal." } (form::select(cx, "Signal", "signal", &SIGNALS, ""))
             }))

@@ -1,5 +1,6 @@
 //! The form that dispatches a parameterized job.
 
+use acl::Capability::DispatchJob;
 use maud::html;
 use model::Job;
 
@@ -8,7 +9,7 @@ use crate::part::text::command_in;
 use crate::{Context, Interrupt, Need, Page};
 
 pub(crate) fn page(cx: &Context, job: &Job) -> Result<Page, Interrupt> {
-    cx.require(Need::In(&job.namespace, "dispatch-job"))?;
+    cx.require(Need::In(&job.namespace, &[DispatchJob]))?;
     let Some(parameters) = job.parameterized_job.as_ref().filter(|_| !job.dispatched) else {
         return Err(Interrupt::Redirect(crate::url::job(&job.key())));
     };

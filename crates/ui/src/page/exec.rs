@@ -1,5 +1,6 @@
 //! The choice of a running task, and the terminal in it (`assets/terminal.js`).
 
+use acl::Capability::AllocExec;
 use maud::{Markup, html};
 use model::{Allocation, Job};
 
@@ -10,7 +11,7 @@ use crate::{Context, Interrupt, Need, Page, url};
 
 /// `chosen` is the group and the task, as far as the URL names them.
 pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Interrupt> {
-    cx.require(Need::In(&job.namespace, "alloc-exec"))?;
+    cx.require(Need::In(&job.namespace, &[AllocExec]))?;
     let key = job.key();
     let allocs =
         cx.state.allocs_of_job(&key).filter(|alloc| alloc.id.text().starts_with(cx.url.param("allocation")));

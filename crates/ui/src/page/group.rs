@@ -1,5 +1,6 @@
 //! Task groups: their table on a job's page, and the page of one, with its count and scaling events.
 
+use acl::Capability::{ScaleJob, SubmitJob};
 use maud::{Markup, html};
 use model::resources::Assigned;
 use model::resources::fit::ResourceAmount;
@@ -70,7 +71,7 @@ fn reserved(group: &TaskGroup) -> ResourceAmount {
 
 /// The count, as a form if the viewer may change it.
 fn count(cx: &Context, job: &Job, group: &TaskGroup) -> Markup {
-    if job.stop || runs_everywhere(job) || !cx.may(&job.namespace, "submit-job|scale-job") {
+    if job.stop || runs_everywhere(job) || !cx.may(&job.namespace, &[SubmitJob, ScaleJob]) {
         return html! { (group.count) };
     }
     let (min, max) = group.scaling.as_ref().map_or((None, None), |policy| (policy.min, policy.max));

@@ -2,6 +2,9 @@
 
 use std::cmp::Reverse;
 
+use acl::Capability::{
+    AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
+};
 use maud::{Markup, html};
 use model::{ClientStatus, Job};
 
@@ -45,36 +48,36 @@ pub(crate) fn page_below(job: &model::JobKey, title: &str) -> Page {
 
 fn actions(cx: &Context, job: &Job) -> Markup {
     let (key, kind) = (job.key(), jobs::kind(job));
-    let may = |capabilities| cx.may(&job.namespace, capabilities);
+    let may = |capabilities: &[_]| cx.may(&job.namespace, capabilities);
     let command = |words| command_in(&job.namespace, words, &[&job.id]);
     let confirm = |label, action, words| Confirm { label, action, command: command(words) };
     let running =
         cx.state.allocs_of_job(&key).filter(|alloc| alloc.client_status == ClientStatus::Running).count();
     html! {
         @if job.stop {
-            @if may("submit-job|register-job") { (form::button(cx, "Start job", "job-start", &[], &command("job start"))) }
-            @if may("submit-job|purge-job") {
+            @if may(&[SubmitJob, RegisterJob]) { (form::button(cx, "Start job", "job-start", &[], &command("job start"))) }
+            @if may(&[SubmitJob, PurgeJob]) {
                 (confirm("Purge job", "job-purge", "job stop -purge").by_name(cx, &job.id, "The job and all its versions are removed."))
             }
         } @else {
-            @if kind == "parameterized" && may("dispatch-job") {
+            @if kind == "parameterized" && may(&[DispatchJob]) {
                 a.button.primary href={ (url::job(&key)) "/dispatch" } { "Dispatch job" }
             }
-            @if kind == "periodic" && may("submit-job|dispatch-job|force-periodic-job") {
+            @if kind == "periodic" && may(&[SubmitJob, DispatchJob, ForcePeriodicJob]) {
                 (form::button(cx, "Force launch", "job-launch", &[], &command("job periodic force")))
             }
-            @if may("submit-job|register-job") && job.parent_id.is_empty() {
+            @if may(&[SubmitJob, RegisterJob]) && job.parent_id.is_empty() {
                 a.button href={ (url::job(&key)) "/definition?isEditing=true" } { "Edit job" }
             }
-            @if running > 0 && may("alloc-exec") {
+            @if running > 0 && may(&[AllocExec]) {
                 a.button href=(url::job(&key).replacen("jobs", "exec", 1)) data-key="x" { "Exec" }
             }
-            @if running > 0 && may("alloc-lifecycle") {
+            @if running > 0 && may(&[AllocLifecycle]) {
                 (confirm("Restart all", "job-restart", "job restart -batch-size=100%").render(cx, || html! {
                     p { "The tasks of " (counted(running, "running allocation")) " restart at the same time." }
                 }))
             }
-            @if may("submit-job|deregister-job") {
+            @if may(&[SubmitJob, DeregisterJob]) {
                 (confirm("Stop job", "job-stop", "job stop").render(cx, || html! {
                     p { "This stops " (counted(running, "running allocation")) " of " b { (job.id) } ". You can start the job again." }
                 }))

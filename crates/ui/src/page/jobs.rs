@@ -1,5 +1,6 @@
 //! The list of jobs: first what needs attention and why, then the others.
 
+use acl::Capability::{ListJobs, RegisterJob, SubmitJob};
 use maud::{Markup, html};
 use model::Job;
 
@@ -48,7 +49,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         @if troubled.is_empty() { (card("All jobs", table(cx, &others))) }
         @else if !others.is_empty() { (card("Other jobs", table(cx, &others))) }
     };
-    let may_run = namespaces.iter().any(|namespace| cx.may(namespace, "submit-job|register-job"));
+    let may_run = namespaces.iter().any(|namespace| cx.may(namespace, &[SubmitJob, RegisterJob]));
     let summary = html! {
         (counted(total, "job"))
         @match troubled.len() { 0 => {}, 1 => ", 1 needs attention", many => { ", " (many) " need attention" } }
@@ -71,7 +72,7 @@ fn select<'a>(cx: &Context, entries: &'a [Entry]) -> Result<Vec<Row<'a>>, String
         rest = later;
         let reads = cx.reads_jobs(namespace);
         // An expression can test any field of a job, so it needs the right to read them all.
-        if !in_namespace(namespace) || !(reads || (!filtered && cx.may(namespace, "list-jobs"))) {
+        if !in_namespace(namespace) || !(reads || (!filtered && cx.may(namespace, &[ListJobs]))) {
             continue;
         }
         for Entry { key, job, health, is_child } in own {

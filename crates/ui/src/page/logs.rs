@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use acl::Capability::{ReadFs, ReadLogs};
 use maud::{Markup, html};
 use model::{Allocation, Job};
 
@@ -79,7 +80,7 @@ fn of_tasks(alloc: &Allocation, only: Option<&str>, label: &str, history_bytes: 
 }
 
 pub(crate) fn of_allocation(cx: &Context, alloc: &Allocation) -> Result<Markup, Interrupt> {
-    cx.require(Need::In(&alloc.namespace, "read-logs|read-fs"))?;
+    cx.require(Need::In(&alloc.namespace, &[ReadLogs, ReadFs]))?;
     let sources = log_sources(cx)?;
     let name = |source: &LogSource| format!("{} {}", source.label, source.stream).trim_start().to_owned();
     if let Some(source) = sources.iter().find(|source| name(source) == cx.url.param("download")) {
@@ -100,7 +101,7 @@ pub(crate) fn of_allocation(cx: &Context, alloc: &Allocation) -> Result<Markup, 
 }
 
 pub(crate) fn of_job(cx: &Context, job: &Job) -> Result<Markup, Interrupt> {
-    cx.require(Need::In(&job.namespace, "read-logs|read-fs"))?;
+    cx.require(Need::In(&job.namespace, &[ReadLogs, ReadFs]))?;
     let preview = needs_scripts(&command_in(&job.namespace, "alloc logs -f -job", &[&job.id]));
     Ok(viewer(cx, true, preview, html! { "The newest " (ALLOCS_MAX) " allocations at most." }))
 }

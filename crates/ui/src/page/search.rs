@@ -1,5 +1,6 @@
 //! Finds jobs, clients and variables by name, and allocations and evaluations by id.
 
+use acl::Capability::{ListJobs, ReadJob};
 use maud::html;
 
 use crate::part::text::card;
@@ -41,7 +42,7 @@ fn find(cx: &Context, text: &str) -> Vec<Hit> {
         |name: &str, kind: &str, url| hits.push(Hit { name: name.to_owned(), kind: kind.to_owned(), url });
     let jobs =
         cx.state.jobs().filter(|(key, job, _)| found(key.id()) || found(&job.name)).map(|(key, ..)| key);
-    let mut jobs: Vec<_> = jobs.filter(|key| cx.may(key.namespace(), "list-jobs|read-job")).collect();
+    let mut jobs: Vec<_> = jobs.filter(|key| cx.may(key.namespace(), &[ListJobs, ReadJob])).collect();
     // The shortest names are the closest matches.
     jobs.sort_by_key(|key| key.text().len() - key.namespace().len());
     for key in jobs.into_iter().take(RESULTS_MAX) {

@@ -11,10 +11,10 @@ use crate::{Call, Context, Interrupt, Page, Session, shell};
 
 pub(crate) fn tokens(cx: &Context) -> Result<Page, Interrupt> {
     let page = Page::new("Profile").without_updates();
-    match cx.rights.session() {
+    match cx.rights.session {
         Session::Open => Ok(page.body(access_control_is_off())),
         Session::Anonymous | Session::Expired => Ok(sign_in(cx)),
-        Session::SignedIn => {
+        Session::SignedIn | Session::Unconfirmed => {
             let token: Value = cx.ask(Call::get("/v1/acl/token/self")).unwrap_or_default();
             let text = |key: &str| text_of(&token[key]);
             let details = facts(&[
@@ -25,10 +25,13 @@ pub(crate) fn tokens(cx: &Context) -> Result<Page, Interrupt> {
                 ("Roles", &text("Roles")),
                 ("Expires", &timestamp(&text("ExpirationTime"))),
             ]);
-            let sign_out = form::post(cx, "sign-out", &[], html! { button { "Sign out" } });
-            Ok(page.actions(sign_out).body(card("Your token", details)))
+            Ok(page.actions(sign_out(cx)).body(card("Your token", details)))
         }
     }
+}
+
+fn sign_out(cx: &Context) -> maud::Markup {
+    form::post(cx, "sign-out", &[], html! { button { "Sign out" } })
 }
 
 pub(crate) fn access_control_is_off() -> maud::Markup {
@@ -64,7 +67,9 @@ pub(crate) fn sign_in(cx: &Context) -> Page {
         p.quiet { code { "drover ui -authenticate" } " signs you in with the token of your shell." }
     };
     Page::new("Sign in").without_updates().body(html! {
-        @if cx.rights.session() == Session::Expired { p.notice.unplaced role="alert" { "Your token has expired or was deleted." } }
+        @if cx.rights.session == Session::Expired {
+            div.notice.unplaced.spread.narrow role="alert" { "Your token has expired or was deleted." (sign_out(cx)) }
+        }
         section.card.narrow { (form::post(cx, "sign-in", &[], fields)) }
     })
 }

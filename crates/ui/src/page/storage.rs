@@ -1,5 +1,6 @@
 //! Host volumes. CSI is not built, and its pages say so.
 
+use acl::Capability::HostVolumeRead;
 use maud::html;
 
 use crate::part::allocations;
@@ -16,7 +17,7 @@ fn frame() -> Page {
 pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
     cx.require_a_namespace().or_else(|_| cx.require(Need::NodeRead))?;
     let dynamic: Vec<_> =
-        cx.state.dynamic_volumes().filter(|(_, one)| cx.may(&one.namespace, "host-volume-read")).collect();
+        cx.state.dynamic_volumes().filter(|(_, one)| cx.may(&one.namespace, &[HostVolumeRead])).collect();
     let dynamic = Table::new("dynamic host volumes", &dynamic, |(_, one)| one.id.clone())
         .column("Name", |(_, one)| {
             link(
@@ -52,7 +53,7 @@ pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     let found = cx
         .state
         .dynamic_volumes()
-        .filter(|(_, one)| one.id.starts_with(id) && cx.may(&one.namespace, "host-volume-read"));
+        .filter(|(_, one)| one.id.starts_with(id) && cx.may(&one.namespace, &[HostVolumeRead]));
     let (node, volume) = cx.only("volume", id, found)?;
     let details = facts(&[
         ("ID", &html! { code { (volume.id) } }),

@@ -1,5 +1,6 @@
 //! One variable, whose values leave the server only when the viewer asks for them, and its editor.
 
+use acl::Capability::{Destroy, Write};
 use api::variables::VariableDecrypted;
 use maud::html;
 
@@ -26,10 +27,10 @@ pub(crate) fn page(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     let delete = Confirm { label: "Delete variable", action: "variable-delete", command };
     let actions = html! {
         @if shown { (form::reopen(cx, "Hide values", "values", "hide")) } @else { (form::reopen(cx, "Show values", "values", "show")) }
-        @if cx.rights.allows(Need::Variable(namespace, path, "write")) {
+        @if cx.rights.allows(Need::Variable(namespace, path, Write)) {
             a.button href={ (url::variable(namespace, path)) "/edit" } { "Edit variable" }
         }
-        @if cx.rights.allows(Need::Variable(namespace, path, "destroy")) { (delete.by_name(cx, path, "All its items are removed.")) }
+        @if cx.rights.allows(Need::Variable(namespace, path, Destroy)) { (delete.by_name(cx, path, "All its items are removed.")) }
     };
     let lock = if variable.lock.is_some() { "held" } else { "" };
     let body = html! {

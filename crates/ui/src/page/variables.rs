@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use acl::Capability::List;
 use maud::{Markup, html};
 use model::{Job, Variable};
 
@@ -17,7 +18,7 @@ type Row<'a> = (&'a str, Option<&'a Variable>);
 /// The variables with this prefix that the viewer may list.
 pub(crate) fn visible<'a>(cx: &'a Context, prefix: &'a str) -> impl Iterator<Item = &'a Variable> {
     let all = cx.state.variables_with_prefix(None, prefix).into_iter().map(|one| &**one);
-    all.filter(|one| cx.rights.allows(Need::Variable(&one.namespace, &one.path, "list")))
+    all.filter(|one| cx.rights.allows(Need::Variable(&one.namespace, &one.path, List)))
 }
 
 pub(crate) fn page(cx: &Context, path: &str) -> Result<Page, Interrupt> {

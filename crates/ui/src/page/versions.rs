@@ -1,5 +1,6 @@
 //! A job's definition, and its versions with their differences.
 
+use acl::Capability::{RevertJob, SubmitJob};
 use maud::{Markup, html};
 use model::Job;
 use model::job::JobSubmission;
@@ -54,7 +55,7 @@ pub(crate) fn history(cx: &Context, job: &Job) -> Markup {
                         @if version.stable { " " span.tag { "stable" } }
                         @if let Some(tag) = &version.version_tag { " " span.tag { (tag.name) } " " (tag.description) }
                     }
-                    @if version.version != job.version && cx.may(&job.namespace, "submit-job|revert-job") {
+                    @if version.version != job.version && cx.may(&job.namespace, &[SubmitJob, RevertJob]) {
                         (revert(cx, job, &version.version.to_string()))
                     }
                 }

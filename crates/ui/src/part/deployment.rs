@@ -1,5 +1,6 @@
 //! A deployment's progress by group, and what a person can do about it.
 
+use acl::Capability::{FailDeployment, PauseDeployment, PromoteDeployment, SubmitJob};
 use maud::{Markup, html};
 use model::{Deployment, DeploymentStatus};
 
@@ -53,13 +54,13 @@ fn actions(cx: &Context, deployment: &Deployment) -> Markup {
     let (label, verb) = if paused { ("Resume deployment", "resume") } else { ("Pause deployment", "pause") };
     let fail = Confirm { label: "Fail deployment", action: "deployment-fail", command: command("fail") };
     html! {
-        @if awaits_promotion(deployment) && cx.may(namespace, "submit-job|promote-deployment") {
+        @if awaits_promotion(deployment) && cx.may(namespace, &[SubmitJob, PromoteDeployment]) {
             (form::post(cx, "deployment-promote", &hidden, html! { button.primary title=(command("promote")) { "Promote canaries" } }))
         }
-        @if cx.may(namespace, "submit-job|pause-deployment") {
+        @if cx.may(namespace, &[SubmitJob, PauseDeployment]) {
             (form::button(cx, label, &format!("deployment-{verb}"), &hidden, &command(verb)))
         }
-        @if cx.may(namespace, "submit-job|fail-deployment") {
+        @if cx.may(namespace, &[SubmitJob, FailDeployment]) {
             (fail.render(cx, || html! {
                 input type="hidden" name="deployment" value=(id);
                 p {

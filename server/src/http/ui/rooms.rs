@@ -9,8 +9,8 @@ use std::time::Duration;
 use state::Table;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
+use ui::Context;
 use ui::changes::Parts;
-use ui::{Context, Rights};
 
 use super::sockets::Output;
 use super::visit::Visit;
@@ -78,7 +78,7 @@ async fn update(visit: &Visit, room: &Room) -> Option<()> {
     let app = &visit.viewer.app;
     let circumstances = async || {
         let has_leader = app.leadership.borrow().leader.is_some();
-        (app.state().last_index(&Table::ALL), has_leader, visit.viewer.rights().await.session())
+        (app.state().last_index(&Table::ALL), has_leader, visit.viewer.rights().await.session)
     };
     let mut before = circumstances().await;
     // The first rendering is a request like any other and does not queue: a viewer who types a search waits for it.

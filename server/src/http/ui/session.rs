@@ -1,7 +1,7 @@
 //! The requests that set a cookie: signing in with a token, a one-time token, a JWT or OIDC, signing out, preferences.
 
 use serde_json::{Value, json};
-use ui::{Call, Interrupt, Rights, Session, Url, encode};
+use ui::{Call, Interrupt, Session, Url, encode};
 
 use super::cookie::{self, PREFERENCES, SIGN_IN, TOKEN};
 use super::viewer::Viewer;
@@ -51,7 +51,7 @@ async fn sign_in(viewer: &Viewer, secret: &str, next: &str) -> Result<Response, 
     let viewer = Viewer { secret: secret.to_owned(), ..viewer.clone() };
     // The request also leaves the attempt in the audit log.
     let answer = viewer.ask(&Call::get("/v1/acl/token/self")).await;
-    match viewer.rights().await.session() {
+    match viewer.rights().await.session {
         Session::SignedIn => TOKEN.seal(&viewer, secret, next).await,
         _ if answer.status >= 429 => Err(refused(&answer.body)),
         _ => Err(refused("this token does not exist or has expired")),

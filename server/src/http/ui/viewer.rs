@@ -6,10 +6,11 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use http::{HeaderMap, HeaderValue};
-use ui::{Answer, Call, Need, Session};
+use ui::{Answer, Call, Rights, Session};
 
 use super::cookie;
 use crate::app::App;
+use crate::app::access::Denial;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
 use crate::http::{client, router};
@@ -30,29 +31,24 @@ pub(super) struct Viewer {
     pub(super) secret: String,
 }
 
-/// What a viewer may do now.
-pub(super) struct Rights(Session);
-
-impl ui::Rights for Rights {
-    fn allows(&self, _: Need<'_>) -> bool {
-        self.0 == Session::Open
-    }
-
-    fn session(&self) -> Session {
-        self.0
-    }
-}
-
 impl Viewer {
+    /// The cookie names the token. Without one the headers count, which a reverse proxy may have set.
     pub(super) async fn of(app: &Arc<App>, request: &Request) -> Viewer {
-        let secret = cookie::TOKEN.open(app, request).await.unwrap_or_default();
+        let secret = cookie::TOKEN.open(app, request).await.unwrap_or_else(|| request.secret().to_owned());
         Viewer { app: app.clone(), request: request.clone(), secret }
     }
 
-    /// With access control on, pages grant nothing.
+    /// What the viewer may do now. A token that is not valid has no rights, not even the anonymous ones.
     pub(super) async fn rights(&self) -> Rights {
-        let open = self.app.options.config_json["ACL"]["Enabled"] == false;
-        Rights(if open { Session::Open } else { Session::Anonymous })
+        let caller = self.app.authenticate(&self.secret).await;
+        let session = match caller {
+            Ok(_) if !self.app.acls_enabled() => Session::Open,
+            Ok(_) if self.secret.is_empty() => Session::Anonymous,
+            Ok(_) => Session::SignedIn,
+            Err(Denial::CutOff) => Session::Unconfirmed,
+            Err(_) => Session::Expired,
+        };
+        Rights { granted: caller.unwrap_or_default().rights, session }
     }
 
     /// Gives a call to the router, as if the viewer had sent it.
