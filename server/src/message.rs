@@ -27,6 +27,8 @@ pub(crate) struct Request {
     pub(crate) upload: Option<Upload>,
     /// Number of servers that have forwarded the request.
     pub(crate) hops: u32,
+    /// `None` for a request that this agent makes for itself.
+    pub(crate) origin: Option<Origin>,
     /// Has no rights until the router has checked the token.
     pub(crate) caller: Caller,
     /// The capabilities in the rule of the request's route.
@@ -76,6 +78,7 @@ impl Request {
             body,
             upload: None,
             hops,
+            origin: None,
             caller: Caller::default(),
             needs: &[],
         }

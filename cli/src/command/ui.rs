@@ -13,7 +13,7 @@ use std::process::Stdio;
 struct Ui {
     #[command(flatten)]
     general: General,
-    /// Sign in with a one-time token (not supported yet)
+    /// Sign in with a one-time token
     #[arg(long)]
     authenticate: bool,
     /// Print the URL instead of opening it
@@ -59,7 +59,7 @@ async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
     if args.authenticate {
         // Unlike the token itself, a one-time token is worthless once it stands in the browser's history.
         let (answer, _) = client
-            .put::<_, Value>("/v1/acl/token/onetime", &[], &Value::Null)
+            .put::<_, Value>("/v1/acl/token/onetime", &[], &serde_json::json!({}))
             .await
             .map_err(|e| Failure::because("Could not get one-time token", &e))?;
         let secret = answer["OneTimeToken"]["OneTimeSecretID"].as_str().unwrap_or_default();

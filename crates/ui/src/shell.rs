@@ -82,17 +82,23 @@ pub fn document(cx: &Context, site: &Site, page: &Page, error: Option<&str>) -> 
                         div #suggestions {}
                     }
                     button.menu popovertarget="menu" { "Menu" }
-                    @if !label.is_empty() { span #label data-background=(background) data-colour=(colour) { (label) } }
+                    @if !label.is_empty() {
+                        span #label data-background=(background) data-colour=(colour) { (label) }
+                    }
                 }
                 (menu(cx, site))
                 main #main {
                     p #offline .notice.unplaced role="alert" hidden {}
                     @if let Some(error) = error { p.notice.failed role="alert" { (error) } }
-                    @if let Some(done) = act::notice(cx.url.param("done")) { p #done .notice.running role="status" { (done) } }
+                    @if let Some(done) = act::notice(cx.url.param("done")) {
+                        p #done .notice.running role="status" { (done) }
+                    }
                     div #page data-live=[live.then(|| cx.url.with(&[]))] { (page.content(cx)) }
                     button #held .primary hidden { "Show new rows" }
                 }
-                div #keys popover role="dialog" aria-label="Keyboard shortcuts" { h2 { "Keyboard shortcuts" } (keys()) }
+                div #keys popover role="dialog" aria-label="Keyboard shortcuts" {
+                    h2 { "Keyboard shortcuts" } (keys())
+                }
             }
         }
     };
@@ -109,7 +115,9 @@ fn menu(cx: &Context, site: &Site) -> Markup {
         nav #menu popover aria-label="Main" {
             @for (name, path, keys, need) in MENU {
                 @if need.is_none_or(|need| cx.rights.allows(need)) {
-                    a href={ "/ui/" (path) } data-key=(keys) aria-current=[(path == section).then_some("page")] { (name) }
+                    a href={ "/ui/" (path) } data-key=(keys) aria-current=[(path == section).then_some("page")] {
+                        (name)
+                    }
                 }
             }
             hr;
@@ -123,6 +131,8 @@ fn menu(cx: &Context, site: &Site) -> Markup {
 pub(crate) fn keys() -> Markup {
     let all = MENU.iter().map(|(name, _, keys, _)| (*keys, *name)).chain(KEYS);
     html! {
-        dl.keys { @for (keys, what) in all { dt { @for key in keys.split(' ') { kbd { (key) } " " } } dd { (what) } } }
+        dl.keys {
+            @for (keys, what) in all { dt { @for key in keys.split(' ') { kbd { (key) } " " } } dd { (what) } }
+        }
     }
 }

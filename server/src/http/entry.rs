@@ -40,7 +40,7 @@ impl Receiver for App {
     }
 
     async fn identify(&self, request: &Request) -> Requester {
-        self.requester(request.secret()).await
+        self.requester(&super::ui::secret(self, request).await).await
     }
 }
 

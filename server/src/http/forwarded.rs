@@ -20,6 +20,7 @@ pub(crate) fn needs_leader(request: &Request) -> bool {
 
 /// Answers a forwarded request with the same router as a direct one.
 pub(crate) async fn answer(app: &Arc<App>, request: Request, from: IpAddr) -> Result<Response, ApiError> {
+    let request = Request { origin: Some(Origin::ClientAgent(from)), ..request };
     let (entry, target) = (admit(app, &request, from).await?, request.target());
     entry.finish(catch_panic::catch_panic(app.metrics, &target, router::dispatch(app, request)).await).await
 }
@@ -30,6 +31,7 @@ pub(crate) async fn open_exec_stream(
     request: &Request,
     from: IpAddr,
 ) -> Result<ExecStream, ApiError> {
+    let request = &Request { origin: Some(Origin::ClientAgent(from)), ..request.clone() };
     admit(app, request, from).await?.finish_exec(client::open_exec_stream(app, request).await).await
 }
 

@@ -27,6 +27,7 @@ pub(super) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
     let (parts, body) = request.into_parts();
     let target = parts.uri.path_and_query().map_or("/", |target| target.as_str());
     let mut request = Request::new(parts.method, target, parts.headers, Bytes::new(), 0);
+    request.origin = Some(origin);
     let read = read_body(agent, &mut request, body, dir).await;
     let entry = Entry::admit(agent, &request, origin).await?;
     let answer = match read {

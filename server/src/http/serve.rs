@@ -32,6 +32,7 @@ async fn answer(
 ) -> AxumResponse {
     if socket::wanted(&request) {
         let begin = move |request: Request| async move {
+            let request = Request { origin: Some(origin), ..request };
             let entry = Entry::admit(&*app, &request, origin).await?;
             let opening = client::open_exec_stream(&app, &request);
             entry.finish_exec(catch_panic::catch_panic(app.metrics, &request.path, opening).await).await

@@ -38,6 +38,12 @@ pub(super) fn owns(path: &str) -> bool {
     path == "/ui" || path.starts_with("/ui/")
 }
 
+/// The secret of a request's token. The cookie counts only below `/ui`, and there before the headers.
+pub(super) async fn secret(app: &App, request: &Request) -> String {
+    let sealed = if owns(&request.path) { cookie::TOKEN.open(app, request).await } else { None };
+    sealed.unwrap_or_else(|| request.secret().to_owned())
+}
+
 pub(super) fn require_enabled(enabled: bool) -> Result<(), ApiError> {
     let off = || {
         ApiError::NotFound(

@@ -2,10 +2,9 @@
 
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
-use tests::eventually::eventually;
 
-use super::site;
 use super::visitor::{Seen, Visitor};
+use super::{provider, site};
 
 /// Policies, each of which is tried on every page.
 const POLICIES: [(&str, &str); 5] = [
@@ -47,9 +46,10 @@ async fn tokens_see_and_do_only_what_the_api_allows() {
     cluster.put(0, "/v1/namespace", &json!({ "Name": "other" })).await.unwrap();
     let (alloc, pages) =
         (site::first(&cluster, "job/shop/allocations").await, site::seeded_pages(&cluster).await);
-    site::reconfigure(&mut cluster, 0, r#"acl { enabled = true } ui { label { text = "staging" } }"#);
-    let root = eventually("the bootstrap", || cluster.put(0, "/v1/acl/bootstrap", &Value::Null)).await;
-    let (site, root) = (Secured { cluster, alloc, pages }, root["SecretID"].as_str().unwrap());
+    let config = r#"acl { enabled = true } audit { enabled = true } ui { label { text = "staging" } }"#;
+    cluster.restart_with(0, config).await.unwrap();
+    let root = &cluster.bootstrap_acls().await.unwrap();
+    let site = Secured { cluster, alloc, pages };
     Visitor::at(site.cluster.address(1)).sees("jobs", "Sign in · staging").await;
 
     let admin = site.sign_in_from_the_shell(root).await;
@@ -76,6 +76,8 @@ async fn tokens_see_and_do_only_what_the_api_allows() {
         live.until("has expired or was deleted").await;
         logs.until("closed: ").await;
     }
+    site.sign_in_through_a_provider().await;
+    site.audit_log_names_the_token();
     let with_cookie = reqwest::Client::new().get(site.cluster.address(0) + "/v1/jobs");
     admin.send(with_cookie).await.is(403, "Permission denied");
     admin
@@ -135,6 +137,44 @@ impl Secured {
         assert_eq!(signed_in.header("location"), "/ui/jobs/shop");
         self.visitor(None).get(path).await.is(403, "Signing in failed");
         self.visitor(Some(&signed_in))
+    }
+
+    async fn sign_in_through_a_provider(&self) {
+        let issuer = provider::start();
+        let config = json!({
+            "OIDCDiscoveryURL": issuer, "JWKSURL": format!("{issuer}/keys"), "BoundAudiences": ["drover"],
+            "OIDCClientID": "drover", "OIDCClientSecret": provider::CLIENT_SECRET, "OIDCEnablePKCE": true,
+            "AllowedRedirectURIs": [self.cluster.address(1) + "/ui/settings/tokens"], "SigningAlgs": ["EdDSA"],
+        });
+        for kind in ["JWT", "OIDC"] {
+            let method = json!({ "Name": kind, "Type": kind, "TokenLocality": "local", "MaxTokenTTL": "1h", "Config": config });
+            self.cluster.put(0, "/v1/acl/auth-method", &method).await.unwrap();
+            let rule = json!({ "AuthMethod": kind, "BindType": "role", "BindName": "reader" });
+            self.cluster.put(0, "/v1/acl/binding-rule", &rule).await.unwrap();
+        }
+        let stranger = self.visitor(None);
+        stranger.get("jobs").await.is(200, "Sign in with OIDC");
+        let begun = stranger.get("settings/tokens?method=OIDC&next=/ui/activity").await;
+        let confirmed = stranger.follow(&begun).await;
+        stranger.follow(&confirmed).await.is(403, "another browser");
+        let by_oidc = self.visitor(Some(&begun)).follow(&confirmed).await;
+        let jwt = provider::sign(json!({ "aud": "drover" }), 0);
+        let by_jwt =
+            stranger.post("activity", &[("do", "sign-in"), ("auth-method", "JWT"), ("secret", &jwt)]).await;
+        for signed_in in [by_oidc, by_jwt] {
+            assert_eq!(signed_in.header("location"), "/ui/activity", "{signed_in:?}");
+            self.visitor(Some(&signed_in)).get("activity").await.is(200, "thumbnails");
+        }
+    }
+
+    fn audit_log_names_the_token(&self) {
+        let log = std::fs::read_to_string(self.cluster.data_dir(0).join("audit/audit.log")).unwrap();
+        for request in ["/ui/activity", "/v1/job/shop?namespace", "/exec?tty", "follow=true"] {
+            assert!(
+                log.lines().any(|line| line.contains(request) && line.contains("\"logger\"")),
+                "{request}"
+            );
+        }
     }
 
     /// Checks that the pages tell a fact exactly if the API does, and returns how many they tell.

@@ -9,6 +9,8 @@ mod access;
 mod browser;
 mod contrast;
 mod pages;
+#[path = "../operations/acl/provider.rs"]
+mod provider;
 mod site;
 mod story;
 mod visitor;

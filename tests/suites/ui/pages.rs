@@ -20,7 +20,7 @@ async fn everything_works_without_scripts() {
     variables_are_not_overwritten_unseen(&cluster, &visitor).await;
     the_remaining_actions_reach_the_api(&cluster, &visitor).await;
     long_lists_are_sorted_paged_and_patched(&cluster, &visitor).await;
-    site::reconfigure(&mut cluster, 1, "ui { enabled = false }");
+    cluster.restart_with(1, "ui { enabled = false }").await.unwrap();
     visitor.sees("jobs", "switched off").await;
 }
 

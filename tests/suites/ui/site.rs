@@ -19,14 +19,6 @@ pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
     Cluster::start_with(program, &std::env::temp_dir(), servers, clients, &setup).await.unwrap()
 }
 
-/// Restarts an agent of a cluster with one server, with more lines in its configuration.
-pub(crate) fn reconfigure(cluster: &mut Cluster, agent: usize, lines: &str) {
-    let file = cluster.data_dir(agent).with_extension("hcl");
-    std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + lines).unwrap();
-    cluster.kill(agent).unwrap();
-    cluster.spawn(agent).unwrap();
-}
-
 /// A job that runs a script, with some fields replaced. Their paths are relative to the job, its group or its task.
 pub(crate) fn job(id: &str, kind: &str, count: u64, script: &str, fields: Value) -> Value {
     let mut body = raw_exec(id, kind, count, "/bin/sh", &["-c", script]);

@@ -47,6 +47,11 @@ impl Visitor {
         self.send(self.http.get(format!("{}/ui/{path}", self.site))).await
     }
 
+    /// Follows a redirect to an absolute URL.
+    pub(crate) async fn follow(&self, redirect: &Seen) -> Seen {
+        self.send(self.http.get(redirect.header("location"))).await
+    }
+
     pub(crate) fn form(&self, path: &str, fields: &[(&str, &str)]) -> RequestBuilder {
         self.http.post(format!("{}/ui/{path}", self.site)).body(self.query(fields))
     }

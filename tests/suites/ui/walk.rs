@@ -21,14 +21,11 @@ struct Walk {
 
 #[tokio::test]
 async fn every_page_is_sound_in_every_look() {
-    let Some(pictures) = std::env::var_os("DROVER_UI_PICTURES") else {
-        return eprintln!("skipped: DROVER_UI_PICTURES names no directory");
-    };
-    std::fs::create_dir_all(&pictures).unwrap();
+    let Some(pictures) = pictures() else { return };
     let mut cluster = site::cluster(3, 3).await;
     site::seed(&cluster, 4).await;
     let browser = Browser::start(cluster.address(0)).await.unwrap();
-    let mut walk = Walk { browser, pictures: pictures.into(), faults: Vec::new() };
+    let mut walk = Walk { browser, pictures, faults: Vec::new() };
     for [name, path, text] in site::seeded_pages(&cluster).await {
         walk.browser.open(&path).await;
         walk.look(&name, &text).await;
@@ -40,6 +37,45 @@ async fn every_page_is_sound_in_every_look() {
     cluster.kill(2).unwrap();
     walk.look("no-leader", "This server has no leader").await;
     assert!(walk.faults.is_empty(), "{:#?}", walk.faults);
+}
+
+#[tokio::test]
+async fn the_pages_of_access_control_are_sound_too() {
+    let Some(pictures) = pictures() else { return };
+    let mut cluster = site::cluster(1, 0).await;
+    let label = r##"ui { label { text = "production" background_color = "#a3161a" text_color = "white" } }"##;
+    cluster.restart_with(0, &format!("acl {{ enabled = true }} {label}")).await.unwrap();
+    let secret = cluster.bootstrap_acls().await.unwrap();
+    let mut walk =
+        Walk { browser: Browser::start(cluster.address(0)).await.unwrap(), pictures, faults: Vec::new() };
+    walk.browser.open("administration/tokens").await;
+    walk.look("acl-sign-in", "secret ID").await;
+    walk.browser.fill("Token (secret ID)", &secret).await;
+    for (number, (control, text)) in [
+        ("Sign in", "All tokens"),
+        ("Bootstrap Token", "Show secret"),
+        ("Administration", "All namespaces"),
+        ("Policies", "All policies"),
+        ("Create policy", "Rules"),
+        ("Profile", "Your token"),
+        ("Sign out", "secret ID"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        walk.browser.click(control).await;
+        walk.look(&format!("acl-{number}"), text).await;
+    }
+    assert!(walk.faults.is_empty(), "{:#?}", walk.faults);
+}
+
+/// The directory for the pictures; `None`, with the reason printed, if the walk is not wanted.
+fn pictures() -> Option<PathBuf> {
+    let dir = std::env::var("DROVER_UI_PICTURES")
+        .map_err(|_| eprintln!("skipped: DROVER_UI_PICTURES is not set"))
+        .ok()?;
+    std::fs::create_dir_all(&dir).unwrap();
+    Some(dir.into())
 }
 
 impl Walk {

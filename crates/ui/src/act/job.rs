@@ -19,7 +19,9 @@ pub(super) fn run(cx: &Context) -> Result<String, Interrupt> {
 
 /// Registers a job unless it has changed since `index`.
 fn register(cx: &Context, draft: &Draft, index: u64) -> Result<String, Interrupt> {
-    let body = json!({ "Job": draft.job, "Submission": draft.submission, "EnforceIndex": true, "JobModifyIndex": index });
+    let body = json!({
+        "Job": draft.job, "Submission": draft.submission, "EnforceIndex": true, "JobModifyIndex": index
+    });
     match send(cx, Call::put(format!("/v1/jobs?namespace={}", encode(draft.key.namespace())), &body)) {
         Err(error) if error.reason().contains("Enforcing job modify index") => Err(Interrupt::Refused(
             409,

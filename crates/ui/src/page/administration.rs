@@ -19,7 +19,13 @@ pub(crate) fn page(cx: &Context, plural: &str, id: Option<&str>) -> Result<Page,
     cx.require(Need::Management)?;
     let page = Page::new("Administration").tabs("/ui/administration", &TABS).without_updates();
     if plural == "sentinel-policies" {
-        let text = html! { p { "Drover runs no Sentinel policies. " code { "drover acl policy apply" } " limits what a token may do." } };
+        let text = html! {
+            p {
+                "Drover runs no Sentinel policies. " code {
+                    "drover acl policy apply"
+                } " limits what a token may do."
+            }
+        };
         return Ok(page.body(card("Sentinel is not supported", text)));
     }
     let kind = Kind::named(plural).ok_or_else(|| cx.missing("page", &cx.url.path()))?;
@@ -67,7 +73,9 @@ fn one(cx: &Context, kind: &Kind, id: &str, object: &Value) -> Page {
                 _ => form::reopen(cx, "Show secret", "secret", "show"),
             };
             @let expires = timestamp(&text_of(&object["ExpirationTime"]));
-            section.card.narrow { (facts(&[("Accessor ID", &html! { code { (id) } }), ("Secret ID", &secret), ("Expires", &expires)])) }
+            section.card.narrow {
+                (facts(&[("Accessor ID", &html! { code { (id) } }), ("Secret ID", &secret), ("Expires", &expires)]))
+            }
         }
         (fields(cx, kind, object))
     };

@@ -70,7 +70,9 @@ fn actions(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
             (confirm("Send signal", "alloc-signal", "alloc signal -s SIGNAL").render(cx, || html! {
                 p { (which) " receives the signal." } (form::select(cx, "Signal", "signal", &SIGNALS, ""))
             }))
-            (confirm(restart, "alloc-restart", "alloc restart").render(cx, || html! { p { (which) " restarts on the same client." } }))
+            (confirm(restart, "alloc-restart", "alloc restart").render(cx, || html! {
+                p { (which) " restarts on the same client." }
+            }))
             @if task.is_none() {
                 (confirm("Stop allocation", "alloc-stop", "alloc stop").render(cx, || html! {
                     p { (which) " stops, and the scheduler places a new allocation." }
@@ -100,12 +102,18 @@ pub(crate) fn overview(cx: &Context, alloc: &Allocation, task: Option<&str>) -> 
         ("Stopped because", &alloc.desired_description),
     ]);
     html! {
-        @if let Some(reason) = reason::of_alloc(alloc) { p #reason class={ "notice " (tone(allocations::state(alloc))) } { (reason) } }
+        @if let Some(reason) = reason::of_alloc(alloc) {
+            p #reason class={ "notice " (tone(allocations::state(alloc))) } { (reason) }
+        }
         section #details .card { (details) }
-        @if alloc.client_status == ClientStatus::Running { (card("Resources", resources(cx, alloc, task))) (checks(cx, alloc)) }
+        @if alloc.client_status == ClientStatus::Running {
+            (card("Resources", resources(cx, alloc, task))) (checks(cx, alloc))
+        }
         @if task.is_none() { (card("Tasks", task_table(cx, alloc))) }
         (card("Recent events", events(cx, alloc, task)))
-        @if let Some(metric) = placed.filter(|_| task.is_none()) { (card("Why this client", why::scores(cx, metric))) }
+        @if let Some(metric) = placed.filter(|_| task.is_none()) {
+            (card("Why this client", why::scores(cx, metric)))
+        }
     }
 }
 

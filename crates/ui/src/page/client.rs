@@ -42,7 +42,9 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
     let body = html! {
         @if !reason.is_empty() { p #reason class={ "notice " (tone(node_state(node))) } { (reason) } }
         section #details .card { (details) }
-        (card("Resources", html! { (Load::of(cx.state, node).bars()) @if !node.is_unreachable() { (used(cx, node)) } }))
+        (card("Resources", html! {
+            (Load::of(cx.state, node).bars()) @if !node.is_unreachable() { (used(cx, node)) }
+        }))
         (card("Allocations", allocations::table(cx, cx.state.allocs_of_node(node.id))))
         (card("Events", events(cx, node)))
         (card("Drivers", drivers(cx, node)))
@@ -87,8 +89,14 @@ fn actions(cx: &Context, node: &Node) -> Markup {
 
 fn drain_dialog(cx: &Context, node: &Node) -> Markup {
     html! {
-        p { b { (node.name) } " has " (counted(Load::of(cx.state, node).allocs, "allocation")) " and will take no new ones." }
-        @if let Ok(outcome) = whatif::simulate(cx, &json!({ "Drain": node.id.text() })) { (whatif::verdict(cx, &outcome)) }
+        p {
+            b {
+                (node.name)
+            } " has " (counted(Load::of(cx.state, node).allocs, "allocation")) " and will take no new ones."
+        }
+        @if let Ok(outcome) = whatif::simulate(cx, &json!({ "Drain": node.id.text() })) {
+            (whatif::verdict(cx, &outcome))
+        }
         (form::input(cx, "Deadline (empty for none)", "deadline", "1h"))
         label.check { input type="checkbox" name="force"; "Force: stop all allocations at once" }
         label.check { input type="checkbox" name="keep-system"; "Leave system jobs running" }

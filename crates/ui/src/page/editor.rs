@@ -113,7 +113,9 @@ fn fault(source: &str, message: &str) -> Markup {
     html! {
         div.notice.failed role="alert" {
             (message)
-            @if let Some((number, text)) = line { pre { a href="#field-source" data-line=(number) { "Line " (number) } ": " (text) } }
+            @if let Some((number, text)) = line {
+                pre { a href="#field-source" data-line=(number) { "Line " (number) } ": " (text) }
+            }
         }
     }
 }
@@ -135,17 +137,23 @@ fn plan(cx: &Context) -> Result<Markup, Interrupt> {
         html! { div.actions { button.primary title={ "drover job run -check-index " (index) } { "Run" } } };
     let body = html! {
         @if failed.is_empty() { p.notice.running { "All tasks can be placed." } }
-        @for (group, metric) in &failed { p.notice.unplaced { "Group " (group) " cannot be placed: " (reason::of_metric(metric)) "." } }
+        @for (group, metric) in &failed {
+            p.notice.unplaced { "Group " (group) " cannot be placed: " (reason::of_metric(metric)) "." }
+        }
         @if !plan.warnings.is_empty() { p.notice.unplaced { (plan.warnings) } }
         @if let Some(changes) = &plan.diff {
             @for group in changes.task_groups.iter().flatten() {
-                p { b { (group.name) } @for (what, count) in group.updates.iter().flatten() { " " span.tag { (count) " " (what) } } }
+                p {
+                    b { (group.name) } @for (what, count) in group.updates.iter().flatten() {
+                        " " span.tag { (count) " " (what) }
+                    }
+                }
             }
             (diff::job(changes))
         }
         (form::post(cx, "job-run", &hidden, run))
     };
-    Ok(
-        html! { (card(&format!("Plan for {} in {}", key.id(), key.namespace()), body)) (whatif::moves(cx, &outcome)) },
-    )
+    Ok(html! {
+        (card(&format!("Plan for {} in {}", key.id(), key.namespace()), body)) (whatif::moves(cx, &outcome))
+    })
 }

@@ -73,10 +73,14 @@ fn one(cx: &Context, eval: &Evaluation) -> Page {
     ]);
     let body = html! {
         @for (group, metric) in eval.failed_tg_allocs.iter() {
-            p.notice.unplaced { "Group " (group) " could not be placed: " (reason::of_metric(&(&**metric).into())) "." }
+            p.notice.unplaced {
+                "Group " (group) " could not be placed: " (reason::of_metric(&(&**metric).into())) "."
+            }
         }
         section #details .card { (details) }
-        @for (group, metric) in eval.placed_metrics.iter() { (card(&format!("Placement of {group}"), why::scores(cx, metric))) }
+        @for (group, metric) in eval.placed_metrics.iter() {
+            (card(&format!("Placement of {group}"), why::scores(cx, metric)))
+        }
         (card("Allocations", allocations::table(cx, cx.state.allocs_of_eval(eval.id))))
     };
     let page = Page::new(format!("Evaluation {}", eval.id.short())).below("Evaluations", "/ui/evaluations");

@@ -46,15 +46,19 @@ pub(crate) fn browse(
             @if text.contains('\0') { p.empty { "This is not a text file." } } @else { pre { "\n" (text) } }
         }
     };
-    Ok(
-        html! { section.card { nav.crumbs aria-label="Path" { @for parent in parents { span { (parent) } } } (content) } },
-    )
+    Ok(html! {
+        section.card { nav.crumbs aria-label="Path" { @for parent in parents { span { (parent) } } } (content) }
+    })
 }
 
 fn directory(cx: &Context, here: &str, mut files: Vec<FileInfo>) -> Markup {
     files.sort_by(|one, other| (!one.is_dir, &one.name).cmp(&(!other.is_dir, &other.name)));
     Table::new("files", &files, |file| file.name.clone())
-        .column("Name", |file| html! { (link(&file.name, &format!("{here}/{}", encode(&file.name)))) @if file.is_dir { "/" } })
+        .column("Name", |file| {
+            html! {
+                (link(&file.name, &format!("{here}/{}", encode(&file.name)))) @if file.is_dir { "/" }
+            }
+        })
         .by(|file| Key::Text(&file.name))
         .column("Size", |file| html! { @if !file.is_dir { (bytes(file.size)) } })
         .by(|file| Key::Number(file.size))

@@ -55,7 +55,9 @@ fn actions(cx: &Context, job: &Job) -> Markup {
         cx.state.allocs_of_job(&key).filter(|alloc| alloc.client_status == ClientStatus::Running).count();
     html! {
         @if job.stop {
-            @if may(&[SubmitJob, RegisterJob]) { (form::button(cx, "Start job", "job-start", &[], &command("job start"))) }
+            @if may(&[SubmitJob, RegisterJob]) {
+                (form::button(cx, "Start job", "job-start", &[], &command("job start")))
+            }
             @if may(&[SubmitJob, PurgeJob]) {
                 (confirm("Purge job", "job-purge", "job stop -purge").by_name(cx, &job.id, "The job and all its versions are removed."))
             }
@@ -79,7 +81,11 @@ fn actions(cx: &Context, job: &Job) -> Markup {
             }
             @if may(&[SubmitJob, DeregisterJob]) {
                 (confirm("Stop job", "job-stop", "job stop").render(cx, || html! {
-                    p { "This stops " (counted(running, "running allocation")) " of " b { (job.id) } ". You can start the job again." }
+                    p {
+                        "This stops " (counted(running, "running allocation")) " of " b {
+                            (job.id)
+                        } ". You can start the job again."
+                    }
                 }))
             }
         }
@@ -132,7 +138,9 @@ fn details(cx: &Context, job: &Job) -> Markup {
             ("Schedule", &schedule.join(", ")),
             ("Next launch", &time(next_ns.unwrap_or(0))),
         ]))
-        @if !job.payload.is_empty() { details { summary { "Payload" } pre { (String::from_utf8_lossy(&job.payload)) } } }
+        @if !job.payload.is_empty() {
+            details { summary { "Payload" } pre { (String::from_utf8_lossy(&job.payload)) } }
+        }
     }
 }
 

@@ -44,7 +44,9 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let body = html! {
         (unreachable_clients(cx))
         (form::filters(cx, "Search jobs", &selections, expression))
-        @if let Some(error) = error { p.notice.failed role="alert" { "The filter expression is invalid: " (error) } }
+        @if let Some(error) = error {
+            p.notice.failed role="alert" { "The filter expression is invalid: " (error) }
+        }
         @if !troubled.is_empty() { (card("Needs attention", attention(cx, &troubled))) }
         @if troubled.is_empty() { (card("All jobs", table(cx, &others))) }
         @else if !others.is_empty() { (card("Other jobs", table(cx, &others))) }
@@ -131,8 +133,12 @@ pub(crate) fn table(cx: &Context, rows: &[Row]) -> Markup {
 
 fn begin<'a, 'b>(name: &'static str, rows: &'a [Row<'b>]) -> Table<'a, Row<'b>> {
     Table::new(name, rows, |row| row.job.key().to_string())
-        .column("Name", |Row { job, .. }| html! {
-            (job_link(&job.key())) @if job.name != job.id && job.parent_id.is_empty() { " " span.quiet { (job.name) } }
+        .column("Name", |Row { job, .. }| {
+            html! {
+                (job_link(&job.key())) @if job.name != job.id && job.parent_id.is_empty() {
+                    " " span.quiet { (job.name) }
+                }
+            }
         })
         .by(|row| Key::Text(&row.job.id))
         .column("Status", |row| mark(row.word()))

@@ -130,7 +130,9 @@ fn viewer(cx: &Context, has_streams: bool, preview: Markup, footer: Markup) -> M
             form.tools {
                 div.segments role="group" aria-label="Stream" hidden[!has_streams] {
                     button type="button" value="" aria-pressed="true" { "Both" }
-                    @for stream in ["stdout", "stderr"] { button type="button" value=(stream) aria-pressed="false" { (stream) } }
+                    @for stream in ["stdout", "stderr"] {
+                        button type="button" value=(stream) aria-pressed="false" { (stream) }
+                    }
                 }
                 input type="search" name="pattern" aria-label="Filter lines" placeholder="Filter lines (regular expression)";
                 label.check { input type="checkbox" name="only" checked; "Hide other lines" }

@@ -29,7 +29,9 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         ul.results {
             @for hit in &hits { li { a href=(hit.url) { (hit.name) } span.quiet { (hit.kind) } } }
             @if hits.is_empty() { li.quiet { "Nothing matches." } }
-            @if hits.len() >= RESULTS_MAX { li { a href={ "/ui/jobs?search=" (url::encode(text)) } { "All matching jobs" } } }
+            @if hits.len() >= RESULTS_MAX {
+                li { a href={ "/ui/jobs?search=" (url::encode(text)) } { "All matching jobs" } }
+            }
         }
     };
     Ok(Page::new("Search").body(card(&format!("Results for “{text}”"), results)).without_updates())

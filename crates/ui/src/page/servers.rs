@@ -62,7 +62,9 @@ fn table(cx: &Context, members: &[Member], health: Option<&AutopilotHealth>) -> 
             Some(health) if !health.healthy && member.status == "alive" => "unhealthy",
             _ => &member.status,
         })
-        .column("Entries behind", |(_, health)| html! { @if let Some(health) = health { (newest - health.last_index) } })
+        .column("Entries behind", |(_, health)| html! {
+            @if let Some(health) = health { (newest - health.last_index) }
+        })
         .minor()
         .column("Address", |(member, _)| html! { code { (address(member)) } })
         .minor()

@@ -54,7 +54,11 @@ pub(crate) fn sign_in(cx: &Context) -> Page {
     };
     let for_jwt: Vec<_> = named("JWT").collect();
     let fields = html! {
-        label { "Token (secret ID" @if !for_jwt.is_empty() { " or JWT" } ")" input type="password" name="secret" required autofocus; }
+        label {
+            "Token (secret ID" @if !for_jwt.is_empty() {
+                " or JWT"
+            } ")" input type="password" name="secret" required autofocus;
+        }
         @if !for_jwt.is_empty() { (form::select(cx, "Auth method for a JWT", "auth-method", &for_jwt, "")) }
         div.actions {
             button.primary { "Sign in" }
@@ -68,7 +72,9 @@ pub(crate) fn sign_in(cx: &Context) -> Page {
     };
     Page::new("Sign in").without_updates().body(html! {
         @if cx.rights.session == Session::Expired {
-            div.notice.unplaced.spread.narrow role="alert" { "Your token has expired or was deleted." (sign_out(cx)) }
+            div.notice.unplaced.spread.narrow role="alert" {
+                "Your token has expired or was deleted." (sign_out(cx))
+            }
         }
         section.card.narrow { (form::post(cx, "sign-in", &[], fields)) }
     })
@@ -77,7 +83,9 @@ pub(crate) fn sign_in(cx: &Context) -> Page {
 pub(crate) fn preferences(cx: &Context) -> Page {
     let fields = html! {
         (form::select(cx, "Theme", "theme", &["system", "light", "dark"], cx.preferences.theme.unwrap_or("system")))
-        (form::select(cx, "Keyboard shortcuts", "keys", &["on", "off"], if cx.preferences.keys_off { "off" } else { "on" }))
+        (form::select(cx, "Keyboard shortcuts", "keys", &["on", "off"], if cx.preferences.keys_off {
+            "off"
+        } else { "on" }))
         div.actions { button.primary { "Save settings" } }
     };
     Page::new("Settings").without_updates().body(html! {

@@ -44,7 +44,9 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
             .text("Access", |(_, one)| if one.read_only { "read" } else { "read and write" });
     Ok(frame().body(html! {
         (card("Dynamic host volumes", dynamic.ordered_by("Name").render(cx)))
-        @if cx.rights.allows(Need::NodeRead) { (card("Static host volumes", configured.ordered_by("Name").short().render(cx))) }
+        @if cx.rights.allows(Need::NodeRead) {
+            (card("Static host volumes", configured.ordered_by("Name").short().render(cx)))
+        }
     }))
 }
 

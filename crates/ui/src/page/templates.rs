@@ -80,7 +80,9 @@ pub(crate) fn form(cx: &Context, name: &str) -> Result<Page, Interrupt> {
                 (form::input(cx, "Template name", "path", ""))
                 (form::select(cx, "Namespace", "namespace", &cx.namespaces(), &stored.namespace))
             }
-        } @else { input type="hidden" name="path" value=(own); input type="hidden" name="namespace" value=(stored.namespace); }
+        } @else {
+            input type="hidden" name="path" value=(own); input type="hidden" name="namespace" value=(stored.namespace);
+        }
         (form::input(cx, "Description", "value-0", item("description")))
         (form::text_area(cx, "Template", "value-1", item("template"), 20))
         div.actions { button.primary { "Save template" } }

@@ -26,15 +26,21 @@ pub(crate) fn page(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     let command = command_in(namespace, "var purge", &[path]);
     let delete = Confirm { label: "Delete variable", action: "variable-delete", command };
     let actions = html! {
-        @if shown { (form::reopen(cx, "Hide values", "values", "hide")) } @else { (form::reopen(cx, "Show values", "values", "show")) }
+        @if shown {
+            (form::reopen(cx, "Hide values", "values", "hide"))
+        } @else { (form::reopen(cx, "Show values", "values", "show")) }
         @if cx.rights.allows(Need::Variable(namespace, path, Write)) {
             a.button href={ (url::variable(namespace, path)) "/edit" } { "Edit variable" }
         }
-        @if cx.rights.allows(Need::Variable(namespace, path, Destroy)) { (delete.by_name(cx, path, "All its items are removed.")) }
+        @if cx.rights.allows(Need::Variable(namespace, path, Destroy)) {
+            (delete.by_name(cx, path, "All its items are removed."))
+        }
     };
     let lock = if variable.lock.is_some() { "held" } else { "" };
     let body = html! {
-        section.card { (facts(&[("Namespace", namespace), ("Modified", &time(variable.modify_time)), ("Lock", &lock)])) }
+        section.card {
+            (facts(&[("Namespace", namespace), ("Modified", &time(variable.modify_time)), ("Lock", &lock)]))
+        }
         (card("Items", html! {
             dl.pairs { @for (key, value) in variable.items.iter().flatten() {
                 dt { (key) }
@@ -82,7 +88,9 @@ pub(crate) fn form(cx: &Context, name: &str) -> Result<Page, Interrupt> {
             }
         }
         p.quiet { "To remove an item, clear its key and its value." }
-        div.actions { button.primary title="drover var put" { "Save variable" } button name="more" value="1" { "Add item" } }
+        div.actions {
+            button.primary title="drover var put" { "Save variable" } button name="more" value="1" { "Add item" }
+        }
     };
     let index = cx.posted("index").unwrap_or_else(|| variable.modify_index.to_string());
     let page = if name.is_empty() { page_at("Create a variable") } else { page_at(&variable.path) };

@@ -69,7 +69,11 @@ pub(crate) fn of_job(cx: &Context, job: &Job) -> Markup {
         "Variables",
         html! {
             div.spread {
-                p.quiet { "Tasks may read " code { "nomad/jobs" } ", " code { (own) } " and the paths of their group and task." }
+                p.quiet {
+                    "Tasks may read " code {
+                        "nomad/jobs"
+                    } ", " code { (own) } " and the paths of their group and task."
+                }
                 (create(&own, &job.namespace))
             }
             (table(cx, &rows))
@@ -78,7 +82,11 @@ pub(crate) fn of_job(cx: &Context, job: &Job) -> Markup {
 }
 
 fn create(path: &str, namespace: &str) -> Markup {
-    html! { a.button.primary href={ "/ui/variables/new?path=" (encode(path)) "&namespace=" (encode(namespace)) } { "Create variable" } }
+    html! {
+        a.button.primary href={ "/ui/variables/new?path=" (encode(path)) "&namespace=" (encode(namespace)) } {
+            "Create variable"
+        }
+    }
 }
 
 fn table(cx: &Context, rows: &[Row]) -> Markup {

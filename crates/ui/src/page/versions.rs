@@ -53,7 +53,9 @@ pub(crate) fn history(cx: &Context, job: &Job) -> Markup {
                         "Submitted " (time(version.submit_time_ns))
                         @if version.version == job.version { " " span.tag { "current" } }
                         @if version.stable { " " span.tag { "stable" } }
-                        @if let Some(tag) = &version.version_tag { " " span.tag { (tag.name) } " " (tag.description) }
+                        @if let Some(tag) = &version.version_tag {
+                            " " span.tag { (tag.name) } " " (tag.description)
+                        }
                     }
                     @if version.version != job.version && cx.may(&job.namespace, &[SubmitJob, RevertJob]) {
                         (revert(cx, job, &version.version.to_string()))

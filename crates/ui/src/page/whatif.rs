@@ -32,8 +32,12 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let body = html! {
         section.card {
             form.tools {
-                label { "Client" input name="client" list="clients" value=(name) placeholder="Name or ID" required; }
-                datalist #clients { @for node in cx.state.nodes().take(SUGGESTIONS_MAX) { option value=(node.name) {} } }
+                label {
+                    "Client" input name="client" list="clients" value=(name) placeholder="Name or ID" required;
+                }
+                datalist #clients {
+                    @for node in cx.state.nodes().take(SUGGESTIONS_MAX) { option value=(node.name) {} }
+                }
                 label { "Change" select name="change" aria-label="Change" {
                     @for (value, text) in CHANGES { option value=(value) selected[value == change] { (text) } }
                 } }
@@ -46,7 +50,9 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
             }
         }
         @match &outcome {
-            Ok(outcome) => { (verdict(cx, outcome)) (unplaced(cx, outcome)) (picture(cx, &traffic(outcome))) (moves(cx, outcome)) },
+            Ok(outcome) => {
+                (verdict(cx, outcome)) (unplaced(cx, outcome)) (picture(cx, &traffic(outcome))) (moves(cx, outcome))
+            },
             Err(_) if client.is_empty() => (picture(cx, &Traffic::new())),
             Err(error) => p.notice.failed role="alert" { (error.reason()) },
         }

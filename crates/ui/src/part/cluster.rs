@@ -44,7 +44,11 @@ fn tiles(cx: &Context, mut nodes: Vec<&Node>, traffic: &Traffic) -> Markup {
             @let (leaving, arriving) = traffic.get(&node.id).copied().unwrap_or_default();
             li.origin[leaving > 0].target[arriving > 0] data-id=(node.id) {
                 div.spread { b { (node_link(cx, node.id)) } (mark(node_state(node))) }
-                dl { dt { "CPU" } dd { (gauge(load.cpu_percent())) } dt { "Memory" } dd { (gauge(load.memory_percent())) } }
+                dl {
+                    dt { "CPU" } dd { (gauge(load.cpu_percent())) } dt { "Memory" } dd {
+                        (gauge(load.memory_percent()))
+                    }
+                }
                 div.spread {
                     span.quiet { (counted(load.allocs, "allocation")) }
                     @if leaving > 0 { b { "−" (leaving) " leaving" } }
@@ -67,7 +71,9 @@ fn canvas(cx: &Context, nodes: &[&Node], traffic: &Traffic) -> Markup {
     };
     html! {
         div.cluster data-script="cluster" {
-            p.quiet data-scripted role="status" { "Each square is a client, filled as far as it is allocated. Point at one." }
+            p.quiet data-scripted role="status" {
+                "Each square is a client, filled as far as it is allocated. Point at one."
+            }
             canvas data-scripted tabindex="0" role="application" aria-label="Clients. Arrow keys select, Enter opens." {}
             @for part in nodes.chunks(NODES_PER_PART) {
                 data value=(BASE64_STANDARD.encode(part.iter().flat_map(encoded).collect::<Vec<u8>>())) {}

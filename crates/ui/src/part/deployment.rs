@@ -37,7 +37,9 @@ pub(crate) fn progress(cx: &Context, deployment: &Deployment) -> Markup {
         &format!("Deployment of version {}", deployment.job_version),
         html! {
             div.spread {
-                p { (mark(deployment.status.as_str())) " · " (deployment.status_description) " · " (time(deployment.create_time_ns)) }
+                p {
+                    (mark(deployment.status.as_str())) " · " (deployment.status_description) " · " (time(deployment.create_time_ns))
+                }
                 @if deployment.status.active() { div.actions { (actions(cx, deployment)) } }
             }
             (table.short().render(cx))
@@ -55,7 +57,9 @@ fn actions(cx: &Context, deployment: &Deployment) -> Markup {
     let fail = Confirm { label: "Fail deployment", action: "deployment-fail", command: command("fail") };
     html! {
         @if awaits_promotion(deployment) && cx.may(namespace, &[SubmitJob, PromoteDeployment]) {
-            (form::post(cx, "deployment-promote", &hidden, html! { button.primary title=(command("promote")) { "Promote canaries" } }))
+            (form::post(cx, "deployment-promote", &hidden, html! {
+                button.primary title=(command("promote")) { "Promote canaries" }
+            }))
         }
         @if cx.may(namespace, &[SubmitJob, PauseDeployment]) {
             (form::button(cx, label, &format!("deployment-{verb}"), &hidden, &command(verb)))

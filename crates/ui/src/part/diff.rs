@@ -41,7 +41,9 @@ fn members(fields: &Option<Vec<FieldDiff>>, objects: &Option<Vec<ObjectDiff>>) -
 /// A block that was added or deleted as a whole begins folded, because most of it is defaults.
 fn block(kind: &str, name: &str, annotations: &Option<Vec<String>>, body: Markup) -> Markup {
     html! {
-        @if kind != "None" { details open[kind == "Edited"] { summary { (sign(kind)) (name) (notes(annotations)) } (body) } }
+        @if kind != "None" {
+            details open[kind == "Edited"] { summary { (sign(kind)) (name) (notes(annotations)) } (body) }
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Fields, buttons and dialogs. All of them work without scripts.
 //!
-//! A form posts to the page that shows it, and its field `do` names the action (`act.rs`). If the action fails, the same
-//! page is rendered again, and the fields keep what was typed.
+//! A form posts to the page that shows it, and its field `do` names the action (`act.rs`). If the action fails, the
+//! same page is rendered again, and the fields keep what was typed.
 
 use maud::{Markup, html};
 
@@ -56,9 +56,15 @@ impl Confirm<'_> {
 
     /// The same for what cannot be undone: the viewer has to type the object's name.
     pub(crate) fn by_name(&self, cx: &Context, name: &str, consequence: &str) -> Markup {
-        self.render(cx, || html! {
-            p { (consequence) " This cannot be undone." }
-            label { span { "Type " code { (name) } " to confirm" } input name="confirmation" required autocomplete="off"; }
+        self.render(cx, || {
+            html! {
+                p { (consequence) " This cannot be undone." }
+                label {
+                    span {
+                        "Type " code { (name) } " to confirm"
+                    } input name="confirmation" required autocomplete="off";
+                }
+            }
         })
     }
 
@@ -83,7 +89,9 @@ impl Confirm<'_> {
 }
 
 pub(crate) fn input(cx: &Context, label: &str, name: &str, value: &str) -> Markup {
-    html! { label { (label) input name=(name) value=(cx.posted(name).as_deref().unwrap_or(value)) autocomplete="off"; } }
+    html! {
+        label { (label) input name=(name) value=(cx.posted(name).as_deref().unwrap_or(value)) autocomplete="off"; }
+    }
 }
 
 pub(crate) fn text_area(cx: &Context, label: &str, name: &str, value: &str, rows: usize) -> Markup {
@@ -103,7 +111,9 @@ pub(crate) fn select(cx: &Context, label: &str, name: &str, options: &[&str], ch
     html! {
         div.field {
             label for={ "field-" (name) } { (label) }
-            select id={ "field-" (name) } name=(name) { @for option in options { option selected[*option == chosen] { (option) } } }
+            select id={ "field-" (name) } name=(name) {
+                @for option in options { option selected[*option == chosen] { (option) } }
+            }
         }
     }
 }

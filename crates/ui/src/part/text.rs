@@ -15,13 +15,19 @@ pub(crate) fn card(title: &str, body: Markup) -> Markup {
 /// Names and values side by side. Empty values are left out.
 pub(crate) fn facts(facts: &[(&str, &dyn Render)]) -> Markup {
     let rendered = facts.iter().map(|(name, value)| (name, value.render()));
-    html! { dl.facts { @for (name, value) in rendered { @if !value.0.is_empty() { div { dt { (name) } dd { (value) } } } } } }
+    html! {
+        dl.facts {
+            @for (name, value) in rendered { @if !value.0.is_empty() { div { dt { (name) } dd { (value) } } } }
+        }
+    }
 }
 
 /// A card with keys and values, one pair a line; nothing if there are none.
 pub(crate) fn pairs(title: &str, pairs: &std::collections::BTreeMap<String, String>) -> Markup {
     html! {
-        @if !pairs.is_empty() { (card(title, html! { dl.pairs { @for (key, value) in pairs { dt { (key) } dd { (value) } } } })) }
+        @if !pairs.is_empty() {
+            (card(title, html! { dl.pairs { @for (key, value) in pairs { dt { (key) } dd { (value) } } } }))
+        }
     }
 }
 

@@ -25,7 +25,9 @@ fn rules(cx: &Context, group: &GroupExplanation) -> Markup {
     let all = group.rules.first().map_or(0, |rule| rule.left + rule.ruled_out);
     let reads_nodes = cx.rights.allows(Need::NodeRead);
     html! {
-        p.quiet { (group.alive + group.done) " of " (group.wanted) " are placed. Of " (counted(all, "node")) ", each rule leaves:" }
+        p.quiet {
+            (group.alive + group.done) " of " (group.wanted) " are placed. Of " (counted(all, "node")) ", each rule leaves:"
+        }
         ol.rules {
             @for rule in &group.rules {
                 li.unplaced[rule.left == 0 && rule.ruled_out > 0] {
@@ -44,9 +46,15 @@ fn rules(cx: &Context, group: &GroupExplanation) -> Markup {
         }
         @if let Some(nearest) = group.nearest.first().filter(|nearest| !nearest.missing.is_empty()) {
             div.spread {
-                p { "The nearest node" @if reads_nodes { ", " b { (nearest.node_name) } "," } " lacks " (lacks(nearest)) "." }
+                p {
+                    "The nearest node" @if reads_nodes {
+                        ", " b { (nearest.node_name) } ","
+                    } " lacks " (lacks(nearest)) "."
+                }
                 @if reads_nodes && cx.rights.allows(Need::OperatorRead) {
-                    a.button href={ "/ui/whatif?change=add&client=" (nearest.node_id) } { "What if I add one like it?" }
+                    a.button href={ "/ui/whatif?change=add&client=" (nearest.node_id) } {
+                        "What if I add one like it?"
+                    }
                 }
             }
         }
@@ -66,7 +74,11 @@ pub(crate) fn scores(cx: &Context, metric: &AllocMetric) -> Markup {
     let table = Table::new("scores", &metric.scores, |score| score.node_id.clone())
         .column("Client", |score| node_link(cx, score.node_id.parse().unwrap_or_default()))
         .column("Score", |score| html! { (format!("{:.3}", score.norm_score)) })
-        .column("Made of", |score| html! { @for (name, value) in &score.scores { span.tag { (format!("{name} {value:.2}")) } " " } })
+        .column("Made of", |score| {
+            html! {
+                @for (name, value) in &score.scores { span.tag { (format!("{name} {value:.2}")) } " " }
+            }
+        })
         .minor();
     html! {
         p.quiet {

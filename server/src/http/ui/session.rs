@@ -52,8 +52,9 @@ async fn sign_in(viewer: &Viewer, secret: &str, next: &str) -> Result<Response, 
     // The request also leaves the attempt in the audit log.
     let answer = viewer.ask(&Call::get("/v1/acl/token/self")).await;
     match viewer.rights().await.session {
+        _ if answer.status == 429 => Err(refused(&answer.body)),
         Session::SignedIn => TOKEN.seal(&viewer, secret, next).await,
-        _ if answer.status >= 429 => Err(refused(&answer.body)),
+        Session::Unconfirmed => Err(refused("this server has no leader")),
         _ => Err(refused("this token does not exist or has expired")),
     }
 }

@@ -8,11 +8,11 @@ use futures::stream::BoxStream;
 use http::{HeaderMap, HeaderValue};
 use ui::{Answer, Call, Rights, Session};
 
-use super::cookie;
 use crate::app::App;
 use crate::app::access::Denial;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
+use crate::http::entry::Entry;
 use crate::http::{client, router};
 use crate::message::{Body, Request, Response};
 
@@ -32,9 +32,8 @@ pub(super) struct Viewer {
 }
 
 impl Viewer {
-    /// The cookie names the token. Without one the headers count, which a reverse proxy may have set.
     pub(super) async fn of(app: &Arc<App>, request: &Request) -> Viewer {
-        let secret = cookie::TOKEN.open(app, request).await.unwrap_or_else(|| request.secret().to_owned());
+        let secret = super::secret(app, request).await;
         Viewer { app: app.clone(), request: request.clone(), secret }
     }
 
@@ -51,14 +50,18 @@ impl Viewer {
         Rights { granted: caller.unwrap_or_default().rights, session }
     }
 
-    /// Gives a call to the router, as if the viewer had sent it.
+    /// Passes a call through the audit log, the limits and the router, as if the viewer had sent it.
     pub(super) async fn send(&self, call: &Call) -> Response {
-        router::dispatch(&self.app, self.request_for(call)).await.unwrap_or_else(ApiError::into_response)
+        let request = self.request_for(call);
+        let answer =
+            async { self.admit(&request).await?.finish(router::dispatch(&self.app, request).await).await };
+        answer.await.unwrap_or_else(ApiError::into_response)
     }
 
     /// The same for an exec stream.
     pub(super) async fn exec(&self, call: &Call) -> Result<ExecStream, ApiError> {
-        client::open_exec_stream(&self.app, &client::parse_exec_request(&self.request_for(call))?).await
+        let request = client::parse_exec_request(&self.request_for(call))?;
+        self.admit(&request).await?.finish_exec(client::open_exec_stream(&self.app, &request).await).await
     }
 
     /// Sends a call and reads its whole answer.
@@ -68,8 +71,15 @@ impl Viewer {
         answered.unwrap_or_else(|_| Answer { status: 504, body: format!("no answer within {limit:?}") })
     }
 
+    async fn admit(&self, request: &Request) -> Result<Entry, ApiError> {
+        let origin =
+            self.request.origin.ok_or_else(|| ApiError::Internal("the viewer has no address".into()))?;
+        Entry::admit(&*self.app, request, origin).await
+    }
+
     fn request_for(&self, call: &Call) -> Request {
         let mut headers = HeaderMap::new();
+        headers.insert("user-agent", HeaderValue::from_static("Drover web interface"));
         if let Some(secret) = HeaderValue::from_str(&self.secret).ok().filter(|secret| !secret.is_empty()) {
             headers.insert("x-nomad-token", secret);
         }
