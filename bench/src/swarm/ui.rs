@@ -107,15 +107,20 @@ async fn single_pages(fleet: &Fleet, plan: &Plan) -> anyhow::Result<Vec<Figure>>
         total += kilobytes(path).await?;
     }
     let ms = began.elapsed().as_secs_f64() * 1e3;
+    // The socket's first message repeats the page's content, without compression.
+    total += reqwest::get(fleet.cluster.address(0) + "/ui/jobs").await?.bytes().await?.len() as f64 / 1e3;
     figures.push(
         Figure::cost(ROW, "first load after a change, without the browser's time", ms, "ms").must(300.0),
     );
-    figures.push(Figure::cost(ROW, "first load, compressed", total, "KB").must(60.0).nomad(1_100.0));
+    figures
+        .push(Figure::cost(ROW, "first load and first live update", total, "KB").must(60.0).nomad(1_100.0));
     Ok(figures)
 }
 
 async fn open_pages(fleet: &Fleet, plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     let mut changes = 0;
+    // The first round still pays for the deployments of the setup, which would make the pages look cheap.
+    processor_share(fleet, plan, &mut changes).await?;
     let without = processor_share(fleet, plan, &mut changes).await?;
     let memory = fleet.cluster.largest_memory_mib();
     let (patches, mut viewers) = (Arc::new(AtomicUsize::new(0)), JoinSet::new());
