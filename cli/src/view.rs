@@ -16,6 +16,7 @@ pub mod metric;
 pub mod node;
 pub mod node_pool;
 pub mod operator;
+pub mod quota;
 pub mod scaling;
 pub mod server;
 pub mod service;

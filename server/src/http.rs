@@ -44,6 +44,7 @@ mod operator;
 mod operator_config;
 mod page;
 mod parse;
+mod quotas;
 mod read;
 mod router;
 mod routes;

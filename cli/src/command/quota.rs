@@ -1,14 +1,19 @@
 //! `quota`: interact with quotas.
-//!
-//! The servers do not implement this feature. These commands send their request and print the response.
 
 mod apply;
 mod delete;
+mod init;
 mod inspect;
 mod list;
 mod status;
 
+use crate::console::Failure;
 use crate::definition::Command;
+use crate::http::{ApiClient, path_segment};
+use crate::{find, view};
+use api::quotas::{QuotaSpec, QuotaUsage};
+
+const FIND_ERROR: &str = "Error retrieving quota";
 
 pub(super) fn command() -> Command {
     let subcommands = vec![
@@ -17,7 +22,28 @@ pub(super) fn command() -> Command {
         inspect::command(),
         delete::command(),
         apply::command(),
-        Command::unsupported("init"),
+        init::command(),
     ];
     Command::group("quota", "Interact with quotas", subcommands)
+}
+
+/// Finds the quota with this prefix, and its usage. An exact match wins.
+pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<(QuotaSpec, QuotaUsage), Failure> {
+    let failed = |error| Failure::because(FIND_ERROR, &error);
+    let (mut all, _) =
+        client.get::<Vec<QuotaSpec>>("/v1/quotas", &[("prefix", prefix)]).await.map_err(failed)?;
+    let quota = match find::exact_or_only(&all, |quota| quota.name == prefix) {
+        Some(at) => all.swap_remove(at),
+        None if all.is_empty() => {
+            return Err(Failure::new(format!("{FIND_ERROR}: Quota {prefix:?} matched no quotas")));
+        }
+        None => {
+            return Err(Failure::new(format!(
+                "Prefix matched multiple quotas\n\n{}",
+                view::quota::list(&all)
+            )));
+        }
+    };
+    let path = format!("/v1/quota/usage/{}", path_segment(&quota.name));
+    Ok((quota, client.get(&path, &[]).await.map_err(failed)?.0))
 }

@@ -16,3 +16,4 @@ mod inside;
 mod jobs;
 mod metrics;
 mod operators;
+mod quotas;

@@ -153,6 +153,7 @@ impl From<&model::Evaluation> for Evaluation {
             failed_tg_allocs: (!eval.failed_tg_allocs.is_empty()).then(failed),
             class_eligibility: (!eval.class_eligibility.is_empty()).then(|| eval.class_eligibility.clone()),
             escaped_computed_class: eval.escaped_computed_class,
+            quota_limit_reached: eval.quota_limit_reached.clone(),
             plan_annotations: eval.plan_annotations.as_ref().map(Annotations::from),
             queued_allocations: (!eval.queued_allocations.is_empty())
                 .then(|| eval.queued_allocations.clone().into_iter().collect()),
@@ -197,6 +198,7 @@ impl From<&model::AllocMetric> for Metric {
             nodes_exhausted: metric.nodes_exhausted,
             class_exhausted: map(&metric.class_exhausted),
             dimension_exhausted: map(&metric.dimension_exhausted),
+            quota_exhausted: (!metric.quota_exhausted.is_empty()).then(|| metric.quota_exhausted.clone()),
             score_meta_data: (!metric.scores.is_empty()).then(|| metric.scores.iter().map(score).collect()),
             allocation_time: metric.allocation_time_ns,
             coalesced_failures: metric.coalesced_failures,

@@ -27,6 +27,7 @@ pub mod operator;
 pub mod parse;
 pub mod plan;
 pub mod query;
+pub mod quotas;
 pub mod search;
 pub mod services;
 mod shape;

@@ -30,6 +30,8 @@ pub struct BlockedEvals {
     /// The same per node, for system jobs. Complete from index `since`.
     freed_nodes: BTreeMap<NodeId, u64>,
     since: u64,
+    /// The index at which a quota may last have changed.
+    quotas_index: u64,
     /// When conflicts are woken next, ms.
     conflicts_at_ms: u64,
 }
@@ -40,6 +42,7 @@ impl BlockedEvals {
         BlockedEvals {
             freed: freed.map(|(class, index)| (class.to_owned(), index)).collect(),
             since,
+            quotas_index: since,
             ..Self::default()
         }
     }
@@ -65,6 +68,9 @@ impl BlockedEvals {
 
     fn missed(&self, eval: &Evaluation) -> bool {
         let newer = |index: u64| index > eval.snapshot_index;
+        if waits_for_quota(eval) && newer(self.quotas_index) {
+            return true;
+        }
         if eval.waits_for_node() {
             let node = self.freed_nodes.get(&eval.node_id).is_some_and(|index| newer(*index));
             // Capacity freed before this leader took over is known only per class.
@@ -82,6 +88,14 @@ impl BlockedEvals {
             true => eval.node_id == node,
             false => may_fit(eval, class),
         });
+    }
+
+    /// Records the index of the last change of a quota or namespace.
+    pub fn note_quotas(&mut self, index: u64) {
+        if index > self.quotas_index {
+            self.quotas_index = index;
+            self.wake(waits_for_quota);
+        }
     }
 
     /// Wakes the evaluations that wait for a removed node, so that they can complete.
@@ -120,7 +134,13 @@ impl BlockedEvals {
     }
 }
 
-/// True unless the evaluation found this class infeasible.
+fn waits_for_quota(eval: &Evaluation) -> bool {
+    !eval.quota_limit_reached.is_empty()
+}
+
+/// True unless the evaluation found this class infeasible. An allocation on any class can free quota.
 fn may_fit(eval: &Evaluation, class: &str) -> bool {
-    eval.escaped_computed_class || eval.class_eligibility.get(class).copied().unwrap_or(true)
+    waits_for_quota(eval)
+        || eval.escaped_computed_class
+        || eval.class_eligibility.get(class).copied().unwrap_or(true)
 }

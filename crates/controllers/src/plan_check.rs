@@ -37,7 +37,7 @@ pub fn step(state: &State, tenure: u64, mut plan: Plan, evals: Vec<Evaluation>) 
 /// The state machine refused the command.
 pub fn done(outcome: Outcome, trimmed: usize) -> Result<bool, Refusal> {
     match outcome {
-        // A stale plan also needs another run: the job or evaluation has changed.
+        // A stale plan also needs another run: the job, the evaluation or the quota's usage has changed.
         Outcome::Plan(PlanResult { trimmed: late, stale, .. }) => {
             Ok(trimmed == 0 && late.is_empty() && !stale)
         }

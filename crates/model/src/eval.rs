@@ -102,6 +102,8 @@ pub struct Evaluation {
     pub class_eligibility: BTreeMap<String, bool>,
     /// True if a constraint uses an attribute that is unique to a node.
     pub escaped_computed_class: bool,
+    /// The quota that refused a placement; empty if none did.
+    pub quota_limit_reached: String,
     /// The planned changes by group, kept once the evaluation is complete.
     pub plan_annotations: Option<BTreeMap<String, DesiredUpdates>>,
     /// Metrics of each group's first placement. Stored once here; the API shows them on every allocation.

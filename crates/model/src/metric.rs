@@ -26,6 +26,8 @@ pub struct AllocMetric {
     pub class_exhausted: BTreeMap<String, u64>,
     /// Exhausted nodes by dimension.
     pub dimension_exhausted: BTreeMap<String, u64>,
+    /// The limits of the namespace's quota that the allocation would exceed.
+    pub quota_exhausted: Vec<String>,
     /// The amount of each exhausted resource that was requested, by task.
     pub resources_exhausted: BTreeMap<String, Exhausted>,
     /// Scores of the best nodes.

@@ -13,7 +13,7 @@ use crate::name_rules::{check_description, check_name};
 pub struct Namespace {
     pub name: String,
     pub description: String,
-    /// Quotas are a Nomad Enterprise feature, so none exist.
+    /// The name of its quota; empty for none.
     pub quota: String,
     pub meta: BTreeMap<String, String>,
     /// `None` allows everything.

@@ -81,12 +81,18 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let metric = funnel.through_constraints(job, group, &nodes);
     let mut stack = Stack::new(state, job, &[], seed);
     stack.enter_group(group);
-    let found = stack.select(group, &PlacementHints::default()).is_ok();
-    let best = stack.placed().map(|metric| metric.scores).unwrap_or_default();
+    let choice = stack.select(group, &PlacementHints::default()).ok();
+    let (found, over_quota) =
+        (choice.is_some(), choice.and_then(|choice| quota_rule(state, job, group, &choice.given)));
+    let best =
+        stack.placed().filter(|_| over_quota.is_none()).map(|metric| metric.scores).unwrap_or_default();
     let room = stack.leave_group().unwrap_or_default();
     funnel.by_count(&room.constraint_filtered, &metric.constraint_filtered);
     funnel.by_count(&room.dimension_exhausted, &BTreeMap::new());
     let nearest = if found { Vec::new() } else { nearest(state, job, group, &nodes) };
+    if let Some(rule) = over_quota {
+        funnel.step(&rule, 0);
+    }
     GroupExplanation {
         name: group.name.clone(),
         wanted: crate::kind::desired_total(state, job, group),
@@ -96,6 +102,13 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
         best,
         nearest,
     }
+}
+
+/// The limits that one more allocation would exceed, if any.
+fn quota_rule(state: &State, job: &Job, group: &TaskGroup, given: &Assigned) -> Option<String> {
+    let budget = state.quota_budget(&job.namespace, [])?;
+    let reasons = budget.check(&job.node_pool, &AllocatedResources::of_group(group, given)).err()?;
+    Some(format!("quota \"{}\": {}", budget.quota.name, reasons.join(", ")))
 }
 
 fn batch(job: &Job) -> bool {

@@ -2,6 +2,7 @@
 
 mod deployment;
 mod follow_up;
+mod quota;
 
 use std::collections::BTreeMap;
 
@@ -13,6 +14,7 @@ use model::{EvalStatus, Evaluation, Job, JobType, TaskGroup, Trigger};
 use state::State;
 
 use deployment::of_version;
+use quota::QuotaCheck;
 
 use crate::reconcile::{self, GroupChanges, PlacementRequest, ReconcileInput};
 use crate::stack::{PlacementHints, Refused, Stack};
@@ -77,6 +79,8 @@ struct PlanBuilder<'a> {
     /// Deployment that placements count for.
     deployment_id: DeploymentId,
     stack: Option<Stack<'a>>,
+    /// Set during a pass, if the namespace has a quota.
+    quota: Option<QuotaCheck<'a>>,
     follow_ups: Vec<Evaluation>,
     drawn: u64,
     /// Allocations that keep running because their replacement does not fit.
@@ -117,6 +121,7 @@ impl<'a> PlanBuilder<'a> {
             deployment,
             deployment_id: active.map_or(DeploymentId::NIL, |deployment| deployment.id),
             stack: None,
+            quota: None,
             follow_ups: Vec::new(),
             drawn: DRAW_ALLOCS,
             stuck: BTreeMap::new(),
@@ -164,6 +169,7 @@ impl<'a> PlanBuilder<'a> {
         let leaving = replaced.filter(|id| !self.stuck.contains_key(id));
         let stopped: Vec<AllocId> = self.plan.stops.iter().map(|stop| stop.alloc_id).chain(leaving).collect();
         let mut stack = Stack::new(self.state, job, &stopped, self.context.seed);
+        self.quota = self.state.quota_budget(&job.namespace, stopped.iter().copied()).map(QuotaCheck::new);
         let mut found_none = Vec::new();
         for changes in changes.iter_mut().filter(|group| !group.wanted.is_empty()) {
             let Some(group) = job.group(&changes.name) else {
@@ -189,6 +195,9 @@ impl<'a> PlanBuilder<'a> {
             if let Some(metric) = stack.leave_group() {
                 self.eval.failed_tg_allocs.entry(changes.name.clone()).or_insert_with(|| Box::new(metric));
             }
+        }
+        if let Some(quota) = self.quota.take() {
+            quota.report(&mut self.eval);
         }
         self.stack = Some(stack);
         found_none
@@ -237,13 +246,12 @@ impl<'a> PlanBuilder<'a> {
             only: wanted.only,
             index: wanted.index,
         };
-        let choice = match stack.select(group, &hints) {
-            Ok(choice) => choice,
-            Err(refused) => {
-                self.note_refused(changes, hints.only.is_some(), refused);
-                return Err(refused);
-            }
+        let selected = match &mut self.quota {
+            Some(quota) => quota.select(stack, group, &hints),
+            None => stack.select(group, &hints),
         };
+        let choice =
+            selected.inspect_err(|refused| self.note_refused(changes, hints.only.is_some(), *refused))?;
         self.plan.stops.extend(wanted.instead_of);
         changes.updates.preemptions += choice.preempted.len() as u64;
         let older = self.state.alloc(wanted.previous).filter(|_| wanted.keeps_version);
@@ -289,6 +297,9 @@ impl<'a> PlanBuilder<'a> {
         self.eval.deployment_id = if own.is_nil() { newest() } else { own };
         // Block only for queued allocations. A new feasible node triggers its own evaluation.
         let failed = self.eval.queued_allocations.values().any(|&queued| queued > 0);
+        let limited = self.eval.failed_tg_allocs.values().any(|metric| !metric.quota_exhausted.is_empty());
+        let quota = limited.then(|| self.state.quota_of(&self.eval.namespace)).flatten();
+        self.eval.quota_limit_reached = quota.map(|quota| quota.name.clone()).unwrap_or_default();
         let was_blocked = self.eval.triggered_by == Trigger::QueuedAllocs;
         if failed && was_blocked {
             // Still no capacity: block the same evaluation again, with updated metrics.

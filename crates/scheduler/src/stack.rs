@@ -100,6 +100,20 @@ impl<'a> Stack<'a> {
         current.select(&mut self.cluster, hints)
     }
 
+    /// True if a node meets the entered group's constraints.
+    pub(crate) fn is_candidate(&self, node: NodeId) -> bool {
+        self.current.as_ref().is_some_and(|current| current.is_candidate(&self.cluster, node))
+    }
+
+    pub(crate) fn job(&self) -> &'a Job {
+        self.cluster.job()
+    }
+
+    /// The node counts that all placement metrics of the job start from.
+    pub(crate) fn base_metric(&self) -> AllocMetric {
+        self.cluster.base_metric()
+    }
+
     /// Finishes the entered group. Returns the metrics of its failed placements, if there were any.
     pub fn leave_group(&mut self) -> Option<AllocMetric> {
         self.current.take()?.metrics().take_failure()

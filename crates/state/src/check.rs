@@ -18,6 +18,7 @@ impl State {
     pub fn check(&self) -> Result<(), String> {
         self.check_rows()?;
         self.check_capacity()?;
+        self.check_quotas()?;
         self.check_references()?;
         self.check_records()?;
         self.check_tallies()
@@ -49,6 +50,13 @@ impl State {
             Ok(())
         } else {
             Err(format!("capacity index differs: counted {counted:?}, kept {:?}", self.capacity))
+        }
+    }
+
+    fn check_quotas(&self) -> Result<(), String> {
+        match self.quotas("").find(|quota| self.count_quota(&quota.name) != self.quota_usage(&quota.name)) {
+            Some(quota) => Err(format!("the usage of quota {} differs from a recount", quota.name)),
+            None => Ok(()),
         }
     }
 

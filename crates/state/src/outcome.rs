@@ -81,6 +81,14 @@ pub enum Refusal {
          deleted before it can be deleted"
     )]
     NamespaceHasVariables { name: String, path: String },
+    #[error("namespace \"{namespace}\" using non-existent quota \"{quota}\"")]
+    NoSuchQuota { namespace: String, quota: String },
+    #[error("quota not found")]
+    UnknownQuota,
+    #[error("quota \"{quota}\" is in use by namespace \"{namespace}\"")]
+    QuotaInUse { quota: String, namespace: String },
+    #[error("{why}")]
+    QuotaExceeded { why: String },
     #[error("{verb} node pool \"{name}\" is not allowed")]
     BuiltInNodePool { verb: String, name: String },
     #[error("node pool {name} not found")]

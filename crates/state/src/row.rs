@@ -16,6 +16,7 @@
 //! | 34 | cluster-wide configurations | `scheduler` or `autopilot` |
 //! | 35 | variables | namespace NUL path |
 //! | 36 | service registrations | namespace NUL name NUL id |
+//! | 37 | quotas | name |
 //! | 48 to 53 | ACL policies, tokens, roles, auth methods, binding rules, one-time tokens | name, id or hash (text) |
 //! | 54 | the index of the ACL bootstrap | none |
 //! | 64 | job sources | as tag 1 |
@@ -138,6 +139,7 @@ impl RowKey {
             ROOT_KEY => "Root Keys",
             cluster::NAMESPACE => "Namespaces",
             cluster::NODE_POOL => "Node Pools",
+            cluster::QUOTA => "Quotas",
             cluster::CONFIGURATION => "Configurations",
             cluster::VARIABLE => "Variables",
             cluster::SERVICE => "Services",

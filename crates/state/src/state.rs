@@ -2,6 +2,7 @@
 
 mod capacity;
 mod cluster;
+mod quota;
 pub(crate) mod seek;
 
 use std::collections::BTreeSet;

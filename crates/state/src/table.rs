@@ -24,6 +24,7 @@ pub enum Table {
     Deployments,
     Nodes,
     RootKeys,
+    /// Namespaces and their quotas.
     Namespaces,
     NodePools,
     /// The configurations of the whole cluster.

@@ -65,10 +65,6 @@ async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Res
         let faults = Faults::from_lines(faults);
         return Err(ApiError::Server(format!("Invalid namespace \"{name}\": {faults}")));
     }
-    if !namespace.quota.is_empty() {
-        let quota = &namespace.quota;
-        return Err(ApiError::Server(format!("namespace \"{name}\" using non-existent quota \"{quota}\"")));
-    }
     let written = app.operate(Operation::PutNamespace { namespace: Box::new(namespace) }).await?;
     Ok(Response::written(written.index))
 }

@@ -215,6 +215,7 @@ impl<'a> Tenure<'a> {
     }
 
     fn on_batch(&mut self, batch: &Batch) {
+        self.blocked.note_quotas(batch.state.table_index(state::Table::Namespaces));
         for (index, event) in &batch.events {
             match event {
                 Event::Eval(eval) => self.on_eval(eval),

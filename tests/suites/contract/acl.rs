@@ -6,6 +6,8 @@ use super::agent::Agent;
 use super::{as_described, python, replay_with};
 
 const OVERRIDES: &str = include_str!("overrides.txt");
+/// Begins a line with requests that differ whatever the token is.
+const EVERY_STEP: &str = "in every step: ";
 /// The secret with which the checker bootstraps a server.
 const ROOT: &str = "b0075742-9a1c-4c1e-8d5b-0f6a2e7d1c03";
 /// The scenarios that need neither the 28,000 requests of the matrices nor a minute for a token to expire.
@@ -18,6 +20,7 @@ fn overrides(dev: bool) -> BTreeSet<String> {
     for line in OVERRIDES.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
         match line.strip_prefix("requests: ") {
             Some(named) => requests = named,
+            None if line.starts_with(EVERY_STEP) => {}
             None if line.starts_with("acl.dev.") == dev => {
                 all.extend(requests.split(" | ").map(|request| format!("{line} | {request}")))
             }
@@ -34,7 +37,12 @@ fn replay_all(dev: bool) {
         let (step, rest) = line.split_once(": .").unwrap_or((line, ""));
         format!("{scenario} | {step} | {}", rest.split([':', '[']).next().unwrap())
     };
-    let (found, listed) = (differences.iter().map(place).collect::<BTreeSet<_>>(), overrides(dev));
+    let (mut found, listed) = (differences.iter().map(place).collect::<BTreeSet<_>>(), overrides(dev));
+    for request in
+        OVERRIDES.lines().filter_map(|line| line.strip_prefix(EVERY_STEP)).flat_map(|all| all.split(" | "))
+    {
+        found.retain(|place| !place.ends_with(&format!(" | {request}")));
+    }
     let unexpected: Vec<_> = found.symmetric_difference(&listed).collect();
     assert!(unexpected.is_empty(), "differs or is listed, but not both: {unexpected:#?}");
 }

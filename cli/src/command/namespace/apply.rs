@@ -38,7 +38,7 @@ struct NamespaceApply {
     /// Description of the namespace
     #[arg(long, value_name = "text")]
     description: Option<String>,
-    /// Quota to attach to the namespace
+    /// Quota to attach to the namespace; empty to detach it
     #[arg(long, value_name = "name")]
     quota: Option<String>,
     /// Parse the input as JSON
@@ -58,7 +58,6 @@ pub(super) fn command() -> Command {
 async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let failed = |e: &_| Failure::because("Error applying namespace", e);
-    let given = |flag: &Option<String>| flag.as_deref().filter(|text| !text.is_empty()).map(str::to_owned);
     let is_file = args.input == "-" || std::path::Path::new(&args.input).is_file();
     let namespace = if is_file {
         if args.description.is_some() || args.quota.is_some() {
@@ -79,7 +78,7 @@ async fn run(args: &NamespaceApply, console: Console) -> Result<u8, Failure> {
         if let Some(description) = &args.description {
             known["Description"] = json!(description);
         }
-        if let Some(quota) = given(&args.quota) {
+        if let Some(quota) = &args.quota {
             known["Quota"] = json!(quota);
         }
         known

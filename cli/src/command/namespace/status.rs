@@ -2,10 +2,11 @@
 
 use super::find;
 use crate::args::NameFormatArgs;
+use crate::command::quota;
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use crate::output;
+use crate::{output, view};
 use serde_json::Value;
 
 pub(super) fn command() -> Command {
@@ -16,7 +17,8 @@ pub(super) fn command() -> Command {
 
 pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
-    let namespace = find(&client(&args.general)?, &args.name).await?;
+    let client = client(&args.general)?;
+    let namespace = find(&client, &args.name).await?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &namespace);
     }
@@ -40,6 +42,10 @@ pub(crate) async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, F
         meta.map(|(key, value)| (key.as_str(), value.as_str().unwrap_or_default())).collect();
     if !meta.is_empty() {
         console.line(format!("\n{}\n{}", console.heading("Metadata"), output::key_values(&meta)));
+    }
+    if !text("Quota").is_empty() {
+        let (quota, usage) = quota::find(&client, &text("Quota")).await?;
+        view::quota::print_limits(console, &quota, &usage);
     }
     Ok(0)
 }

@@ -1,21 +1,22 @@
 //! `quota inspect`: display a quota.
 
 use crate::args::NameFormatArgs;
-use crate::command::shared::passthrough::{Method, path_to, send};
-use crate::console::{Console, Failure};
+use crate::command::shared::{Raw, print_raw, raw};
+use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use serde_json::json;
+use std::collections::BTreeMap;
 
 pub(super) fn command() -> Command {
     Command::new("inspect", "Display a quota", run).usage("[options] <quota>").arity(Arity::one("<quota>"))
 }
 
-async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
-    send(
-        &args.general,
-        &args.format,
-        Method::Get,
-        &path_to("/v1/quota", &args.name),
-        "Error retrieving quota",
-    )
-    .await
+async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let (quota, usage) = super::find(&client(&args.general)?, &args.name).await?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &quota);
+    }
+    let usages: BTreeMap<_, _> = quota.limits.iter().flatten().map(|limit| (&limit.region, &usage)).collect();
+    print_raw(console, &Raw::Json, &json!({"Spec": quota, "UsageLookupErrors": {}, "Usages": usages}))
 }

@@ -1,14 +1,23 @@
 //! `quota list`: list quotas.
 
 use crate::args::FormatArgs;
-use crate::command::shared::passthrough::{Method, send};
-use crate::console::{Console, Failure};
+use crate::command::shared::{print_raw, raw};
+use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::view;
+use api::quotas::QuotaSpec;
 
 pub(super) fn command() -> Command {
     Command::new("list", "List quotas", run).arity(Arity::none())
 }
 
-async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {
-    send(&args.general, &args.format, Method::Get, "/v1/quotas", "Error retrieving quotas").await
+async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
+    let raw = raw(&args.format)?;
+    let quotas = client(&args.general)?.get::<Vec<QuotaSpec>>("/v1/quotas", &[]).await;
+    let (quotas, _) = quotas.map_err(|e| Failure::because("Error retrieving quotas", &e))?;
+    if let Some(raw) = &raw {
+        return print_raw(console, raw, &quotas);
+    }
+    console.line(view::quota::list(&quotas));
+    Ok(0)
 }

@@ -1,4 +1,4 @@
-//! Requests for features that Drover lacks: quotas, Sentinel, recommendations. Their commands still send the
+//! Requests for features that Drover lacks: Sentinel, recommendations. Their commands still send the
 //! request, so the user sees the server's response.
 
 use super::{Raw, print_raw, raw};

@@ -102,6 +102,7 @@ const PATH: &[(&str, &str)] = &[
     ("rule", "id of a binding rule"),
     ("token", "accessor id of an ACL token"),
     ("plugin", "id of a plugin"),
+    ("quota", "name of a quota"),
     ("pool", "name of a node pool"),
     ("policy", "id of a scaling policy, or name of an ACL policy"),
     ("rest", "anything"),

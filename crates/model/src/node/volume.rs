@@ -57,6 +57,11 @@ pub struct VolumeClaim {
 }
 
 impl DynamicVolume {
+    /// The bytes that a quota counts: the most that the volume has or asked for.
+    pub fn charged_bytes(&self) -> u64 {
+        self.capacity_bytes.max(self.capacity_min_bytes).max(self.capacity_max_bytes).try_into().unwrap_or(0)
+    }
+
     /// Sets Nomad's default capability if there is none.
     pub fn fill(&mut self) {
         if self.capabilities.is_empty() {

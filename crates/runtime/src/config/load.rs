@@ -66,8 +66,8 @@ pub fn parse(text: &str, name: &Path) -> Result<Config, ConfigError> {
 /// The values of a text in the syntax of configuration files, whatever their keys mean: namespaces, quotas and variables
 /// are written in it too.
 pub fn values(text: &str, name: &Path) -> Result<serde_json::Value, ConfigError> {
-    // The blocks that a volume's file may have several times.
-    Ok(syntax(text, name, &["capability", "constraint"])?.into_json())
+    // The blocks that the files of volumes and quotas may have several times.
+    Ok(syntax(text, name, &["capability", "constraint", "limit"])?.into_json())
 }
 
 pub(crate) fn dev_tree() -> Node {

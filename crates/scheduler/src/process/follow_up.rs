@@ -75,6 +75,7 @@ impl PlanBuilder<'_> {
             failed_tg_allocs: self.eval.failed_tg_allocs.clone(),
             class_eligibility,
             escaped_computed_class,
+            quota_limit_reached: self.eval.quota_limit_reached.clone(),
             snapshot_index: self.state.index(),
             ..self.successor()
         }

@@ -38,6 +38,10 @@ impl<'a> GroupPlacement<'a> {
         self.nodes.group()
     }
 
+    pub(super) fn is_candidate(&self, cluster: &ClusterView<'a>, node: NodeId) -> bool {
+        self.nodes.find(cluster, node).is_some()
+    }
+
     pub(super) fn metrics(&mut self) -> &mut GroupMetrics {
         &mut self.metrics
     }

@@ -130,12 +130,18 @@ impl Cluster {
 
     /// Registers a job and processes the evaluations that are due.
     pub(crate) fn register(&mut self, job: Job) -> JobKey {
+        let key = self.submit(job);
+        self.work();
+        key
+    }
+
+    /// Registers a job and leaves its evaluation pending.
+    pub(crate) fn submit(&mut self, job: Job) -> JobKey {
         let key = job.key();
         let eval = Box::new(self.eval(&job));
         let (enforce_index, submission) = (None, None);
         let job = Box::new(job);
         self.apply(Command::RegisterJob { job, eval, enforce_index, preserve_counts: false, submission });
-        self.work();
         key
     }
 

@@ -4,6 +4,7 @@
 mod cluster;
 mod histories;
 mod play;
+mod quotas;
 mod request;
 mod scenarios;
 mod updates;

@@ -5,6 +5,7 @@ mod deployment_actions;
 mod drain;
 mod evals;
 mod namespaces_and_pools;
+mod quota;
 mod settings;
 mod variable;
 
@@ -18,6 +19,8 @@ impl Tx<'_> {
         let result = match operation {
             Operation::PutNamespace { namespace } => self.put_namespace(namespace),
             Operation::DeleteNamespace { name } => self.delete_namespace(name),
+            Operation::PutQuota { quota } => Ok(self.put_quota(quota)),
+            Operation::DeleteQuota { name } => self.delete_quota(name),
             Operation::PutNodePool { pool } => self.put_node_pool(pool),
             Operation::DeleteNodePool { name } => self.delete_node_pool(name),
             Operation::SetSchedulerConfiguration { config, cas } => self.set_scheduler(config, *cas),

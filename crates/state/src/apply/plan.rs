@@ -32,6 +32,7 @@ impl Tx<'_> {
         let moves = !plan.placements.is_empty() || !plan.in_place.is_empty();
         if moves && !job.as_deref().is_some_and(up_to_date)
             || self.state.eval(plan.eval_id).is_none_or(|eval| eval.terminal())
+            || self.exceeds_quota(plan)
         {
             result.stale = true;
             return Outcome::Plan(result);

@@ -6,7 +6,9 @@
 use std::collections::BTreeMap;
 
 use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
-use model::{AutopilotConfiguration, DrainStrategy, Namespace, NodePool, SchedulerConfiguration, Variable};
+use model::{
+    AutopilotConfiguration, DrainStrategy, Namespace, NodePool, Quota, SchedulerConfiguration, Variable,
+};
 use serde::{Deserialize, Serialize};
 
 use super::Seed;
@@ -19,6 +21,10 @@ pub enum Operation {
     PutNamespace { namespace: Box<Namespace> },
     /// Deletes an empty namespace.
     DeleteNamespace { name: String },
+    /// Creates or replaces a quota.
+    PutQuota { quota: Box<Quota> },
+    /// Deletes a quota that no namespace names.
+    DeleteQuota { name: String },
     /// Creates or replaces a node pool.
     PutNodePool { pool: Box<NodePool> },
     /// Deletes an empty node pool.

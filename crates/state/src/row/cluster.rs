@@ -12,6 +12,7 @@ pub(super) const NODE_POOL: u8 = 33;
 pub(super) const CONFIGURATION: u8 = 34;
 pub(super) const VARIABLE: u8 = 35;
 pub(super) const SERVICE: u8 = 36;
+pub(super) const QUOTA: u8 = 37;
 
 const SCHEDULER: &str = "scheduler";
 const AUTOPILOT: &str = "autopilot";
@@ -27,6 +28,10 @@ impl RowKey {
 
     pub(crate) fn namespace(name: &str) -> Self {
         Self::of_name(NAMESPACE, name)
+    }
+
+    pub(crate) fn quota(name: &str) -> Self {
+        Self::of_name(QUOTA, name)
     }
 
     pub(crate) fn node_pool(name: &str) -> Self {
@@ -57,6 +62,7 @@ impl State {
         let name = key.name()?;
         match (key.tag(), name) {
             (NAMESPACE, _) => self.cluster.namespaces.get(name).map(|row| encode(&**row)),
+            (QUOTA, _) => self.cluster.quotas.get(name).map(|row| encode(&**row)),
             (NODE_POOL, _) => self.cluster.pools.get(name).map(|row| encode(&**row)),
             (CONFIGURATION, SCHEDULER) => self.cluster.scheduler.as_ref().map(|row| encode(&**row)),
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot.as_ref().map(|row| encode(&**row)),
@@ -77,6 +83,7 @@ impl State {
             .chain(configurations.into_iter().flatten())
             .chain(self.variables.names().map(|name| RowKey::variable(name)))
             .chain(self.services.names().map(|name| RowKey::service(name)))
+            .chain(self.cluster.quotas.names().map(|name| RowKey::quota(name)))
     }
 
     pub(super) fn load_cluster_row(&mut self, key: RowKey, value: &[u8]) -> Result<(), RowError> {
@@ -85,6 +92,7 @@ impl State {
         };
         match (key.tag(), name.as_str()) {
             (NAMESPACE, name) => self.cluster.namespaces.put(name, Arc::new(read(&key, value)?)),
+            (QUOTA, name) => self.cluster.quotas.put(name, Arc::new(read(&key, value)?)),
             (NODE_POOL, name) => self.cluster.pools.put(name, Arc::new(read(&key, value)?)),
             (CONFIGURATION, SCHEDULER) => self.cluster.scheduler = Some(Arc::new(read(&key, value)?)),
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot = Some(Arc::new(read(&key, value)?)),

@@ -123,6 +123,9 @@ impl State {
         for (key, value) in rows.others {
             state.load_other(key, &value)?;
         }
+        for quota in state.cluster.quotas.clone().names() {
+            state.recount_quota(quota);
+        }
         Ok(state)
     }
 

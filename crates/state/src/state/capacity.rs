@@ -65,6 +65,7 @@ impl State {
         let old = self.allocs.put(alloc.clone());
         let node = self.nodes.by_id.get(&alloc.node_id);
         self.capacity.change_alloc(node.map(|node| &**node), old.as_deref(), Some(&alloc));
+        self.charge_quota(old.as_deref(), Some(&alloc));
         old
     }
 
@@ -72,6 +73,7 @@ impl State {
         let old = self.allocs.remove(id)?;
         let node = self.nodes.by_id.get(&old.node_id);
         self.capacity.change_alloc(node.map(|node| &**node), Some(&old), None);
+        self.charge_quota(Some(&old), None);
         Some(old)
     }
 

@@ -53,6 +53,11 @@ impl Allocs {
         self.by_job.range(range).filter_map(|(_, id)| self.by_id.get(id))
     }
 
+    pub(crate) fn of_namespace<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Arc<Allocation>> {
+        let keys = self.by_job.range((JobKey::new(name, ""), FIRST)..);
+        keys.take_while(move |(job, _)| job.namespace() == name).filter_map(|(_, id)| self.by_id.get(id))
+    }
+
     pub(crate) fn of_node(&self, node: NodeId) -> impl Iterator<Item = &Arc<Allocation>> {
         self.by_node.range((node, FIRST)..=(node, LAST)).filter_map(|(_, id)| self.by_id.get(id))
     }

@@ -1,7 +1,9 @@
-//! The tables of namespaces, node pools and cluster-wide configurations.
+//! The tables of namespaces, quotas, node pools and cluster-wide configurations.
 
 use std::sync::Arc;
 
+use imbl::OrdMap;
+use model::quota::{Quota, Usage};
 use model::{AutopilotConfiguration, Namespace, NodePool, SchedulerConfiguration};
 
 use super::named::Named;
@@ -9,6 +11,9 @@ use super::named::Named;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Cluster {
     pub(crate) namespaces: Named<Namespace>,
+    pub(crate) quotas: Named<Quota>,
+    /// What each quota's allocations use. Rebuilt on load, never stored.
+    pub(crate) quota_usage: OrdMap<String, Arc<Usage>>,
     pub(crate) pools: Named<NodePool>,
     /// `None` until the first leader has begun.
     pub(crate) scheduler: Option<Arc<SchedulerConfiguration>>,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use imbl::OrdSet;
+use imbl::{OrdMap, OrdSet};
 use model::Variable;
 
 use super::named::Named;
@@ -11,6 +11,8 @@ use super::named::Named;
 pub(crate) struct Variables {
     rows: Named<Variable>,
     locked: OrdSet<String>,
+    /// Bytes of ciphertext by namespace.
+    bytes: OrdMap<String, u64>,
 }
 
 /// The key of a variable. A namespace cannot contain NUL.
@@ -33,13 +35,27 @@ impl Variables {
             Some(_) => self.locked.insert(name.clone()),
             None => self.locked.remove(&name),
         };
+        self.resize(&variable.namespace, &name, variable.data.len());
         self.rows.put(&name, variable);
     }
 
     pub(crate) fn remove(&mut self, namespace: &str, path: &str) {
         let name = name(namespace, path);
         self.locked.remove(&name);
+        self.resize(namespace, &name, 0);
         self.rows.remove(&name);
+    }
+
+    fn resize(&mut self, namespace: &str, name: &str, bytes: usize) {
+        let before = self.rows.get(name).map_or(0, |old| old.data.len());
+        match self.bytes_in(namespace) + bytes as u64 - before as u64 {
+            0 => self.bytes.remove(namespace),
+            total => self.bytes.insert(namespace.to_owned(), total),
+        };
+    }
+
+    pub(crate) fn bytes_in(&self, namespace: &str) -> u64 {
+        self.bytes.get(namespace).copied().unwrap_or(0)
     }
 
     pub(crate) fn names(&self) -> impl Iterator<Item = &String> {

@@ -9,6 +9,7 @@ mod cluster;
 mod enterprise;
 mod jobs;
 mod operator;
+mod quotas;
 mod rules;
 mod scheduling;
 mod volumes;
@@ -25,6 +26,7 @@ const SECTIONS: &[&[Row]] = &[
     operator::ROWS,
     volumes::ROWS,
     acl::ROWS,
+    quotas::ROWS,
     enterprise::ROWS,
 ];
 

@@ -80,6 +80,14 @@ fn asked(request: &Request, needed: Capability) -> Result<DynamicVolume, ApiErro
 
 async fn put(app: &Arc<App>, request: &Request, volume: DynamicVolume) -> Result<Response, ApiError> {
     let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Server)?;
+    if let Some(quota) = app.state().quota_of(&volume.namespace) {
+        // A volume that asks for no size still needs a quota that allows any.
+        let bytes = app
+            .state()
+            .host_volume_bytes(&quota.name, &volume.id)
+            .saturating_add(volume.charged_bytes().max(1));
+        quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Server)?;
+    }
     // An index before the node's registration: Nomad's command line waits for a change after this one.
     let (index, now_ns) = (app.state().index(), app.clock.now_ns());
     (volume.modify_index, volume.modify_time_ns) = (index, now_ns);

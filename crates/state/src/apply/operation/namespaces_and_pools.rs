@@ -15,11 +15,20 @@ use crate::table::Table;
 
 impl Tx<'_> {
     pub(super) fn put_namespace(&mut self, namespace: &Namespace) -> Result<Answer, Refusal> {
+        let quota = &namespace.quota;
+        if !quota.is_empty() && self.state.quota(quota).is_none() {
+            return Err(Refusal::NoSuchQuota { namespace: namespace.name.clone(), quota: quota.clone() });
+        }
         let old = self.state.namespace(&namespace.name);
+        let old_quota = old.map(|old| old.quota.clone()).unwrap_or_default();
         let create_index = old.map_or(self.index, |old| old.create_index);
         let fresh = Namespace { create_index, modify_index: self.index, ..namespace.clone() };
         self.dirty.push(RowKey::namespace(&fresh.name));
         self.state.cluster.namespaces.put(&namespace.name, Arc::new(fresh));
+        if old_quota != *quota {
+            self.state.recount_quota(&old_quota);
+            self.state.recount_quota(quota);
+        }
         self.touch_table(Table::Namespaces);
         Ok(DONE)
     }
@@ -39,7 +48,9 @@ impl Tx<'_> {
             let path = variable.path.clone();
             return Err(Refusal::NamespaceHasVariables { name: name.to_owned(), path });
         }
-        self.state.cluster.namespaces.remove(name);
+        if let Some(old) = self.state.cluster.namespaces.remove(name) {
+            self.state.recount_quota(&old.quota);
+        }
         self.dirty.push(RowKey::namespace(name));
         self.touch_table(Table::Namespaces);
         Ok(DONE)

@@ -32,6 +32,7 @@ impl Tx<'_> {
                 |old| Answer::Conflict(Box::new((*old).clone())),
             ));
         }
+        self.check_variable_quota(old.as_deref(), variable)?;
         let mut fresh = Variable {
             create_index: self.index,
             create_time_ns: self.now_ns,

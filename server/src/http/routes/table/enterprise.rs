@@ -5,10 +5,6 @@ use crate::http::routes::{Access, Row, Verb};
 use crate::http::unsupported;
 
 pub(super) const ROWS: &[Row] = rows! {
-    Other "/v1/quotas" Local [Public] => unsupported::enterprise();
-    Other "/v1/quota-usages" Local [Public] => unsupported::enterprise();
-    Other "/v1/quota" Local [Public] => unsupported::enterprise();
-    Other "/v1/quota/*rest" Local [Public] => unsupported::enterprise();
     Other "/v1/sentinel/*rest" Local [Public] => unsupported::enterprise();
     Other "/v1/recommendations" Local [Public] => unsupported::enterprise();
     Other "/v1/recommendations/*rest" Local [Public] => unsupported::enterprise();
