@@ -177,7 +177,9 @@ impl<'a> PlanBuilder<'a> {
             };
             let wanted = changes.wanted.clone();
             let (as_before, wanted): (Vec<_>, Vec<_>) = wanted.into_iter().partition(|own| own.keeps_version);
+            let placed = self.plan.placements.len();
             self.place_as_before(changes, as_before, &stopped);
+            stack.reserve(&self.plan, placed);
             stack.enter_group(group);
             for wanted in wanted {
                 let replaced = self.replaced(&wanted);
@@ -220,13 +222,19 @@ impl<'a> PlanBuilder<'a> {
         wanted: Vec<PlacementRequest>,
         stopped: &[AllocId],
     ) {
-        for wanted in wanted {
-            let Some(job) = self.state.alloc(wanted.previous).map(|alloc| &*alloc.job) else { continue };
+        let state = self.state;
+        let job_of = |wanted: &PlacementRequest| state.alloc(wanted.previous).map(|alloc| &*alloc.job);
+        let version = |wanted: &PlacementRequest| job_of(wanted).map(|job| job.version);
+        for same_version in wanted.chunk_by(|one, next| version(one) == version(next)) {
+            let Some(job) = job_of(&same_version[0]) else { continue };
             let Some(group) = job.group(&changes.name) else { continue };
-            let mut stack = Stack::new(self.state, job, stopped, self.context.seed);
+            let mut stack = Stack::new(state, job, stopped, self.context.seed);
+            stack.reserve(&self.plan, 0);
             stack.enter_group(group);
-            // `place` records a failure. The predecessor is gone either way.
-            let _ = self.place(&mut stack, group, changes, wanted);
+            for wanted in same_version {
+                // `place` records a failure. The predecessor is gone either way.
+                let _ = self.place(&mut stack, group, changes, wanted.clone());
+            }
             if let Some(metric) = stack.leave_group() {
                 self.eval.failed_tg_allocs.insert(changes.name.clone(), Box::new(metric));
             }

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 
 use model::id::{AllocId, NodeId, Seed};
 use model::resources::Assigned;
-use model::{AllocMetric, Job, TaskGroup};
+use model::{AllocMetric, Job, Plan, TaskGroup};
 use state::State;
 
 use cluster_view::ClusterView;
@@ -74,6 +74,20 @@ impl<'a> Stack<'a> {
     pub fn new(state: &'a State, job: &'a Job, stopped: &[AllocId], seed: Seed) -> Self {
         let cluster = ClusterView::new(state, job, stopped, seed);
         Stack { cluster, current: None, eligible: BTreeMap::new(), escaped: false }
+    }
+
+    /// Takes the resources of the plan's placements from position `first` on, which another stack has made. No group may
+    /// be entered.
+    pub(crate) fn reserve(&mut self, plan: &Plan, first: usize) {
+        let state = self.cluster.state();
+        for placement in &plan.placements[first..] {
+            let job = state.job_of_placement(plan, placement);
+            let Some(group) = job.and_then(|job| job.group(&placement.task_group)) else { continue };
+            let preempted: Vec<_> =
+                placement.preempted.iter().filter_map(|id| Some(&**state.alloc(*id)?)).collect();
+            self.cluster.place(placement.node_id, group, &placement.given, &preempted);
+            self.cluster.mount_volumes(placement.node_id, group, placement.index);
+        }
     }
 
     /// Starts placing one of the job's task groups and finds its feasible nodes.

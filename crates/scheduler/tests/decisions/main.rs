@@ -3,6 +3,7 @@
 
 mod cluster;
 mod histories;
+mod older_versions;
 mod play;
 mod quotas;
 mod request;
