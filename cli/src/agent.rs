@@ -6,6 +6,7 @@
 mod banner;
 mod client;
 mod data_dir;
+mod discovery;
 mod error;
 mod leftovers;
 mod listeners;
@@ -146,6 +147,12 @@ impl Running {
         };
         if let Some(agent) = &client {
             local.set_agent(agent.clone());
+            if let Some(listener) = discovery::consul_listener(config).await {
+                let servers =
+                    client::servers(config, &addresses).iter().map(|one| seeds::with_port(one)).collect();
+                let (options, cancel) = (http.clone(), components.child_token());
+                front.spawn(::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel));
+            }
         }
         for listener in client_only_listeners {
             let served =

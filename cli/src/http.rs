@@ -5,7 +5,6 @@
 
 mod address;
 mod agents;
-mod connector;
 mod error;
 mod escape;
 mod raw;

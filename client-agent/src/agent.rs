@@ -16,6 +16,7 @@ use crate::access::Access;
 use crate::alloc::context::AllocContext;
 use crate::alloc::disk_usage;
 use crate::alloc_registry::Listing;
+use crate::consul::Consul;
 use crate::driver::{Drivers, NodeFacts};
 use crate::host::Host;
 use crate::http::responder::Responder;
@@ -34,8 +35,9 @@ use crate::task::context::TaskContext;
 use crate::task::env::host_env;
 use crate::task::hook::artifacts::ArtifactFetcher;
 use crate::template_data::TemplateData;
+use crate::vault::Vault;
 use crate::volumes::Volumes;
-use crate::{allocations, fingerprint};
+use crate::{allocations, discovery, fingerprint};
 
 /// Locks the state directory against a second agent.
 const LOCK_FILE: &str = "agent.lock";
@@ -58,6 +60,9 @@ pub enum StartError {
     /// The client state can be neither read nor set aside.
     #[error("{0}")]
     State(String),
+    /// A setting of Consul or Vault cannot be used.
+    #[error("{0}")]
+    Settings(String),
 }
 
 /// A running client agent. Dropping it does not stop it; see [`ClientAgent::shutdown`].
@@ -114,6 +119,10 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         access: Access::load(&options.state_dir),
         cores: Default::default(),
         tallies: Default::default(),
+        consul: Consul::new(options.consul.clone()).map_err(StartError::Settings)?,
+        consul_readers: Default::default(),
+        vault: Vault::new(&options.vault).map_err(StartError::Settings)?,
+        secrets_from_variables: options.vault.secrets_from_variables && !options.vault.enabled,
     });
     let answers = Arc::new(TemplateData::default());
     let signing = Arc::new(Signing::default());
@@ -161,6 +170,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         cancel: cancel_parts.clone(),
     });
     let tracker = TaskTracker::new();
+    discovery::start(&allocs, options.dns, &tracker).await;
     let watching = fingerprint::driver::watch(drivers.clone(), Arc::clone(&host));
     let cancelled = cancel_parts.clone();
     tracker.spawn(async move {

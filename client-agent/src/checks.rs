@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use model::service_registration::CheckState;
 use serde_json::{Value, json};
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio_util::task::AbortOnDropHandle;
@@ -20,6 +21,8 @@ use status::{Status, Tally};
 
 const INTERVAL_MIN: Duration = Duration::from_secs(1);
 const TIMEOUT_DEFAULT: Duration = Duration::from_secs(5);
+/// Characters of a probe's output that the servers get.
+const REPORTED_OUTPUT: usize = 256;
 
 #[derive(Debug, Clone)]
 struct Held {
@@ -30,6 +33,10 @@ struct Held {
     status_code: u16,
     output: String,
     looked_at_ns: i64,
+    /// The start of the output when the status last changed; `None` before the first probe.
+    reported_output: Option<String>,
+    /// A real Consul runs the check too, and does not show it as passing.
+    awaits_consul: bool,
 }
 
 /// The latest result of each check, by id.
@@ -65,12 +72,30 @@ impl Results {
         for check in held.values() {
             match (check.spec.check.on_update.as_str(), check.status) {
                 ("ignore", _) => continue,
+                _ if check.awaits_consul => return CheckHealth::NotPassing,
                 (_, Status::Success) | ("ignore_warnings", Status::Warning) => {}
                 _ => return CheckHealth::NotPassing,
             }
             since = since.max(check.since_ns);
         }
         CheckHealth::PassingSince(since)
+    }
+
+    /// Fills in a check's state. One that does not run stays critical.
+    pub(crate) fn describe(&self, state: &mut CheckState) {
+        if let Some(held) = self.lock().get(&state.id) {
+            state.health = held.status.health();
+            state.unprobed = held.reported_output.is_none();
+            state.output = held.reported_output.clone().unwrap_or_default();
+        }
+    }
+
+    /// Records whether a deployment still has to wait for Consul's result of a check.
+    pub(crate) fn await_consul(&self, id: &str, awaits: bool) {
+        if let Some(held) = self.lock().get_mut(id).filter(|held| held.awaits_consul != awaits) {
+            (held.awaits_consul, held.since_ns) = (awaits, now_ns());
+            self.changed.notify_one();
+        }
     }
 
     /// The body of `GET /v1/client/allocation/:id/checks`; `null` without checks.
@@ -151,6 +176,8 @@ impl Checks {
                 status_code: 0,
                 output: "nomad: waiting to run".to_owned(),
                 looked_at_ns: now_ns(),
+                reported_output: None,
+                awaits_consul: false,
             };
             self.results.lock().insert(id.clone(), held);
             let watch = Watch {
@@ -208,10 +235,12 @@ impl Watch {
         let Some(held) = held.get_mut(&self.spec.id) else { return Status::Pending };
         let status = tally.take(answer.status, &self.spec.check).unwrap_or(held.status);
         let now = now_ns();
-        if status != held.status {
-            held.status = status;
-            held.since_ns = now;
+        if status != held.status || held.reported_output.is_none() {
+            held.reported_output = Some(answer.output.chars().take(REPORTED_OUTPUT).collect());
             self.results.changed.notify_one();
+        }
+        if status != held.status {
+            (held.status, held.since_ns) = (status, now);
         }
         held.status_code = answer.status_code;
         held.output.clone_from(&answer.output);

@@ -1,11 +1,15 @@
 //! Host information shared by tasks and HTTP handlers.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::access::Access;
+use crate::consul::Consul;
 use crate::cores::Cores;
 use crate::metrics::task_counters::Tallies;
 use crate::node::LiveNode;
+use crate::templates::remote::ConsulReaders;
+use crate::vault::Vault;
 
 pub(crate) struct Host {
     pub(crate) node: LiveNode,
@@ -16,6 +20,11 @@ pub(crate) struct Host {
     pub(crate) cores: Cores,
     /// Counts of task starts and OOM kills.
     pub(crate) tallies: Tallies,
+    pub(crate) consul: Consul,
+    pub(crate) consul_readers: ConsulReaders,
+    pub(crate) vault: Option<Arc<Vault>>,
+    /// There is no Vault, and variables answer in its place.
+    pub(crate) secrets_from_variables: bool,
 }
 
 impl Host {

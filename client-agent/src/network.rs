@@ -7,6 +7,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use model::job::NetworkAsk;
 use model::{AllocId, Allocation, Node};
 
@@ -57,6 +58,18 @@ pub(crate) fn needed(alloc: &Allocation) -> bool {
 impl Networks {
     pub(crate) fn new(docker: Option<Arc<Docker>>, bridge: BridgeNetwork, cni: &Settings) -> Self {
         Networks { docker, bridge, cni: cni.clone() }
+    }
+
+    /// The machine's IPv4 address on the bridge, with the length of the bridge's subnet.
+    pub(crate) async fn bridge_address(&self) -> Result<IpNet, String> {
+        let (subnet, gateway) = match self.docker.as_ref().filter(|docker| docker.is_installed()) {
+            Some(docker) => docker.bridge_range(&self.bridge).await.map_err(|error| error.to_string())?,
+            None => (self.cni.subnet.clone(), String::new()),
+        };
+        let net: IpNet =
+            subnet.parse().map_err(|_| format!("the bridge has no usable subnet: {subnet:?}"))?;
+        let address = gateway.parse().ok().or_else(|| net.hosts().next()).unwrap_or(net.addr());
+        IpNet::new(address, net.prefix_len()).map_err(|error| error.to_string())
     }
 
     /// Creates an allocation's network, or finds the existing one.

@@ -89,6 +89,10 @@ pub struct Options {
     /// Offer the `mock_driver`, which runs nothing.
     pub mock_driver_enabled: bool,
     pub templates: runtime::config::Template,
+    /// Where DNS for services listens, if it does.
+    pub dns: Option<std::net::SocketAddr>,
+    pub consul: runtime::config::Consul,
+    pub vault: runtime::config::Vault,
     /// Longest time that a task gets between its kill signal and SIGKILL, ns.
     pub max_kill_timeout_ns: i64,
     /// The program that is run as `<exe> supervisor <spec.json>` for every task.
@@ -179,6 +183,9 @@ impl Default for Options {
             docker: DockerSettings::default(),
             mock_driver_enabled: false,
             templates: Default::default(),
+            dns: None,
+            consul: Default::default(),
+            vault: Default::default(),
             max_kill_timeout_ns: 30_000_000_000,
             supervisor_exe: PathBuf::from("/proc/self/exe"),
             artifact_limits: artifact::Limits::default(),

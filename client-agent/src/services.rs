@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use model::job::{Service, ServiceCheck, Task};
-use model::service_registration::registration_id;
+use model::service_registration::{CheckState, Details, registration_id};
+use model::wire::Dict;
 use model::{Allocation, Node, ServiceRegistration};
 use sha2::{Digest, Sha256};
 
@@ -43,11 +44,23 @@ pub(crate) struct CheckSpec {
     pub(crate) check: ServiceCheck,
 }
 
+impl CheckSpec {
+    /// `host:port`, with brackets around an IPv6 address.
+    pub(crate) fn authority(&self) -> String {
+        match self.address.contains(':') {
+            true => format!("[{}]:{}", self.address, self.port),
+            false => format!("{}:{}", self.address, self.port),
+        }
+    }
+}
+
 /// Services that are registered, with their checks.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ActiveServices {
     pub(crate) registrations: Vec<ServiceRegistration>,
     pub(crate) checks: BTreeMap<String, CheckSpec>,
+    /// The ids of the registrations with the provider `consul`, each with its `enable_tag_override`.
+    pub(crate) for_consul: BTreeMap<String, bool>,
 }
 
 /// The services and checks of the parts in `up`.
@@ -140,17 +153,43 @@ impl Site<'_> {
         let canary = self.alloc.deployment_status.is_some_and(|status| status.canary);
         let tags =
             if canary && !service.canary_tags.is_empty() { &service.canary_tags } else { &service.tags };
+        let mut details = self.details(service, canary);
+        for check in service.checks.iter() {
+            let spec = self.check(service, &name, &label, check);
+            let (id, ServiceCheck { name, kind, notes, .. }) = (spec.id.clone(), spec.check.clone());
+            details.checks.push(CheckState { id, name, kind, notes, ..CheckState::default() });
+            active.checks.insert(spec.id.clone(), spec);
+        }
+        let id = registration_id(self.alloc.id, self.of, &name, &label);
+        if service.provider != "nomad" {
+            active.for_consul.insert(id.clone(), service.enable_tag_override);
+        }
         active.registrations.push(ServiceRegistration {
-            id: registration_id(self.alloc.id, self.of, &name, &label),
+            id,
+            details: Some(details),
             service_name: name.clone(),
             tags: tags.iter().map(|tag| self.variables.text(tag)).collect(),
             address: if given.is_empty() { address } else { given },
             port,
             ..ServiceRegistration::default()
         });
-        for check in service.checks.iter() {
-            let spec = self.check(service, &name, &label, check);
-            active.checks.insert(spec.id.clone(), spec);
+    }
+
+    fn details(&self, service: &Service, canary: bool) -> Details {
+        let text = |text: &str| self.variables.text(text);
+        let texts = |map: &Dict| map.0.iter().map(|(key, value)| (text(key), text(value))).collect();
+        let weights = service.weights.clone().unwrap_or_default();
+        let weight = |weight: i64| u16::try_from(weight.max(0)).unwrap_or(u16::MAX);
+        Details {
+            meta: texts(if canary && !service.canary_meta.0.is_empty() {
+                &service.canary_meta
+            } else {
+                &service.meta
+            }),
+            tagged_addresses: texts(&service.tagged_addresses),
+            passing_weight: weight(weights.passing),
+            warning_weight: weight(weights.warning),
+            ..Details::default()
         }
     }
 

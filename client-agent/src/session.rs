@@ -109,6 +109,7 @@ impl Session {
                     self.host.access.learn(established.welcome.access.clone());
                     self.answers.ask_per_task(established.welcome.access.is_some());
                     servers.learn(&established.welcome.servers);
+                    self.host.consul.decide(&established.welcome.consul_url);
                     tracing::info!(server = %address, "session established");
                     self.contact.send_replace(None);
                     // The receiver closes only when the agent shuts down.

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use proto::v1::data_question::About;
 use proto::v1::{Ask, DataQuestion, Told};
-use template::Query;
+use template::{Lookup, Query};
 use tokio::sync::{Notify, watch};
 
 /// Maximum queries per message.
@@ -104,6 +104,10 @@ fn question(number: u64, (query, asker): &Asked) -> DataQuestion {
         Query::Variables { namespace, prefix } => (namespace, About::Variables(prefix)),
         Query::Service { namespace, name } => (namespace, About::Service(name)),
         Query::Services { namespace } => (namespace, About::Services(true)),
+        Query::Catalog(Lookup::Service(name)) => (String::new(), About::DnsService(name)),
+        Query::Catalog(Lookup::Node(name)) => (String::new(), About::DnsNode(name)),
+        Query::Catalog(Lookup::Address(address)) => (String::new(), About::DnsAddress(address)),
+        Query::Catalog(Lookup::Datacenter(name)) => (String::new(), About::DnsDatacenter(name)),
     };
     let (alloc_id, task) = asker.clone().unwrap_or_default();
     DataQuestion { number, namespace, alloc_id, task, about: Some(about) }
@@ -119,6 +123,11 @@ pub(crate) struct Subscription {
 }
 
 impl Subscription {
+    /// For the agent's own queries, which need no task's rights.
+    pub(crate) fn of_node(answers: &Arc<TemplateData>) -> Self {
+        Subscription::new(answers, "", "")
+    }
+
     pub(crate) fn new(answers: &Arc<TemplateData>, alloc: &str, task: &str) -> Self {
         let number = {
             let mut inner = answers.lock();
@@ -137,6 +146,7 @@ impl Subscription {
     /// Replaces the set of queries.
     pub(crate) fn follow(&mut self, queries: BTreeSet<Query>) {
         let mut inner = self.answers.lock();
+        let before = (inner.next, inner.numbers.len());
         let asked = |query| {
             let by_task = inner.per_task && matches!(query, Query::Variable { .. } | Query::Variables { .. });
             (query, by_task.then(|| self.asker.clone()))
@@ -164,9 +174,11 @@ impl Subscription {
                 inner.numbers.remove(&number);
             }
         }
-        drop(inner);
+        // Each DNS question subscribes for a moment, which must not wake the session.
+        if before != (inner.next, inner.numbers.len()) {
+            self.answers.questions.send_modify(|changes| *changes += 1);
+        }
         self.queries = queries;
-        self.answers.questions.send_modify(|changes| *changes += 1);
     }
 
     /// The latest result of each query that has one.

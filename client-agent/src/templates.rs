@@ -9,6 +9,7 @@ mod env_file;
 pub(crate) mod event;
 mod file_access;
 mod follow;
+pub(crate) mod remote;
 mod render;
 mod site;
 
@@ -16,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use ::template::Query;
+use ::template::{Query, Remote};
 use model::TaskEvent;
 use model::job::Template;
 use tokio::time::{Instant, sleep_until};
@@ -26,6 +27,7 @@ use crate::template_data::{Subscription, TemplateData};
 
 pub(crate) use change_script::Scripts;
 pub(crate) use follow::{Change, TemplateWatch};
+use remote::Remotes;
 pub(crate) use render::{Fault, environment};
 pub(crate) use site::Site;
 
@@ -56,7 +58,8 @@ pub(crate) struct Templates {
     templates: Arc<[Template]>,
     subscription: Subscription,
     /// What each template depends on.
-    queries: Vec<BTreeSet<Query>>,
+    queries: Vec<(BTreeSet<Query>, BTreeSet<Remote>)>,
+    remotes: Remotes,
     written: WrittenDigests,
     /// True once this agent process has rendered the templates.
     fresh: bool,
@@ -67,12 +70,14 @@ impl Templates {
         site: Site,
         templates: Vec<Template>,
         answers: &Arc<TemplateData>,
+        remotes: Remotes,
         written: &WrittenDigests,
     ) -> Self {
         Templates {
             subscription: Subscription::new(answers, &site.alloc, &site.task),
             site: Arc::new(site),
-            queries: vec![BTreeSet::new(); templates.len()],
+            queries: vec![Default::default(); templates.len()],
+            remotes,
             templates: templates.into(),
             written: written.clone(),
             fresh: false,
@@ -85,29 +90,24 @@ impl Templates {
     ///
     /// Fails if a template is invalid or cannot be rendered or written. The task must not start then.
     pub(crate) async fn prepare(&mut self, emit: impl Fn(TaskEvent)) -> Result<(), Fault> {
-        let mut open: Vec<usize> = (0..self.templates.len()).collect();
         let mut told = BTreeSet::new();
         let mut timeout = Instant::now() + MISSING_TIMEOUT;
         let registered = Instant::now() + SERVICES_TIMEOUT;
         loop {
             let mut missing = BTreeSet::new();
             let expects = Instant::now() < registered;
-            let mut waiting = Vec::new();
-            for at in open {
-                let outcome = self.render(at, expects).await?;
-                if !outcome.missing.is_empty() {
-                    waiting.push(at);
-                    missing.extend(outcome.missing);
-                }
+            // The change that ended the wait may concern a template that is complete already.
+            for at in 0..self.templates.len() {
+                missing.extend(self.render(at, expects).await?.missing);
             }
-            if waiting.is_empty() {
+            if missing.is_empty() {
                 self.fresh = true;
                 return Ok(());
             }
-            open = waiting;
             loop {
                 tokio::select! {
                     () = self.subscription.changed() => break,
+                    () = self.remotes.changed() => break,
                     () = sleep_until(registered), if expects => break,
                     () = sleep_until(timeout), if told != missing => {
                         emit(event::missing(now_ns(), &missing));

@@ -15,6 +15,7 @@ mod allocations;
 mod blocking;
 mod catch_panic;
 mod client;
+pub(crate) mod consul;
 mod cors;
 mod cross_site;
 mod deployment_actions;

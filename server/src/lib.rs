@@ -34,6 +34,7 @@ use tokio_util::task::TaskTracker;
 
 pub use crate::app::App;
 pub use crate::audit::AuditLog;
+pub use crate::http::consul::port::serve_consul_port;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
 pub use crate::http::throttle::Throttle;
 pub use crate::limits::{Limits, SearchLimits};

@@ -27,6 +27,9 @@ pub struct Options {
     pub gc: Thresholds,
     pub gc_interval_ms: u64,
     pub acl: runtime::config::Acl,
+    /// Where client agents register services; empty without a real Consul.
+    pub consul_url: String,
+    pub vault: runtime::config::Vault,
     /// How long an expired ACL token is kept.
     pub token_gc_ns: i64,
     /// Evaluations processed at a time while this server leads.

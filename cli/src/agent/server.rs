@@ -44,6 +44,8 @@ pub(super) fn options(
             node_ns: ns(server.node_gc_threshold),
         },
         acl: config.acl.clone(),
+        consul_url: config.consul.url(),
+        vault: config.vault.clone(),
         token_gc_ns: ns(Some(server.acl_token_gc_threshold).filter(|set| !set.is_zero()).unwrap_or(TOKEN_GC)),
         gc_interval_ms: ms(server.job_gc_interval),
         workers: server.num_schedulers.map_or(WORKERS, |count| usize::try_from(count).unwrap_or(WORKERS)),

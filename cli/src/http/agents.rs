@@ -13,7 +13,7 @@ use transport::ClientTls;
 
 use super::HttpError;
 use super::address::Address;
-use super::connector::Connector;
+use transport::Connector;
 
 /// Connect timeout.
 const CONNECT_LIMIT: Duration = Duration::from_secs(10);

@@ -1,13 +1,13 @@
 //! WebSocket connections to the API.
 
 use super::agents::ConnectErrors;
-use super::connector::Io;
 use super::{ApiClient, Call, HttpError, Query};
 use http::{Method, Request};
 use std::time::Duration;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::Error;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
+use transport::Io;
 
 /// Timeout of the WebSocket handshake.
 const UPGRADE_LIMIT: Duration = Duration::from_secs(10);

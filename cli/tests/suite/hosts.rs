@@ -8,7 +8,7 @@ use nix::unistd::Pid;
 use crate::agent::{Agent, Done, drover_under, eventually, job};
 
 /// Whether a shell command succeeds. If not, prints that the test is skipped.
-fn can(script: &str) -> bool {
+pub(crate) fn can(script: &str) -> bool {
     let works = Command::new("sh").args(["-c", script]).output().is_ok_and(|done| done.status.success());
     if !works {
         println!("skipped: `{script}` fails here");

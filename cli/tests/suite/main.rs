@@ -10,6 +10,7 @@ mod agent;
 mod boot;
 mod configuration;
 mod demo;
+mod discovery;
 mod golden;
 mod hosts;
 mod inside;

@@ -144,6 +144,7 @@ impl AllocRunner {
                 started_on: None,
                 templates: None,
                 written: Default::default(),
+                vault: None,
                 api: None,
                 trace: self.status.traceparent().unwrap_or(&alloc.trace).to_owned(),
             };

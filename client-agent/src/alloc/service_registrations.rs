@@ -17,11 +17,13 @@ pub(super) struct ServiceRegistrations {
     host: Arc<Host>,
     root: PathBuf,
     checks: Checks,
+    /// An update in place may remove the last service, which then has to be deregistered.
+    had_services: bool,
 }
 
 impl ServiceRegistrations {
     pub(super) fn new(host: Arc<Host>, root: PathBuf, checks: Checks) -> Self {
-        ServiceRegistrations { host, root, checks }
+        ServiceRegistrations { host, root, checks, had_services: false }
     }
 
     pub(super) fn check_results(&self) -> Arc<Results> {
@@ -40,12 +42,12 @@ impl ServiceRegistrations {
         stopping: bool,
     ) -> Option<Vec<ServiceRegistration>> {
         let group = alloc.group()?;
-        if group.services.is_empty() && group.tasks.iter().all(|task| task.services.is_empty()) {
-            return None;
-        }
-        if stopping {
+        let none = group.services.is_empty() && group.tasks.iter().all(|task| task.services.is_empty());
+        self.had_services |= !none;
+        if none || stopping {
             self.checks.keep(BTreeMap::new());
-            return Some(Vec::new());
+            self.host.consul.set(alloc.id, ActiveServices::default(), self.checks.results());
+            return self.had_services.then(Vec::new);
         }
         let (host, network) = (&self.host, network.current());
         let names = tasks.roles().iter().map(|role| role.name.clone());
@@ -58,10 +60,18 @@ impl ServiceRegistrations {
         let mains = || tasks.roles().iter().filter(|role| matches!(role.hook, Hook::Main | Hook::Poststart));
         let running = mains().any(|role| tasks.is_up(&role.name));
         let registered = mains().any(|role| tasks.is_up_or_starting(&role.name));
-        let ActiveServices { registrations, checks } = services(registered);
+        let mut active = services(registered);
         // Group checks start only when a main task runs.
-        let checks = if running == registered { checks } else { services(running).checks };
-        self.checks.keep(checks);
+        self.checks.keep(if running == registered {
+            active.checks.clone()
+        } else {
+            services(running).checks
+        });
+        let results = self.checks.results();
+        let details = active.registrations.iter_mut().flat_map(|registration| &mut registration.details);
+        details.flat_map(|details| &mut details.checks).for_each(|check| results.describe(check));
+        let registrations = active.registrations.clone();
+        host.consul.set(alloc.id, active, results);
         Some(registrations)
     }
 }

@@ -50,15 +50,8 @@ trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-fn authority(spec: &CheckSpec) -> String {
-    match spec.address.contains(':') {
-        true => format!("[{}]:{}", spec.address, spec.port),
-        false => format!("{}:{}", spec.address, spec.port),
-    }
-}
-
 async fn connect(spec: &CheckSpec) -> Result<TcpStream, String> {
-    let address = authority(spec);
+    let address = spec.authority();
     TcpStream::connect(&address).await.map_err(|error| {
         let why = match error.raw_os_error() {
             Some(code) => nix::errno::Errno::from_raw(code).desc().to_lowercase(),

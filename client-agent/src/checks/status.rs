@@ -1,6 +1,7 @@
 //! Debounces a check's status: it changes only after the configured number of equal probe results in a row. Pure.
 
 use model::job::ServiceCheck;
+use model::service_registration::Health;
 
 /// The status of one probe or of a whole check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -20,6 +21,15 @@ impl Status {
             "warning" => Status::Warning,
             "critical" => Status::Failure,
             _ => Status::Pending,
+        }
+    }
+
+    /// The state that the catalogue shows.
+    pub(super) fn health(self) -> Health {
+        match self {
+            Status::Success => Health::Passing,
+            Status::Warning => Health::Warning,
+            Status::Pending | Status::Failure => Health::Critical,
         }
     }
 

@@ -75,7 +75,9 @@ pub(crate) fn environment(host: &Host, site: &TaskSite, root: Root) -> BTreeMap<
     let TaskSite { alloc, task, dirs, network, .. } = site;
     let (node, region) = (&*host.node.now(), host.region.as_str());
     let place = env::Place { node, region, dirs, root, inner_ip: &network.ip };
-    env::task_env(&host.env, alloc, task, &place)
+    let mut env = env::task_env(&host.env, alloc, task, &place);
+    env.extend(crate::vault::token::environment(host, site));
+    env
 }
 
 pub(crate) fn task_config(host: &Host, site: &TaskSite, abilities: Abilities) -> TaskConfig {

@@ -10,6 +10,7 @@ mod payload;
 mod resolv_conf;
 mod templates;
 mod validation;
+mod vault;
 mod volumes;
 
 use std::sync::Arc;
@@ -22,6 +23,7 @@ use super::event;
 use crate::clock::now_ns;
 use crate::driver::{Driver, Progress, StartFailure, TaskConfig};
 use crate::templates::{Templates, WrittenDigests};
+use crate::vault::token::Token;
 
 /// Why a task cannot be started now.
 #[derive(Debug)]
@@ -71,6 +73,7 @@ pub(crate) struct Preparation {
     pub(crate) furnished: bool,
     /// Digests of the previously rendered templates.
     pub(crate) written: WrittenDigests,
+    pub(crate) vault: Option<Arc<Token>>,
     /// Receives task events during the preparation.
     pub(crate) progress: Progress,
 }
@@ -95,6 +98,7 @@ impl Preparation {
             self.done("artifacts");
         }
         identity::provide(&self).await?;
+        vault::provide(&self).await?;
         self.done("identities");
         let templates = templates::render(&self, driver.as_ref()).await?;
         self.done("templates");

@@ -79,7 +79,7 @@ fn write(dirs: &TaskDirs, task: &Task, signed: Vec<SignedIdentity>) -> io::Resul
 }
 
 /// Replaces a file atomically.
-fn put(dir: &Path, name: &str, bytes: &[u8], mode: u32) -> io::Result<()> {
+pub(crate) fn put(dir: &Path, name: &str, bytes: &[u8], mode: u32) -> io::Result<()> {
     use std::io::Write;
     let fresh = dir.join(format!(".{name}.new"));
     match fs::remove_file(&fresh) {

@@ -55,12 +55,7 @@ impl Dns {
     }
 
     fn text(&self, machine: &str) -> String {
-        let of_machine = |key: &str| {
-            let lines = machine.lines().map(str::split_whitespace);
-            let found = lines.filter_map(|mut words| (words.next() == Some(key)).then_some(words));
-            found.flatten().map(str::to_owned).collect::<Vec<_>>()
-        };
-        let or = |own: &[String], key: &str| if own.is_empty() { of_machine(key) } else { own.to_vec() };
+        let or = |own: &[String], key: &str| if own.is_empty() { values(machine, key) } else { own.to_vec() };
         let mut text = String::new();
         let searches = or(&self.searches, "search");
         // A single dot means no search domains.
@@ -76,6 +71,19 @@ impl Dns {
         }
         text
     }
+}
+
+/// The name servers of the machine.
+pub(crate) fn machine_resolvers() -> Vec<std::net::IpAddr> {
+    let machine = std::fs::read_to_string(MACHINE).unwrap_or_default();
+    values(&machine, "nameserver").iter().filter_map(|server| server.parse().ok()).collect()
+}
+
+/// The words after a key, from all its lines.
+fn values(text: &str, key: &str) -> Vec<String> {
+    let lines = text.lines().map(str::split_whitespace);
+    let found = lines.filter_map(|mut words| (words.next() == Some(key)).then_some(words));
+    found.flatten().map(str::to_owned).collect()
 }
 
 /// The file's path, in a directory that tasks cannot write to.

@@ -33,6 +33,7 @@ use crate::cores::CoreReservation;
 use crate::driver::{Driver, ExitResult, Recovered, TaskConfig, TaskHandle};
 use crate::network::AllocNetwork;
 use crate::templates::{Templates, WrittenDigests};
+use crate::vault::token::Token;
 
 /// The default time between the kill signal and SIGKILL.
 const KILL_TIMEOUT_DEFAULT_NS: i64 = 5_000_000_000;
@@ -87,6 +88,8 @@ pub(crate) struct TaskRunner {
     /// The templates rendered for the last start.
     pub(crate) templates: Option<Templates>,
     pub(crate) written: WrittenDigests,
+    /// Kept across restarts, until the task is dead.
+    pub(crate) vault: Option<Arc<Token>>,
     /// W3C traceparent of the allocation's span.
     pub(crate) trace: String,
 }
@@ -226,7 +229,7 @@ impl TaskRunner {
 
     /// Handles control messages for a dead task.
     async fn dead(&mut self) -> Result<(), RunnerCancelled> {
-        self.api = None;
+        (self.api, self.vault, self.templates) = (None, None, None);
         match self.control.recv().await.ok_or(RunnerCancelled)? {
             Control::Note(event) => self.note(event).await,
             Control::Restart { why, in_order: true, .. } => {
@@ -284,9 +287,10 @@ impl TaskRunner {
         let site = self.site(self.row.generation);
         self.serve_api();
         let mut renewals = identities::follow(&self.context, &site);
-        let rendered = self.templates.take();
+        let (rendered, vault) = (self.templates.take(), self.vault_token());
+        let mut new_tokens = vault.as_deref().map(Token::replacements);
         let mut following = self.driver().and_then(|driver| {
-            template_changes::follow(&self.context, &site, driver, rendered, &self.written)
+            template_changes::follow(&self.context, &site, driver, rendered, &self.written, vault.as_deref())
         });
         loop {
             tokio::select! {
@@ -312,7 +316,13 @@ impl TaskRunner {
                     self.change(change, handle.as_ref()).await?;
                 }
                 renewed = renewals.next(), if !self.row.killing => {
-                    self.renewed(&renewed, handle.as_ref()).await?;
+                    let why = format!("Identity[{}]: new Identity token acquired", renewed.name);
+                    self.token_changed(&why, &renewed.change_mode, &renewed.change_signal, handle.as_ref()).await?;
+                }
+                Some(()) = async { new_tokens.as_mut()?.changed().await.ok() }, if !self.row.killing => {
+                    let block = site.task.vault.clone().unwrap_or_default();
+                    let [mode, signal] = [block.change_mode, block.change_signal].map(Option::unwrap_or_default);
+                    self.token_changed("Vault: new Vault token acquired", &mode, &signal, handle.as_ref()).await?;
                 }
                 control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
                     Control::Start => {}

@@ -7,7 +7,9 @@ use super::config::{TaskSite, environment, task_config};
 use super::context::TaskContext;
 use crate::driver::Driver;
 use crate::services::{Up, active_services};
+use crate::templates::remote::Remotes;
 use crate::templates::{Change, Scripts, Site, TemplateWatch, Templates, WrittenDigests};
+use crate::vault::token::Token;
 
 /// The task's templates, if it has any.
 pub(crate) fn templates(
@@ -15,6 +17,7 @@ pub(crate) fn templates(
     site: &TaskSite,
     driver: &dyn Driver,
     written: &WrittenDigests,
+    vault: Option<&Token>,
 ) -> Option<Templates> {
     if site.task.templates.is_empty() {
         return None;
@@ -27,7 +30,8 @@ pub(crate) fn templates(
             .registrations;
     place.services = registered.into_iter().map(|service| service.service_name).collect();
     place.settings = Arc::clone(&context.templates);
-    Some(Templates::new(place, site.task.templates.0.clone(), &context.answers, written))
+    let remotes = Remotes::new(&context.host, vault.map(Token::access));
+    Some(Templates::new(place, site.task.templates.0.clone(), &context.answers, remotes, written))
 }
 
 /// Watches a running task's templates. After an agent restart they are rendered again first.
@@ -37,8 +41,9 @@ pub(super) fn follow(
     driver: Arc<dyn Driver>,
     rendered: Option<Templates>,
     written: &WrittenDigests,
+    vault: Option<&Token>,
 ) -> Option<TemplateWatch> {
-    let templates = rendered.or_else(|| templates(context, site, driver.as_ref(), written))?;
+    let templates = rendered.or_else(|| templates(context, site, driver.as_ref(), written, vault))?;
     let task = task_config(&context.host, site, driver.abilities());
     let context = Arc::clone(context);
     Some(templates.follow(Scripts { driver, task }, move || context.jitter()))

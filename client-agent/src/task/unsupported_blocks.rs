@@ -6,7 +6,6 @@ use model::Task;
 pub(crate) fn refusal(task: &Task) -> Option<String> {
     let asked = [
         ("csi_plugin", task.csi_plugin_config.is_some()),
-        ("vault", task.vault.is_some()),
         ("secret", !task.secrets.is_empty()),
         ("schedule", task.schedule.is_some()),
     ];
@@ -24,7 +23,7 @@ pub(crate) fn refusal(task: &Task) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::job::{Schedule, Vault};
+    use model::job::{CsiPluginConfig, Schedule};
 
     #[test]
     fn error_names_the_unsupported_blocks() {
@@ -32,7 +31,7 @@ mod tests {
         let mut task = Task { schedule: Some(Schedule::default()), ..Task::default() };
         let one = "the schedule block is not supported, and the task is not started without it";
         assert_eq!(refusal(&task).as_deref(), Some(one));
-        task.vault = Some(Vault::default());
-        assert!(refusal(&task).unwrap().contains("vault, schedule"));
+        task.csi_plugin_config = Some(CsiPluginConfig::default());
+        assert!(refusal(&task).unwrap().contains("csi_plugin, schedule"));
     }
 }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use ::template::{Address, Instance, Query, Source, Variable};
+use ::template::{Address, Backends, Instance, Query, Remote, Source, Variable};
 use jiff::Timestamp;
 use proto::v1::{self, Told};
 use sysinfo::Networks;
 
 use super::file_access::{self, Tree};
+use super::remote::RemoteData;
 use super::site::Site;
 use crate::clock::now_ns;
 
@@ -17,6 +18,7 @@ pub(super) struct Data<'a> {
     pub(super) site: &'a Site,
     pub(super) tree: &'a Tree,
     pub(super) told: &'a BTreeMap<Query, Arc<Told>>,
+    pub(super) remote: &'a RemoteData,
     /// Treat a result as outdated if it lacks the allocation's own services, which are being registered.
     pub(super) expects: bool,
 }
@@ -24,6 +26,14 @@ pub(super) struct Data<'a> {
 impl Source for Data<'_> {
     fn environment(&self, name: &str) -> Option<String> {
         self.site.variables().resolve(name)
+    }
+
+    fn backends(&self) -> Backends {
+        self.remote.backends
+    }
+
+    fn remote(&self, request: &Remote) -> Option<Result<serde_json::Value, String>> {
+        self.remote.answers.get(request).map(|answer| (**answer).clone())
     }
 
     fn now(&self) -> Timestamp {

@@ -102,6 +102,7 @@ impl Templates {
             let next = [due, effects.at].into_iter().flatten().min();
             tokio::select! {
                 () = self.subscription.changed() => self.unsettle(&mut unsettled),
+                () = self.remotes.changed() => self.unsettle(&mut unsettled),
                 () = sleep_until(next.unwrap_or(now)), if next.is_some() => {
                     queue.extend(self.settle(&mut unsettled, &mut effects, &jitter).await);
                     if effects.at.is_some_and(|at| at <= Instant::now()) {
@@ -182,16 +183,19 @@ impl Templates {
         loop {
             let (site, templates, told) =
                 (Arc::clone(&self.site), Arc::clone(&self.templates), self.subscription.told());
-            let (known, written) = (told.len(), self.written.get(at));
+            let (known, written, remote) = (told.len(), self.written.get(at), self.remotes.data());
             let rendering = tokio::task::spawn_blocking(move || {
-                render::render(&templates[at], &site, &told, expects, written.as_ref())
+                render::render(&templates[at], &site, &told, &remote, expects, written.as_ref())
             });
             let outcome =
                 rendering.await.map_err(|error| Fault::Permanent(format!("Template failed: {error}")))??;
             self.written.set(at, outcome.digest);
-            self.queries[at].clone_from(&outcome.queries);
-            let all: BTreeSet<_> = self.queries.iter().flatten().cloned().collect();
-            self.subscription.follow(all);
+            self.queries[at] = (outcome.queries.clone(), outcome.remotes.clone());
+            self.subscription.follow(self.queries.iter().flat_map(|(own, _)| own).cloned().collect());
+            let remotes: BTreeSet<_> = self.queries.iter().flat_map(|(_, remote)| remote).collect();
+            self.remotes
+                .follow(&remotes)
+                .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;
             // Render again at once if another task has already fetched the missing data.
             if outcome.missing.is_empty() || self.subscription.told().len() <= known {
                 return Ok(outcome);

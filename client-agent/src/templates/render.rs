@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ::template::{Options, Query};
+use ::template::{Options, Query, Remote};
 use model::job::Template;
 use proto::v1::Told;
 use sha2::{Digest as _, Sha256};
@@ -11,6 +11,7 @@ use sha2::{Digest as _, Sha256};
 use super::data::Data;
 use super::env_file;
 use super::file_access::{Owner, Tree};
+use super::remote::RemoteData;
 use super::site::Site;
 
 const MODE_DEFAULT: u32 = 0o644;
@@ -23,6 +24,7 @@ pub(super) type Digest = [u8; 32];
 pub(super) struct Outcome {
     /// The template's dependencies.
     pub(super) queries: BTreeSet<Query>,
+    pub(super) remotes: BTreeSet<Remote>,
     /// Data that is not available yet. If there is any, the file is unchanged.
     pub(super) missing: BTreeSet<String>,
     /// The file's content changed.
@@ -41,6 +43,7 @@ pub(super) fn render(
     template: &Template,
     site: &Site,
     told: &BTreeMap<Query, Arc<Told>>,
+    remote: &RemoteData,
     expects: bool,
     written: Option<&Digest>,
 ) -> Result<Outcome, Fault> {
@@ -60,8 +63,13 @@ pub(super) fn render(
         error_on_missing_key: template.err_missing_key,
         denied: &site.settings.function_denylist,
     };
-    let rendered = parsed.render(&Data { site, tree: &tree, told, expects }, options);
-    let outcome = Outcome { queries: rendered.queries, missing: rendered.missing, ..Outcome::default() };
+    let rendered = parsed.render(&Data { site, tree: &tree, told, remote, expects }, options);
+    let outcome = Outcome {
+        queries: rendered.queries,
+        remotes: rendered.remotes,
+        missing: rendered.missing,
+        ..Outcome::default()
+    };
     if !outcome.missing.is_empty() {
         // A render error may disappear once the missing data arrives.
         return Ok(outcome);

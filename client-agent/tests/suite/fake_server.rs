@@ -163,6 +163,7 @@ impl NodeAgent for Service {
                         epoch: String::new(),
                         cluster_id: inner.cluster.clone(),
                         heartbeat_ttl_ms: 150,
+                        consul_url: String::new(),
                         index: inner.index,
                         servers: Vec::new(),
                         answers: !inner.old,

@@ -122,7 +122,7 @@ async fn invalid_template_fails_its_task() {
             r#"{{ file "/etc/hostname" }}"#,
             "error calling file: '/etc/hostname' is outside of sandbox",
         ),
-        ("vault", r#"{{ with secret "a/b" }}{{ end }}"#, "Drover has no Vault yet"),
+        ("vault", r#"{{ with secret "a/b" }}{{ end }}"#, "the task needs a vault block"),
     ] {
         let mut task = with(shell("t", "exit 0"), vec![template("out", text, "noop")]);
         task.restart_policy.attempts = 5;

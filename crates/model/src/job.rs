@@ -42,7 +42,7 @@ pub use group::{
     EphemeralDisk, MigrateStrategy, NetworkAsk, PortAsk, ReschedulePolicy, RestartMode, RestartPolicy,
     TaskGroup,
 };
-pub use identity::{Consul, Secret, Vault, WorkloadIdentity};
+pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
 pub use network::{Cni, Dns};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};
 pub use scaling::{ScalingEvent, ScalingEvents, ScalingPolicy};

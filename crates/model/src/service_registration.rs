@@ -1,6 +1,12 @@
 //! One allocation's instance of a service, as listed by `GET /v1/service/:name`.
 
+mod health;
+
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
+
+pub use health::{CheckState, Health};
 
 use crate::id::{AllocId, NodeId};
 
@@ -19,8 +25,23 @@ pub struct ServiceRegistration {
     pub address: String,
     /// 0 if the service has no port.
     pub port: i64,
+    /// What only DNS and Consul's readers see. A change of it leaves `modify_index` alone. `None` from older agents.
+    pub details: Option<Details>,
     pub create_index: u64,
     pub modify_index: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct Details {
+    pub meta: BTreeMap<String, String>,
+    pub tagged_addresses: BTreeMap<String, String>,
+    /// The weights in DNS; 0 for the default of 1.
+    pub passing_weight: u16,
+    pub warning_weight: u16,
+    pub checks: Vec<CheckState>,
+    /// Index of the last change of the details.
+    pub index: u64,
 }
 
 /// Id of a registration. `of` is the task, or `group-` and the group's name.
@@ -29,9 +50,50 @@ pub fn registration_id(alloc: AllocId, of: &str, service: &str, port_label: &str
 }
 
 impl ServiceRegistration {
-    /// True if the registrations are equal apart from their indexes.
+    pub fn checks(&self) -> &[CheckState] {
+        self.details.as_ref().map_or(&[], |details| &details.checks)
+    }
+
+    /// Its weight in DNS while it has this health.
+    pub fn weight(&self, health: Health) -> u16 {
+        let weight =
+            |own: &Details| if health == Health::Passing { own.passing_weight } else { own.warning_weight };
+        self.details.as_ref().map_or(1, weight).max(1)
+    }
+
+    /// Its metadata, with the mark that Nomad adds for Consul and that readers filter by.
+    pub fn consul_meta(&self) -> BTreeMap<String, String> {
+        let mut meta = self.details.as_ref().map(|details| details.meta.clone()).unwrap_or_default();
+        meta.insert("external-source".to_owned(), "nomad".to_owned());
+        meta
+    }
+
+    /// Its tagged addresses, each as tag, host and port.
+    pub fn tagged_addresses(&self) -> impl Iterator<Item = (&str, &str, i64)> {
+        self.details.iter().flat_map(|details| &details.tagged_addresses).map(|(tag, address)| {
+            let split =
+                address.rsplit_once(':').filter(|(host, _)| !host.contains(':') || host.ends_with(']'));
+            let split =
+                split.and_then(|(host, port)| Some((host.trim_matches(['[', ']']), port.parse().ok()?)));
+            let (host, port) = split.unwrap_or((address, self.port));
+            (tag.as_str(), host, port)
+        })
+    }
+
+    /// The worst state of its checks.
+    pub fn health(&self) -> Health {
+        self.checks().iter().map(|check| check.health).min().unwrap_or(Health::Passing)
+    }
+
+    /// Index of its last change, details included.
+    pub fn changed_index(&self) -> u64 {
+        self.modify_index.max(self.details.as_ref().map_or(0, |details| details.index))
+    }
+
+    /// True if the registrations are equal apart from their indexes and details.
     pub fn same(&self, other: &ServiceRegistration) -> bool {
-        let plain = |it: &Self| ServiceRegistration { create_index: 0, modify_index: 0, ..it.clone() };
+        let plain =
+            |it: &Self| ServiceRegistration { create_index: 0, modify_index: 0, details: None, ..it.clone() };
         plain(self) == plain(other)
     }
 }

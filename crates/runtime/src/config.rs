@@ -8,7 +8,9 @@ mod address;
 mod artifact;
 mod audit;
 mod client;
+mod consul;
 mod decode;
+mod discovery;
 mod duration;
 mod endpoint;
 mod findings;
@@ -28,12 +30,15 @@ mod tls;
 mod ui;
 mod unsupported;
 mod validate;
+mod vault;
 
 pub use acl::Acl;
 pub use address::{Addresses, Advertise, Ports};
 pub use artifact::{Artifacts, bytes};
 pub use audit::{Audit, AuditFilter, AuditSink};
 pub use client::{Client, HostNetwork, HostVolume, Reserved};
+pub use consul::Consul;
+pub use discovery::Discovery;
 pub use endpoint::EndpointError;
 pub use flags::Overrides;
 pub use introduction::ClientIntroduction;
@@ -47,6 +52,7 @@ pub use template::{Template, Wait};
 pub use tls::Tls;
 pub use ui::{Ui, UiLabel, UiLink};
 pub use validate::ValidateError;
+pub use vault::{Vault, VaultIdentity};
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -107,6 +113,13 @@ pub struct Config {
     /// Settings of task drivers, by driver name.
     #[serde(rename(serialize = "Plugins"))]
     pub plugin: BTreeMap<String, Plugin>,
+    /// DNS and Consul's read API on a client agent. Nomad has no such block.
+    pub discovery: Discovery,
+    /// A real Consul.
+    #[serde(skip_serializing)]
+    pub consul: Consul,
+    /// Secrets for tasks.
+    pub vault: Vault,
     /// Encryption and certificates.
     #[serde(rename(serialize = "TLSConfig"))]
     pub tls: Tls,
@@ -151,6 +164,9 @@ impl Default for Config {
             server: Server::default(),
             client: Client::default(),
             plugin: BTreeMap::new(),
+            discovery: Discovery::default(),
+            consul: Consul::default(),
+            vault: Vault::default(),
             tls: Tls::default(),
             audit: Audit::default(),
             ui: Ui::default(),

@@ -256,6 +256,14 @@ impl State {
         self.services.starting_with(&crate::table::services::prefix(namespace, service))
     }
 
+    /// Registrations of a service in all namespaces, without regard to case.
+    pub fn services_everywhere<'a>(
+        &'a self,
+        service: &str,
+    ) -> impl Iterator<Item = &'a Arc<ServiceRegistration>> + use<'a> {
+        self.services.everywhere(service)
+    }
+
     /// All registrations, by namespace, name and id.
     pub fn services(&self) -> impl Iterator<Item = &Arc<ServiceRegistration>> {
         self.services.starting_with("")

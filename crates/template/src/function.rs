@@ -4,12 +4,14 @@ mod address;
 mod builtin;
 mod collection;
 mod compare;
+mod consul;
 mod encode;
 mod environment;
 mod escape;
 mod key;
 mod math;
 mod parse;
+mod refused;
 pub(crate) mod scratch;
 mod service;
 mod spew;
@@ -64,6 +66,7 @@ pub(crate) struct RenderContext<'w> {
     pub(crate) region: &'w str,
     pub(crate) denied: &'w [String],
     pub(crate) asked: BTreeSet<Query>,
+    pub(crate) remotes: BTreeSet<crate::Remote>,
     /// Missing dependencies, under consul-template's names.
     pub(crate) missing: BTreeSet<String>,
     /// Variable values, which are redacted from error messages.
@@ -79,7 +82,7 @@ pub(crate) struct RenderContext<'w> {
 const GO: [&[Function]; 3] = [builtin::TABLE, compare::TABLE, escape::TABLE];
 
 static FUNCTIONS: LazyLock<BTreeMap<&'static str, &'static Function>> = LazyLock::new(|| {
-    let tables: [&'static [Function]; 15] = [
+    let tables: [&'static [Function]; 16] = [
         address::TABLE,
         collection::TABLE,
         encode::TABLE,
@@ -87,6 +90,7 @@ static FUNCTIONS: LazyLock<BTreeMap<&'static str, &'static Function>> = LazyLock
         key::TABLE,
         math::TABLE,
         parse::TABLE,
+        refused::TABLE,
         scratch::TABLE,
         service::TABLE,
         spew::TABLE,

@@ -6,6 +6,7 @@
 mod format;
 mod function;
 mod limits;
+mod remote;
 mod run;
 mod source;
 mod syntax;
@@ -16,7 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use thiserror::Error;
 
 use function::RenderContext;
-pub use source::{Address, Instance, Query, Source, Variable};
+pub use remote::{Backends, ConsulRead, Remote, Secrets, VaultRead};
+pub use source::{Address, Instance, Lookup, Query, Source, Variable};
 use value::Value;
 
 /// A template error, in Go's wording.
@@ -68,6 +70,8 @@ pub struct Rendered {
     pub text: Result<Vec<u8>, TemplateError>,
     /// What the text depends on.
     pub queries: BTreeSet<Query>,
+    /// The same for Consul and Vault.
+    pub remotes: BTreeSet<Remote>,
     /// What the template waits for, as consul-template names it: `nomad.var.block(path@default.global)`.
     pub missing: BTreeSet<String>,
 }
@@ -104,7 +108,7 @@ impl Template {
         let mut context = context(Some(source), options.namespace, options.region);
         context.denied = options.denied;
         let text = self.run(Value::Missing, options.error_on_missing_key, &mut context);
-        Rendered { text, queries: context.asked, missing: context.missing }
+        Rendered { text, queries: context.asked, remotes: context.remotes, missing: context.missing }
     }
 
     fn run(
@@ -150,6 +154,7 @@ fn context<'w>(source: Option<&'w dyn Source>, namespace: &'w str, region: &'w s
         region,
         denied: &[],
         asked: BTreeSet::new(),
+        remotes: BTreeSet::new(),
         missing: BTreeSet::new(),
         secrets: BTreeSet::new(),
         scratch: BTreeMap::new(),

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
+use crate::remote::{Backends, Remote};
+
 /// Provides template data. For a [`Query`], `None` means that the result has not arrived; the template is rendered
 /// again when it does.
 pub trait Source {
@@ -21,6 +23,13 @@ pub trait Source {
     fn service(&self, namespace: &str, name: &str) -> Option<Vec<Instance>>;
     /// The answer to a [`Query::Services`]: names with the tags of all instances.
     fn services(&self, namespace: &str) -> Option<BTreeMap<String, Vec<String>>>;
+    fn backends(&self) -> Backends {
+        Backends::default()
+    }
+    /// The JSON that Consul or Vault answered, null for a missing object; or why there will be no answer.
+    fn remote(&self, _request: &Remote) -> Option<Result<serde_json::Value, String>> {
+        None
+    }
 }
 
 /// Which address of the machine.
@@ -49,6 +58,19 @@ pub enum Query {
     Service { namespace: String, name: String },
     /// The names of all services.
     Services { namespace: String },
+    /// What a DNS name stands for.
+    Catalog(Lookup),
+}
+
+/// A search of all namespaces, without regard to case.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Lookup {
+    Service(String),
+    Node(String),
+    /// The node, or else a service, with this IP address.
+    Address(String),
+    /// Any node of a datacenter.
+    Datacenter(String),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -6,6 +6,7 @@
 mod acceptor;
 mod agent;
 mod client;
+mod connector;
 mod credentials;
 mod grpc;
 pub mod pem;
@@ -18,6 +19,7 @@ mod verifier;
 pub use acceptor::{Acceptor, ConnectionLimits, ConnectionSlot, close_with};
 pub use agent::{Port, Transport};
 pub use client::ClientTls;
+pub use connector::{Connector, Io};
 pub use grpc::GrpcConnector;
 pub use refusals::log_refusal;
 pub use role::{Peer, Role};

@@ -135,6 +135,7 @@ impl App {
         if !lines.is_empty() {
             return Err(ApiError::Server(Faults::from_lines(lines).to_string()));
         }
+        self.add_vault_identities(job);
         job.add_implied_constraints();
         Ok(())
     }

@@ -39,6 +39,20 @@ pub(crate) enum ForwardResult {
     NoEffect,
 }
 
+/// Forwards a request to the first reachable server. A follower forwards writes to the leader itself.
+pub(crate) async fn forward_to_any(
+    peers: &Peers,
+    servers: &[String],
+    request: &Request,
+) -> Result<Response, ApiError> {
+    for server in servers {
+        if let ForwardResult::Answer(response) = forward_to_address(peers, server, request, 0).await? {
+            return Ok(response);
+        }
+    }
+    Err(ApiError::NoLeader)
+}
+
 impl App {
     /// Forwards a request to the leader. Returns [`ApiError::NotLeader`] if none is known or the request never reached
     /// it.

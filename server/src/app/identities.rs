@@ -1,8 +1,10 @@
 //! Workload identities: tokens that name a task and its job, signed with the cluster's active root key.
 
+mod vault;
+
 use std::sync::Arc;
 
-use model::job::{Task, WorkloadIdentity};
+use model::job::{Task, VAULT_IDENTITY, WorkloadIdentity};
 use model::{AllocId, Allocation, NodeId};
 use proto::v1::{Sign, Signed, SignedIdentity};
 use serde_json::{Map, Value, json};
@@ -40,7 +42,12 @@ impl App {
             let token = key.token(&Value::Object(claims)).ok_or("failed to sign token")?;
             Ok(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
         };
-        task.identity.iter().chain(task.identities.iter()).map(sign).collect()
+        task.identity
+            .iter()
+            .chain(task.identities.iter())
+            .chain(&self.missing_vault_identity(task))
+            .map(sign)
+            .collect()
     }
 
     fn claims(
@@ -72,6 +79,9 @@ impl App {
         claim("nomad_task", task.name.clone().into());
         if identity.ttl.0 > 0 {
             claim("exp", (now + identity.ttl.0 / 1_000_000_000).into());
+        }
+        if identity.name == VAULT_IDENTITY {
+            claims.extend(self.vault_claims(alloc, task));
         }
         for (name, value) in &identity.extra_claims.0 {
             claims.entry(name.clone()).or_insert_with(|| value.clone().into());

@@ -155,6 +155,8 @@ mod tests {
             ..raft::Options::default()
         };
         let options = Options {
+            consul_url: String::new(),
+            vault: Default::default(),
             acl: Default::default(),
             token_gc_ns: 0,
             serf_port: 0,

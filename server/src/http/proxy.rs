@@ -27,7 +27,7 @@ use super::read;
 use super::serve::outgoing;
 use super::socket;
 use crate::app::exec_stream::{ExecStream, open_via_server};
-use crate::app::forward::{ForwardResult, forward_to_address};
+use crate::app::forward::forward_to_any;
 use crate::app::peers::Peers;
 use crate::error::ApiError;
 use crate::message::{Body, Origin, Request, Response};
@@ -196,13 +196,6 @@ async fn own(state: &ProxyState, request: Request) -> Response {
     response
 }
 
-/// Forwards a request to the first reachable server. A follower forwards writes to the leader itself.
 async fn from_server(state: &ProxyState, request: &Request) -> Result<Response, ApiError> {
-    for server in state.proxy.servers() {
-        if let ForwardResult::Answer(response) = forward_to_address(&state.peers, &server, request, 0).await?
-        {
-            return Ok(response);
-        }
-    }
-    Err(ApiError::NoLeader)
+    forward_to_any(&state.peers, &state.proxy.servers(), request).await
 }

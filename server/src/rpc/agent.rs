@@ -100,6 +100,7 @@ async fn run_session(
     let signer =
         app.session_signer(agent.node_id).await.map_err(|error| Status::unavailable(format!("{error:?}")))?;
     let welcome = Welcome {
+        consul_url: app.options.consul_url.clone(),
         access: signer.as_ref().map(|signer| signer.access.clone()),
         cluster_id: known_cluster.or_else(|| app.raft.cluster_id()).unwrap_or_default(),
         epoch: epoch.clone(),

@@ -3,6 +3,8 @@
 //! Each session has its own subscriptions and wakes on table changes. A digest of the last result is kept, so an
 //! unrelated change costs a comparison but no message.
 
+mod instances;
+
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -23,7 +25,7 @@ use tonic::Status;
 use super::agent::send;
 use crate::app::App;
 
-const TABLES: [Table; 3] = [Table::Acl, Table::Variables, Table::Services];
+const TABLES: [Table; 4] = [Table::Nodes, Table::Acl, Table::Variables, Table::Services];
 /// Maximum number of subscriptions per agent.
 const SUBSCRIPTIONS_MAX: usize = 100_000;
 /// Maximum size of one result, in bytes.
@@ -173,9 +175,9 @@ fn digest(state: &State, rights: &Rights, question: &DataQuestion) -> u64 {
                 (&found.path, found.modify_index).hash(&mut hasher);
             }
         }
-        Some(About::Service(name)) => {
-            for found in state.services_named(namespace, name) {
-                (&found.id, found.modify_index).hash(&mut hasher);
+        Some(about @ (About::Service(_) | About::DnsService(_))) => {
+            for found in instances::registrations(state, namespace, about) {
+                (&found.service.id, found.service.changed_index(), found.health()).hash(&mut hasher);
             }
         }
         Some(About::Services(_)) => {
@@ -183,7 +185,8 @@ fn digest(state: &State, rights: &Rights, question: &DataQuestion) -> u64 {
                 (&found.service_name, &found.tags).hash(&mut hasher);
             }
         }
-        None => {}
+        // These are answered once; the agent asks again for its next DNS question.
+        Some(About::DnsNode(_) | About::DnsAddress(_) | About::DnsDatacenter(_)) | None => {}
     }
     hasher.finish()
 }
@@ -224,11 +227,8 @@ async fn run_query(app: &Arc<App>, state: &State, rights: &Rights, question: &Da
                 .map(|found| variable(found))
                 .collect();
         }
-        Some(About::Service(name)) => {
-            result.instances =
-                state.services_named(namespace, name).map(|found| instance(state, found)).collect();
-        }
         Some(About::Services(_)) => result.instances = names(state, namespace),
+        Some(about) => result.instances = instances::answer(state, namespace, about),
         None => "this server does not support this kind of template query".clone_into(&mut result.error),
     }
     if result.encoded_len() > RESULT_BYTES_MAX {
@@ -246,27 +246,6 @@ fn variable(found: &Variable) -> VariableFound {
         create_time: found.create_time_ns,
         modify_time: found.modify_time_ns,
         items: Default::default(),
-    }
-}
-
-fn instance(state: &State, found: &ServiceRegistration) -> Instance {
-    let node = state.node(found.node_id);
-    let address = node.and_then(|node| node.resources.networks.first().map(|network| network.ip.clone()));
-    Instance {
-        id: found.id.clone(),
-        name: found.service_name.clone(),
-        node_id: found.node_id.to_string(),
-        node_name: node.map(|node| node.name.clone()).unwrap_or_default(),
-        node_address: address.unwrap_or_default(),
-        datacenter: found.datacenter.clone(),
-        address: found.address.clone(),
-        port: found.port,
-        tags: found.tags.clone(),
-        job_id: found.job_id.clone(),
-        alloc_id: found.alloc_id.to_string(),
-        // The service catalog does not track health.
-        status: "passing".to_owned(),
-        meta: Default::default(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
 /// The crates that each crate may depend on. `tests`, `simulation` and `bench` may depend on any.
-const ARROWS: [(&str, &[&str]); 24] = [
+const ARROWS: &[(&str, &[&str])] = &[
     ("acl", &["gotext", "hcl1", "model"]),
     ("hcl1", &[]),
     ("memory", &[]),
@@ -21,6 +21,7 @@ const ARROWS: [(&str, &[&str]); 24] = [
     ("state", &["model"]),
     ("scheduler", &["gotext", "model", "state"]),
     ("controllers", &["model", "state"]),
+    ("catalog", &["api", "filter", "model", "state"]),
     ("ui", &["acl", "api", "model", "scheduler", "state"]),
     ("runtime", &["hcl1", "model"]),
     ("disk", &[]),
@@ -32,6 +33,7 @@ const ARROWS: [(&str, &[&str]); 24] = [
         &[
             "acl",
             "api",
+            "catalog",
             "controllers",
             "filter",
             "jobspec",
@@ -88,7 +90,7 @@ fn crates_depend_only_on_the_allowed_crates() {
     let known: BTreeSet<&str> =
         ARROWS.iter().map(|(member, _)| *member).chain(["tests", "simulation", "bench"]).collect();
     assert_eq!(members, known, "every crate has a line in the list of arrows");
-    for (member, allowed) in ARROWS {
+    for (member, allowed) in ARROWS.iter().copied() {
         let inside = dependencies[member].iter().filter(|name| members.contains(name.as_str()));
         let forbidden: Vec<_> = inside.filter(|name| !allowed.contains(&name.as_str())).collect();
         assert!(forbidden.is_empty(), "{member} must not depend on {forbidden:?}");

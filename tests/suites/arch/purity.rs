@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::files::sources;
 
-const PURE: [&str; 12] = [
+const PURE: &[&str] = &[
     "acl",
     "hcl1",
     "gotext",
@@ -17,6 +17,7 @@ const PURE: [&str; 12] = [
     "state",
     "scheduler",
     "controllers",
+    "catalog",
     "ui",
 ];
 const IMPURE: [&str; 6] = ["disk", "wal", "tables", "memory", "raft", "runtime"];

@@ -7,7 +7,7 @@ use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{Answer, OUTPUT_BYTES, Stream, authority, connect, tls};
+use super::{Answer, OUTPUT_BYTES, Stream, connect, tls};
 use crate::services::CheckSpec;
 
 /// First byte of a message that is not compressed; its length follows in four bytes.
@@ -22,7 +22,7 @@ const SERVING: usize = 1;
 
 /// Checks the named service, or the whole server if the name is empty.
 pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
-    let (authority, service) = (authority(spec), &spec.check.grpc_service);
+    let (authority, service) = (spec.authority(), &spec.check.grpc_service);
     let encrypted = spec.check.grpc_use_tls;
     let plain = connect(spec).await?;
     let stream: Box<dyn Stream> = match encrypted {

@@ -9,12 +9,12 @@ use hyper_util::rt::TokioIo;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::super::status::Status;
-use super::{Answer, OUTPUT_BYTES, Stream, authority, connect, tls};
+use super::{Answer, OUTPUT_BYTES, Stream, connect, tls};
 use crate::services::CheckSpec;
 
 /// Sends one request and maps the response to a status.
 pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
-    let authority = authority(spec);
+    let authority = spec.authority();
     let check = &spec.check;
     let path = if check.path.is_empty() { "/" } else { &check.path };
     let method = if check.method.is_empty() { "GET" } else { &check.method };

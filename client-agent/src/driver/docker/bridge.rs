@@ -43,3 +43,16 @@ pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> 
         _ => Ok(name.clone()),
     }
 }
+
+impl super::Docker {
+    /// The network's IPv4 subnet and gateway; each is empty if the engine names none.
+    pub(crate) async fn bridge_range(&self, asked: &BridgeNetwork) -> Result<(String, String), Error> {
+        let client = self.engine.client()?;
+        let name = if asked.name.is_empty() { "bridge".to_owned() } else { provide(&client, asked).await? };
+        let network = client.inspect_network(&name, None::<InspectNetworkOptions>).await?;
+        let ranges = network.ipam.and_then(|ipam| ipam.config).unwrap_or_default().into_iter();
+        let mut ranges =
+            ranges.map(|range| (range.subnet.unwrap_or_default(), range.gateway.unwrap_or_default()));
+        Ok(ranges.find(|(subnet, _)| subnet.contains('.')).unwrap_or_default())
+    }
+}

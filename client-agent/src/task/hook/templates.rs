@@ -11,9 +11,13 @@ pub(super) async fn render(
     preparation: &Preparation,
     driver: &dyn Driver,
 ) -> Result<Option<Templates>, HookFailure> {
-    let Some(mut templates) =
-        templates(&preparation.context, &preparation.site, driver, &preparation.written)
-    else {
+    let Some(mut templates) = templates(
+        &preparation.context,
+        &preparation.site,
+        driver,
+        &preparation.written,
+        preparation.vault.as_deref(),
+    ) else {
         return Ok(None);
     };
     let prepared = templates.prepare(|event| preparation.emit(event)).await;

@@ -1,7 +1,6 @@
 //! Handles restarts, signals, template changes and identity renewals of a running task.
 
 use model::TaskEvent;
-use model::job::WorkloadIdentity;
 use nix::sys::signal::Signal;
 
 use super::{RunnerCancelled, TaskRunner, parse_signal};
@@ -64,21 +63,21 @@ impl TaskRunner {
         }
     }
 
-    /// Applies a renewed identity's `change_mode`.
-    pub(super) async fn renewed(
+    /// Applies the `change_mode` of a renewed identity or a new Vault token.
+    pub(super) async fn token_changed(
         &mut self,
-        identity: &WorkloadIdentity,
+        why: &str,
+        mode: &str,
+        signal: &str,
         handle: &dyn TaskHandle,
     ) -> Result<(), RunnerCancelled> {
-        let why = format!("Identity[{}]: new Identity token acquired", identity.name);
-        match identity.change_mode.as_str() {
+        match mode {
             "restart" => {
                 self.row.restart_asked = true;
-                self.end_for_restart(&why, handle).await
+                self.end_for_restart(why, handle).await
             }
             "signal" => {
-                let event = event::signaling_because(now_ns(), &why);
-                self.signal(event, parse_signal(&identity.change_signal), handle).await
+                self.signal(event::signaling_because(now_ns(), why), parse_signal(signal), handle).await
             }
             _ => Ok(()),
         }

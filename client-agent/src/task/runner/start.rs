@@ -10,6 +10,7 @@ use super::{Control, RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::task::hook::{HookFailure, Preparation};
 use crate::task::{api, event};
+use crate::vault::token::Token;
 
 impl TaskRunner {
     /// Runs the hooks and records the intent to start. Returns early if the task is killed.
@@ -21,6 +22,7 @@ impl TaskRunner {
             first: self.row.generation == 0 && self.row.state.restarts == 0,
             furnished: self.row.furnished,
             written: self.written.clone(),
+            vault: self.vault_token(),
             progress,
         };
         let mut preparing = pin!(preparation.carry_out());
@@ -55,6 +57,14 @@ impl TaskRunner {
             }
             Err(failure) => self.not_started(failure).await,
         }
+    }
+
+    /// Starts keeping the task's Vault token, unless that is under way or it needs none.
+    pub(super) fn vault_token(&mut self) -> Option<Arc<Token>> {
+        if self.vault.is_none() && self.context.host.vault.is_some() {
+            self.vault = Token::new(&self.context, self.site(0)).map(Arc::new);
+        }
+        self.vault.clone()
     }
 
     /// Gives the task its socket for the agent's API, unless it has one.

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 /// Every free-form value, with the reason that it has no type.
 pub const FREE: &[(&str, &str)] = &[
+    ("get /v1/consul/v1/{path}", "each path has the answer that Consul documents"),
     ("api.client.NodeIdentity.Claims", "the claims of a token, which are texts and numbers"),
     ("api.agent.AgentSelf.config", "the agent's merged configuration"),
     ("get /v1/openapi.json", "this document, which OpenAPI itself describes"),

@@ -103,6 +103,7 @@ const PATH: &[(&str, &str)] = &[
     ("token", "accessor id of an ACL token"),
     ("plugin", "id of a plugin"),
     ("quota", "name of a quota"),
+    ("path", "path of a read in Consul's API, below its version"),
     ("pool", "name of a node pool"),
     ("policy", "id of a scaling policy, or name of an ACL policy"),
     ("rest", "anything"),

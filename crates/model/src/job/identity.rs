@@ -39,6 +39,8 @@ wire! {
 
 /// Name of the identity that every task has.
 pub const DEFAULT_IDENTITY: &str = "default";
+/// Name of the identity with which a task signs in to Vault.
+pub const VAULT_IDENTITY: &str = "vault_default";
 /// Audience of the default identity.
 pub const DEFAULT_AUDIENCE: &str = "nomadproject.io";
 

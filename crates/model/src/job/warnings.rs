@@ -1,11 +1,9 @@
 //! Warnings about valid jobs.
 
+use super::VAULT_IDENTITY;
 use super::identity::DEFAULT_IDENTITY;
 use super::validate::Faults;
 use super::{Job, JobType, Task, TaskGroup, WorkloadIdentity};
-
-/// The identity that signs in to Vault's default cluster.
-const VAULT_IDENTITY: &str = "vault_default";
 
 impl Job {
     /// The job's warnings. `memory_max` has no effect unless the cluster enables `memory_oversubscription`.

@@ -86,8 +86,8 @@ fn mistakes_name_file_line_and_key() {
         ("server = true", "agent.hcl:1: server: expected struct Server, found a boolean"),
         ("log_json = \"maybe\"", "agent.hcl:1: log_json: expected a boolean, found \"maybe\""),
         ("a = [", "agent.hcl:1: list opened on line 1 is never closed"),
-        ("vault \"default\" { enabled = true }", "agent.hcl: vault.enabled is not supported yet"),
-        ("consul { address = \"127.0.0.1:8500\" }", "agent.hcl: consul is not supported yet"),
+        ("vault \"east\" { enabled = true }", "agent.hcl: vault cluster \"east\" is not supported yet"),
+        ("consul { name = \"b\" address = \"c:1\" }", "agent.hcl: consul cluster \"b\" is not supported yet"),
         ("server { encrypt = \"a2V5\" }", "agent.hcl: server.encrypt is not supported yet"),
         ("sentinel { import \"a\" { path = \"b\" } }", "agent.hcl: sentinel is not supported yet"),
         (
@@ -107,7 +107,7 @@ fn mistakes_name_file_line_and_key() {
 fn blocks_without_effect_are_accepted_and_named() {
     let directory = tempfile::tempdir().unwrap();
     let text = "ui { enabled = true }\nserver { raft_protocol = 3 }\nclient { template { max_stale = 1 } }
-        tls { http = false }\nvault { enabled = false }\nconsul { client_auto_join = false }\naudit { enabled = false }
+        tls { http = false }\nvault { enabled = false odd = 1 }\nconsul { client_auto_join = false }\naudit { enabled = false }
         acl { enabled = false }\nautopilot { }";
     let path = write(directory.path(), "a.hcl", text);
     let loaded = load(std::slice::from_ref(&path), false).unwrap();

@@ -3,6 +3,8 @@
 //! They are removed from a file's tree before it is decoded. A key that would change the cluster's behaviour is an
 //! error, because running without it unnoticed is worse than not running. A key that only tunes something is a warning.
 
+mod clusters;
+
 use super::ConfigError;
 use super::node::{Node, Value};
 use std::path::Path;
@@ -10,6 +12,36 @@ use std::path::Path;
 /// Accepted without effect, with a warning when set.
 const IGNORED: &[&str] = &[
     "autopilot",
+    "consul.allow_unauthenticated",
+    "consul.auth",
+    "consul.auto_advertise",
+    "consul.checks_use_advertise",
+    "consul.client_auto_join",
+    "consul.client_failures_before_critical",
+    "consul.client_failures_before_warning",
+    "consul.client_http_check_name",
+    "consul.client_service_name",
+    "consul.enabled",
+    "consul.grpc_address",
+    "consul.grpc_ca_file",
+    "consul.namespace",
+    "consul.server_auto_join",
+    "consul.server_failures_before_critical",
+    "consul.server_failures_before_warning",
+    "consul.server_http_check_name",
+    "consul.server_rpc_check_name",
+    "consul.server_serf_check_name",
+    "consul.server_service_name",
+    "consul.service_auth_method",
+    "consul.service_identity",
+    "consul.share_ssl",
+    "consul.tags",
+    "consul.task_auth_method",
+    "consul.task_identity",
+    "consul.timeout",
+    "vault.allow_unauthenticated",
+    "vault.task_token_ttl",
+    "vault.token",
     "disable_anonymous_signature",
     "disable_update_check",
     "enable_syslog",
@@ -102,13 +134,6 @@ const REFUSED_WHEN_SET: &[&str] = &[
     "telemetry.statsite_address",
 ];
 
-/// Blocks that are an error when one of their switches is on, and otherwise have no effect.
-const REFUSED_WHEN_ON: &[(&str, &[&str])] = &[("vault", &["enabled"])];
-
-/// In a `consul` block these may stand, switched off; anything else would be expected to reach Consul.
-const CONSUL_SWITCHES: &[&str] =
-    &["enabled", "auto_advertise", "client_auto_join", "server_auto_join", "checks_use_advertise"];
-
 /// Take every key of a feature that is not built out of the tree. Gives one warning for each that had no effect.
 pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, ConfigError> {
     let refuse = |what: &str| Err(ConfigError::Unsupported { file: file.to_owned(), what: what.to_owned() });
@@ -117,20 +142,10 @@ pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, Config
             return refuse(path);
         }
     }
-    for (block, switches) in REFUSED_WHEN_ON {
-        let Some(mut node) = take(tree, block) else {
-            continue;
-        };
-        for switch in *switches {
-            if take_anywhere(&mut node, switch) {
-                return refuse(&format!("{block}.{switch}"));
-            }
+    for block in ["consul", "vault"] {
+        if let Some(name) = clusters::keep_default(tree, block) {
+            return refuse(&format!("{block} cluster {name:?}"));
         }
-    }
-    if let Some(node) = take(tree, "consul")
-        && has_other_keys(&node, CONSUL_SWITCHES)
-    {
-        return refuse("consul");
     }
     let no_effect = |path: &str| format!("{}: {path} is accepted but has no effect", file.display());
     let mut warnings = Vec::new();
@@ -146,6 +161,7 @@ pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, Config
             warnings.push(no_effect(path));
         }
     }
+    clusters::drop_unreadable_vault(tree);
     Ok(warnings)
 }
 
@@ -187,27 +203,5 @@ fn take(tree: &mut Node, path: &str) -> Option<Node> {
             Value::List(items) => items.iter_mut().find_map(|item| take(item, path)),
             _ => None,
         },
-    }
-}
-
-/// Whether a switch is on in a block or one level of labels below it (`vault "name"`).
-fn take_anywhere(node: &mut Node, switch: &str) -> bool {
-    if take(node, switch).is_some_and(|n| is_set(&n)) {
-        return true;
-    }
-    match &mut node.value {
-        Value::Block(map) => map.values_mut().any(|inner| take(inner, switch).is_some_and(|n| is_set(&n))),
-        Value::List(items) => items.iter_mut().any(|inner| take_anywhere(inner, switch)),
-        _ => false,
-    }
-}
-
-fn has_other_keys(node: &Node, allowed: &[&str]) -> bool {
-    match &node.value {
-        Value::Block(map) => {
-            map.iter().any(|(k, v)| is_set(v) && (!allowed.contains(&k.as_str()) || k == "enabled"))
-        }
-        Value::List(items) => items.iter().any(|item| has_other_keys(item, allowed)),
-        _ => is_set(node),
     }
 }

@@ -63,6 +63,11 @@ impl<'a> Condition<'a> {
         if self.l_target == CONSUL_VERSION.0 && !node.attributes.contains_key(CONSUL_VERSION.1) {
             return true;
         }
+        if self.l_target == "${attr.vault.version}"
+            && node.attributes.contains_key("vault.secrets_from_variables")
+        {
+            return true;
+        }
         self.compare(resolve(self.l_target, node), resolve(self.r_target, node))
     }
 

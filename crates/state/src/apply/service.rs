@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::id::AllocId;
+use model::service_registration::Details;
 use model::{Allocation, ServiceRegistration};
 
 use super::Tx;
@@ -65,19 +66,29 @@ impl Tx<'_> {
         if self.remove_service(&name) { Ok(()) } else { Err(Refusal::UnknownService) }
     }
 
-    fn put_service(&mut self, name: &str, registration: ServiceRegistration) {
+    fn put_service(&mut self, name: &str, mut registration: ServiceRegistration) {
         let old = self.state.services.named(name);
         // The agent chooses the id, and must not replace the registration of another node with it.
-        if old.is_some_and(|old| old.same(&registration) || old.node_id != registration.node_id) {
+        if old.is_some_and(|old| old.node_id != registration.node_id) {
             return;
         }
-        let create_index = old.map_or(self.index, |old| old.create_index);
-        let registration =
-            Arc::new(ServiceRegistration { create_index, modify_index: self.index, ..registration });
-        self.state.services.put(registration.clone());
+        let old_details = old.and_then(|old| old.details.as_ref());
+        if let Some(details) = &mut registration.details {
+            carry_over(details, old_details, self.index);
+        }
+        let unchanged = old.filter(|old| old.same(&registration));
+        if unchanged.is_some() && old_details == registration.details.as_ref() {
+            return;
+        }
+        registration.create_index = old.map_or(self.index, |old| old.create_index);
+        registration.modify_index = unchanged.map_or(self.index, |old| old.modify_index);
+        let registration = Arc::new(registration);
+        if unchanged.is_none() {
+            self.events.push(Event::Service { registration: registration.clone(), deleted: false });
+        }
+        self.state.services.put(registration);
         self.dirty.push(RowKey::service(name));
         self.touch_table(Table::Services);
-        self.events.push(Event::Service { registration, deleted: false });
     }
 
     fn remove_service(&mut self, name: &str) -> bool {
@@ -88,5 +99,18 @@ impl Tx<'_> {
         self.touch_table(Table::Services);
         self.events.push(Event::Service { registration, deleted: true });
         true
+    }
+}
+
+/// Keeps the known states of checks without a result, and moves the index only if something has changed.
+fn carry_over(details: &mut Details, old: Option<&Details>, index: u64) {
+    for check in details.checks.iter_mut().filter(|check| check.unprobed) {
+        if let Some(known) = old.and_then(|old| old.checks.iter().find(|known| known.id == check.id)) {
+            check.clone_from(known);
+        }
+    }
+    details.index = old.map_or(0, |old| old.index);
+    if old != Some(details) {
+        details.index = index;
     }
 }

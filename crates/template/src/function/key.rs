@@ -1,4 +1,4 @@
-//! Consul's keys, answered from variables: the key `a/b` is the item `b` of the variable `a`.
+//! Consul's keys. Without a real Consul, the key `a/b` is the item `b` of the variable `a`.
 
 use super::Kind::Text;
 use super::{Function, Outcome, RenderContext, function, string};
@@ -39,6 +39,9 @@ fn lookup(written: &str, context: &mut RenderContext<'_>) -> Result<Option<Optio
     if path.is_empty() {
         return Ok(Some(None));
     }
+    if context.backends().consul {
+        return Ok(context.consul_keys(written, false)?.map(|mut found| found.pop().map(|(_, value)| value)));
+    }
     let Some((variable, item)) = path.rsplit_once('/') else {
         // A key without a slash would be an item of a variable without a name.
         return Ok(if context.source.is_some() { Some(None) } else { None });
@@ -72,30 +75,38 @@ fn pair(path: &str, key: &str, value: Option<String>) -> Value {
 
 /// The keys right below a path, or all of them if `deep`. A `safe` list waits until there is one.
 fn list(given: &[Value], context: &mut RenderContext<'_>, deep: bool, safe: bool) -> Outcome {
-    let prefix = plain(&string(given, 0));
-    let namespace = context.namespace;
-    let mut paths = vec![prefix.clone()];
-    let mut answered = true;
-    if deep {
-        let below = context.variables(namespace, &prefix);
-        answered = below.is_some();
-        let start = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
-        let below = below.unwrap_or_default().into_iter().map(|variable| variable.path);
-        paths.extend(below.filter(|path| path.starts_with(&start)));
-    }
-    let mut pairs = Vec::new();
-    for path in paths.into_iter().filter(|path| !path.is_empty()) {
-        let variable = context.variable(namespace, &path);
-        answered &= variable.is_some();
-        let inner = path.strip_prefix(&prefix).unwrap_or(&path).trim_matches('/');
-        for (item, value) in variable.flatten().map(|variable| variable.items).unwrap_or_default() {
-            let key = if inner.is_empty() { item.clone() } else { format!("{inner}/{item}") };
-            pairs.push((format!("{path}/{item}"), key, value));
-        }
-    }
-    if !answered || (safe && pairs.is_empty()) {
+    let written = string(given, 0);
+    let prefix = plain(&written);
+    let start = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
+    let found = match context.backends().consul {
+        true => context.consul_keys(&written, true)?,
+        false => from_variables(&start, deep, context),
+    };
+    let pairs = found.iter().flatten().filter_map(|(path, value)| {
+        let key =
+            path.strip_prefix(&start).filter(|key| !path.ends_with('/') && (deep || !key.contains('/')))?;
+        Some(pair(path, key, Some(value.clone())))
+    });
+    let pairs: Vec<Value> = pairs.collect();
+    if found.is_none() || (safe && pairs.is_empty()) {
         context.missing.insert(format!("kv.list({prefix})"));
     }
+    Ok(Value::list(pairs))
+}
+
+/// The keys that begin with `start`, sorted, with their values. `None` until all variables have arrived.
+fn from_variables(start: &str, deep: bool, context: &mut RenderContext<'_>) -> Option<Vec<(String, String)>> {
+    let (namespace, prefix) = (context.namespace, start.trim_end_matches('/'));
+    let below = if deep { context.variables(namespace, prefix) } else { Some(Vec::new()) };
+    let (mut pairs, mut answered) = (Vec::new(), below.is_some());
+    let paths =
+        below.iter().flatten().map(|variable| variable.path.as_str()).filter(|path| path.starts_with(start));
+    for path in paths.chain([prefix]).filter(|path| !path.is_empty()) {
+        let variable = context.variable(namespace, path);
+        answered &= variable.is_some();
+        let items = variable.flatten().into_iter().flat_map(|variable| variable.items);
+        pairs.extend(items.map(|(item, value)| (format!("{path}/{item}"), value)));
+    }
     pairs.sort();
-    Ok(Value::list(pairs.into_iter().map(|(path, key, value)| pair(&path, &key, Some(value))).collect()))
+    answered.then_some(pairs)
 }

@@ -12,11 +12,13 @@ use crate::value::{MapKind, Value};
 pub(super) const TABLE: &[Function] = &[
     variadic("nomadService", &[Any], Any, nomad_service),
     variadic("nomadServices", &[], Any, |_, context| {
-        services(context, "nomad.services", "*dependency.NomadServicesSnippet")
+        services(context.service_names(), context, "nomad.services", "*dependency.NomadServicesSnippet")
     }),
     variadic("service", &[Text], Text, service),
     variadic("services", &[], Any, |_, context| {
-        services(context, "catalog.services", "*dependency.CatalogSnippet")
+        let found =
+            if context.backends().consul { context.consul_services()? } else { context.service_names() };
+        services(found, context, "catalog.services", "*dependency.CatalogSnippet")
     }),
     function("byTag", &[AList], |given, _| Ok(grouped(&given[0], |instance| list_of(instance, "Tags")))),
     function("byPort", &[AList], |given, _| Ok(grouped(&given[0], |instance| list_of(instance, "Port")))),
@@ -27,7 +29,15 @@ pub(super) const TABLE: &[Function] = &[
     function("byKey", &[AList], by_key),
 ];
 
+/// Names of services with the tags of their instances; `None` while there is no answer.
+type Names = Option<BTreeMap<String, Vec<String>>>;
+
 impl RenderContext<'_> {
+    fn service_names(&mut self) -> Names {
+        self.asked.insert(Query::Services { namespace: self.namespace.to_owned() });
+        self.source?.services(self.namespace)
+    }
+
     fn instances(&mut self, name: &str) -> Option<Vec<Instance>> {
         let namespace = self.namespace.to_owned();
         self.asked.insert(Query::Service { namespace: namespace.clone(), name: name.to_owned() });
@@ -107,7 +117,10 @@ fn service(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
             gotext::quote(&written)
         ));
     }
-    let found = context.instances(name);
+    let found = match context.backends().consul {
+        true => context.consul_instances(&format!("{name}@{datacenter}"))?,
+        false => context.instances(name),
+    };
     if found.is_none() {
         let tag = tag.map(|tag| format!("{tag}.")).unwrap_or_default();
         context.missing.insert(format!("health.service({tag}{name}|{})", statuses.join(",")));
@@ -145,10 +158,7 @@ fn consul_record(instance: &Instance) -> Value {
     )
 }
 
-fn services(context: &mut RenderContext<'_>, query: &str, of: &'static str) -> Outcome {
-    let namespace = context.namespace.to_owned();
-    context.asked.insert(Query::Services { namespace: namespace.clone() });
-    let found = context.source.and_then(|source| source.services(&namespace));
+fn services(found: Names, context: &mut RenderContext<'_>, query: &str, of: &'static str) -> Outcome {
     if found.is_none() {
         context.missing.insert(query.to_owned());
     }

@@ -1,34 +1,132 @@
-//! Functions that need Vault or Consul, or are disabled. Each returns an error instead of an empty result.
+//! Vault's functions, answered by Vault or from variables. Their values never appear in error messages.
 
-use super::Kind::Any;
-use super::{Function, variadic};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// Declares functions that always fail with a message.
-macro_rules! refused {
-    ($($name:literal: $why:expr),* $(,)?) => {
-        &[$(variadic($name, &[], Any, |_, _| Err($why.to_owned()))),*]
+use serde_json::{Value as Json, json};
+
+use super::Kind::Text;
+use super::{Function, Outcome, RenderContext, function, string, variadic};
+use crate::remote::{Remote, Secrets, VaultRead};
+use crate::value::{MapKind, Value};
+
+const UNAVAILABLE: &str =
+    "the task needs a vault block, and its agent vault.enabled or vault.secrets_from_variables";
+
+pub(super) const TABLE: &[Function] = &[
+    variadic("secret", &[Text], Text, secret),
+    function("secrets", &[Text], |given, context| {
+        let answer = ask(given, true, context)?.unwrap_or_default();
+        let names = answer["data"]["keys"].as_array().into_iter().flatten().filter_map(Json::as_str);
+        Ok(Value::texts(names.collect::<BTreeSet<_>>()))
+    }),
+    variadic("pkiCert", &[Text], Text, |given, context| {
+        let Some(answer) = ask(given, false, context)? else { return Ok(Value::Nil) };
+        let pem = |name: &str| {
+            Value::text(answer["data"][name].as_str().map(|pem| format!("{pem}\n")).unwrap_or_default())
+        };
+        let mut parts =
+            vec![("Cert", pem("certificate")), ("Key", pem("private_key")), ("CA", pem("issuing_ca"))];
+        parts.push(("CAChain", value(&answer["data"]["ca_chain"])));
+        parts.push(("Data", Value::record("dependency.PemEncoded", parts.clone())));
+        Ok(Value::record("dependency.PemEncoded", parts))
+    }),
+];
+
+fn secret(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
+    let Some(answer) = ask(given, false, context)? else { return Ok(Value::Nil) };
+    let fields = |of: &Json, names: &[(&'static str, &str)]| -> Vec<_> {
+        let lease = [("LeaseDuration", "lease_duration"), ("Renewable", "renewable")];
+        names.iter().chain(&lease).map(|(field, key)| (*field, value(&of[key]))).collect()
     };
+    let token = [
+        ("ClientToken", "client_token"),
+        ("Accessor", "accessor"),
+        ("Policies", "policies"),
+        ("Metadata", "metadata"),
+    ];
+    let auth = answer["auth"]
+        .is_object()
+        .then(|| Value::record("*dependency.SecretAuth", fields(&answer["auth"], &token)));
+    let mut all = fields(&answer, &[("Data", "data"), ("LeaseID", "lease_id"), ("Warnings", "warnings")]);
+    all.push(("Auth", auth.unwrap_or(Value::Nil)));
+    Ok(Value::record("*dependency.Secret", all))
 }
 
-const NO_VAULT: &str = "Drover has no Vault yet; keep secrets in variables and read them with nomadVar";
-const NO_CONSUL: &str =
-    "Drover answers service, services, key, ls and tree itself; this function needs Consul";
+/// Vault's answer for a path and the `key=value` pairs after it; `None` while it is missing.
+fn ask(given: &[Value], list: bool, context: &mut RenderContext<'_>) -> Result<Option<Json>, String> {
+    let path = string(given, 0).trim().trim_matches('/').to_owned();
+    if path.is_empty() {
+        return Ok(None);
+    }
+    let mut write = BTreeMap::new();
+    for pair in (1..given.len()).map(|at| string(given, at)).filter(|pair| !pair.is_empty()) {
+        let (key, value) = pair.split_once('=').ok_or("an argument after the path is not key=value")?;
+        write.insert(key.trim().to_owned(), value.trim().to_owned());
+    }
+    let verb = if list {
+        "list"
+    } else if write.is_empty() {
+        "read"
+    } else {
+        "write"
+    };
+    let name = format!("vault.{verb}({path})");
+    let answer = match context.backends().secrets {
+        Secrets::Vault => context
+            .fetch(Remote::Vault(VaultRead { path, list, write }))
+            .map_err(|why| format!("{name}: {why}"))?,
+        Secrets::Variables if write.is_empty() => from_variables(&path, list, context),
+        Secrets::Variables => return Err(format!("{name}: variables answer only reads; this needs Vault")),
+        Secrets::Unavailable => return Err(UNAVAILABLE.to_owned()),
+    };
+    match &answer {
+        Some(answer) => {
+            ["data", "auth"].iter().for_each(|part| collect_texts(&answer[part], &mut context.secrets))
+        }
+        None => drop(context.missing.insert(name)),
+    }
+    Ok(answer)
+}
 
-pub(super) const TABLE: &[Function] = refused![
-    "secret": NO_VAULT,
-    "secrets": NO_VAULT,
-    "pkiCert": NO_VAULT,
-    "caLeaf": NO_CONSUL,
-    "caRoots": NO_CONSUL,
-    "connect": NO_CONSUL,
-    "datacenters": NO_CONSUL,
-    "exportedServices": NO_CONSUL,
-    "node": NO_CONSUL,
-    "nodes": NO_CONSUL,
-    "partitions": NO_CONSUL,
-    "peerings": NO_CONSUL,
-    // Nomad forbids these three unless an operator allows them.
-    "executeTemplate": "function is disabled",
-    "plugin": "function is disabled",
-    "writeToFile": "function is disabled",
-];
+/// `secret/data/app` and `secret/app` are both the variable `secret/app`, in the shapes of key-value version 2 and 1.
+fn from_variables(path: &str, list: bool, context: &mut RenderContext<'_>) -> Option<Json> {
+    let mut parts: Vec<&str> = path.split('/').collect();
+    let versioned = parts.get(1) == Some(if list { &"metadata" } else { &"data" });
+    if versioned {
+        parts.remove(1);
+    }
+    let (path, namespace) = (parts.join("/"), context.namespace);
+    if list {
+        let below = context.variables(namespace, &format!("{path}/"))?;
+        let names =
+            below.iter().filter_map(|found| found.path.get(path.len() + 1..)?.split_inclusive('/').next());
+        return Some(json!({"data": {"keys": names.collect::<Vec<_>>()}}));
+    }
+    let found = context.variable(namespace, &path)??;
+    let data = if versioned {
+        json!({"data": found.items, "metadata": {"version": found.modify_index}})
+    } else {
+        json!(found.items)
+    };
+    Some(json!({"data": data, "lease_id": "", "lease_duration": 0, "renewable": false}))
+}
+
+fn collect_texts(json: &Json, texts: &mut BTreeSet<String>) {
+    match json {
+        Json::String(text) if !text.is_empty() => drop(texts.insert(text.clone())),
+        Json::Array(items) => items.iter().for_each(|item| collect_texts(item, texts)),
+        Json::Object(entries) => entries.values().for_each(|item| collect_texts(item, texts)),
+        _ => {}
+    }
+}
+
+/// Whole numbers stay whole, so that a large one is not printed with an exponent.
+fn value(json: &Json) -> Value {
+    match json {
+        Json::Array(items) => Value::list(items.iter().map(value).collect()),
+        Json::Object(entries) => {
+            Value::map(entries.iter().map(|(key, item)| (key.clone(), value(item))).collect(), MapKind::Any)
+        }
+        plain => plain.as_i64().map_or_else(|| Value::from_json(plain), Value::Int),
+    }
+}

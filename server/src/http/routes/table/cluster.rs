@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use super::rows;
 use crate::http::routes::{Access, Row, Verb};
 use crate::http::{
-    allocations, fuzzy, namespaces, node_actions, node_pools, nodes, search, services, variables,
+    allocations, consul, fuzzy, namespaces, node_actions, node_pools, nodes, search, services, variables,
 };
 
 pub(super) const ROWS: &[Row] = rows! {
@@ -59,6 +59,8 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().answers(&[Json(NodeUpdated::schema)]);
     Get "/v1/node/*node" Read [OrAgent(&NODE_READ)] => nodes::read(node),
         query("@read").answers(&[Json(Node::schema)]);
+    Get "/v1/consul/v1/*path" Read [InHandler] => consul::read(path),
+        query("@read node_id filter").answers(&[Json(Value::schema)]);
     Get "/v1/services" Read [Services] => services::list(),
         query("@read prefix filter").answers(&[Json(Vec::<NamespaceServices>::schema)]);
     Get "/v1/service/:name" Read [Services] => services::read(name),

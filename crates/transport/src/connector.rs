@@ -1,4 +1,4 @@
-//! Opens the connections of requests and WebSockets: TCP, TLS or a Unix socket.
+//! Opens the connections of HTTP clients: TCP, TLS or a Unix socket.
 //!
 //! It connects directly, because proxy environment variables are meant for external traffic.
 
@@ -12,7 +12,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::UnixStream;
 use tower::{BoxError, ServiceExt};
-use transport::ClientTls;
+
+use crate::ClientTls;
 
 /// Idle time before TCP keepalive probes start, and between them.
 const KEEPALIVE: Duration = Duration::from_secs(15);
@@ -29,16 +30,16 @@ impl Connection for Box<dyn Io> {
 }
 
 #[derive(Debug, Clone)]
-pub(super) struct Connector {
-    pub(super) tls: ClientTls,
+pub struct Connector {
+    pub tls: ClientTls,
     /// The path of a Unix socket, used whatever the URL says.
-    pub(super) socket: Option<String>,
+    pub socket: Option<String>,
     /// Includes the TLS handshake.
-    pub(super) timeout: Duration,
+    pub timeout: Duration,
 }
 
 impl Connector {
-    pub(super) async fn connect(&self, uri: Uri) -> Result<Box<dyn Io>, BoxError> {
+    pub async fn connect(&self, uri: Uri) -> Result<Box<dyn Io>, BoxError> {
         tokio::time::timeout(self.timeout, self.open(uri)).await.map_err(io::Error::from)?
     }
 

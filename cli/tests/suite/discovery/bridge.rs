@@ -1,0 +1,42 @@
+//! A task on the bridge finds a service through its `resolv.conf`.
+
+use std::sync::Mutex;
+
+use super::free_port;
+use crate::agent::Agent;
+use crate::hosts::can;
+
+/// Only one agent of a machine can have this port of the bridge.
+pub(super) static PORT_53: Mutex<()> = Mutex::new(());
+
+const JOB: &str = r#"job "asks" {
+  group "g" {
+    network {
+      mode = "bridge"
+      dns { servers = ["${attr.unique.dns.address}"] }
+    }
+    service {
+      name    = "db"
+      address = "192.0.2.7"
+    }
+    task "t" {
+      driver = "exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "until getent hosts db.service.consul.; do sleep 1; done; exec sleep 600"]
+      }
+    }
+  }
+}"#;
+
+#[test]
+fn a_task_resolves_services() {
+    if !can("[ $(id -u) = 0 ] && docker info") {
+        return;
+    }
+    let _bridge = PORT_53.lock();
+    let agent = Agent::with_node(&["-dev"], &format!("discovery {{ dns_port = {} }}", free_port()));
+    agent.file("job.hcl", JOB);
+    agent.run(&["job", "run", "-detach", "job.hcl"]).ok();
+    assert!(agent.output("asks", 1).starts_with("192.0.2.7 "));
+}

@@ -1,0 +1,138 @@
+//! What one task's templates read from Consul and Vault: a reader for each distinct request.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use ::template::{Backends, ConsulRead, Remote, Secrets};
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use serde_json::Value;
+use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::consul::{self, Api};
+use crate::host::Host;
+use crate::vault::{self, Access};
+
+/// Distinct requests of one task.
+const READERS_MAX: usize = 4096;
+
+/// An answer, or why there will be none.
+pub(super) type Fetched = Arc<Result<Value, String>>;
+
+/// Where a reader puts its answers.
+pub(crate) struct Publisher(watch::Sender<Option<Fetched>>);
+
+impl Publisher {
+    /// Wakes the templates if the answer is a new one.
+    pub(crate) fn publish(&self, answer: Result<Value, String>) {
+        self.0.send_if_modified(|known| known.replace(Arc::new(answer)) != *known);
+    }
+}
+
+struct Reader {
+    latest: watch::Sender<Option<Fetched>>,
+    _task: AbortOnDropHandle<()>,
+}
+
+impl Reader {
+    fn start<F: Future<Output = ()> + Send + 'static>(follow: impl FnOnce(Publisher) -> F) -> Arc<Self> {
+        let latest = watch::Sender::new(None);
+        Arc::new(Reader {
+            _task: AbortOnDropHandle::new(tokio::spawn(follow(Publisher(latest.clone())))),
+            latest,
+        })
+    }
+}
+
+/// The readers of Consul, which the tasks of a node share.
+#[derive(Default)]
+pub(crate) struct ConsulReaders(Mutex<BTreeMap<ConsulRead, Weak<Reader>>>);
+
+impl ConsulReaders {
+    fn get(&self, api: Arc<Api>, read: &ConsulRead) -> Arc<Reader> {
+        let mut readers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        readers.get(read).and_then(Weak::upgrade).unwrap_or_else(|| {
+            let reader = Reader::start(|publisher| consul::read::follow(api, read.clone(), publisher));
+            readers.retain(|_, reader| reader.strong_count() > 0);
+            readers.insert(read.clone(), Arc::downgrade(&reader));
+            reader
+        })
+    }
+}
+
+/// The answers at one moment, for rendering.
+#[derive(Default)]
+pub(super) struct RemoteData {
+    pub(super) backends: Backends,
+    pub(super) answers: BTreeMap<Remote, Fetched>,
+}
+
+pub(crate) struct Remotes {
+    host: Arc<Host>,
+    consul: watch::Receiver<Option<Arc<Api>>>,
+    vault: Option<Access>,
+    readers: BTreeMap<Remote, (Arc<Reader>, watch::Receiver<Option<Fetched>>)>,
+}
+
+impl Remotes {
+    pub(crate) fn new(host: &Arc<Host>, vault: Option<Access>) -> Self {
+        Remotes {
+            host: Arc::clone(host),
+            consul: host.consul.link.subscribe(),
+            vault,
+            readers: BTreeMap::new(),
+        }
+    }
+
+    /// Replaces the set of requests. The error says that there are too many.
+    pub(super) fn follow(&mut self, wanted: &BTreeSet<&Remote>) -> Result<(), String> {
+        if wanted.len() > READERS_MAX {
+            return Err(format!("the templates make more than {READERS_MAX} requests to Consul and Vault"));
+        }
+        self.readers.retain(|remote, _| wanted.contains(remote));
+        for &remote in wanted {
+            let reader = match (remote, self.host.consul.api(), self.vault.clone()) {
+                _ if self.readers.contains_key(remote) => continue,
+                (Remote::Consul(read), Some(api), _) => self.host.consul_readers.get(api, read),
+                (Remote::Vault(read), _, Some(access)) => {
+                    Reader::start(|to| vault::secret::follow(access, read.clone(), to))
+                }
+                _ => continue,
+            };
+            let mut changes = reader.latest.subscribe();
+            // The reader may have an answer already.
+            changes.mark_changed();
+            self.readers.insert(remote.clone(), (reader, changes));
+        }
+        Ok(())
+    }
+
+    pub(super) fn data(&self) -> RemoteData {
+        let secrets = match (&self.vault, self.host.secrets_from_variables) {
+            (Some(_), _) => Secrets::Vault,
+            (None, true) => Secrets::Variables,
+            (None, false) => Secrets::Unavailable,
+        };
+        let answers = self
+            .readers
+            .iter()
+            .filter_map(|(remote, (_, latest))| Some((remote.clone(), latest.borrow().clone()?)));
+        RemoteData {
+            backends: Backends { consul: self.host.consul.api().is_some(), secrets },
+            answers: answers.collect(),
+        }
+    }
+
+    /// Waits until an answer changes, or whether Consul is used. Cancel-safe.
+    pub(super) async fn changed(&mut self) {
+        let mut changes: FuturesUnordered<_> =
+            self.readers.values_mut().map(|(_, latest)| latest.changed()).collect();
+        tokio::select! {
+            Some(_) = changes.next() => {}
+            _ = self.consul.changed() => {}
+        }
+        drop(changes);
+        self.readers.values_mut().for_each(|(_, latest)| latest.mark_unchanged());
+    }
+}

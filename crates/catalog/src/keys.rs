@@ -1,0 +1,50 @@
+//! The reads below `kv/`: the key `a/b` is the item `b` of the variable `a`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use model::Variable;
+use serde_json::{Value, json};
+use state::State;
+
+use crate::{Answer, Query};
+
+/// The variables that may hold `key`, or keys below it if the query asks for those.
+pub fn candidates<'a>(state: &'a State, namespace: &str, key: &'a str, query: &Query) -> Vec<&'a Variable> {
+    let parent = key.rsplit_once('/').and_then(|(path, _)| state.variable(namespace, path));
+    let below = is_prefix(query).then(|| state.variables_with_prefix(Some(namespace), key));
+    parent.into_iter().chain(below.into_iter().flatten()).map(|variable| &**variable).collect()
+}
+
+/// The answer from those of the [`candidates`] that the caller may read, each with its items.
+pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query: &Query) -> Answer {
+    let all = opened.iter().flat_map(|(variable, items)| {
+        items.iter().map(move |(item, value)| (format!("{}/{item}", variable.path), (*variable, value)))
+    });
+    let found: BTreeMap<_, _> =
+        all.filter(|(own, _)| own == key || is_prefix(query) && own.starts_with(key)).collect();
+    let Some((_, first)) = found.values().next() else { return Answer::text(404, "") };
+    if query.has("keys") {
+        let end = |own: &str, separator: &str| {
+            Some(key.len() + own[key.len()..].find(separator)? + separator.len())
+        };
+        let length =
+            |own: &str| query.get("separator").and_then(|separator| end(own, separator)).unwrap_or(own.len());
+        return Answer::json(json!(found.keys().map(|own| &own[..length(own)]).collect::<BTreeSet<_>>()));
+    }
+    if query.has("raw") && !is_prefix(query) {
+        return Answer::text(200, *first);
+    }
+    let entries = found.iter().map(|(key, (variable, value))| {
+        json!({
+            "Key": key, "Value": (!value.is_empty()).then(|| STANDARD.encode(value)), "Flags": 0, "LockIndex": 0,
+            "CreateIndex": variable.create_index, "ModifyIndex": variable.modify_index,
+        })
+    });
+    Answer::json(entries.collect::<Value>())
+}
+
+fn is_prefix(query: &Query) -> bool {
+    query.has("recurse") || query.has("keys")
+}

@@ -1,0 +1,106 @@
+//! Answers the reads of Consul's HTTP API from a snapshot of the state. It neither waits nor decides who may see what.
+//! See `docs/design/discovery.md`.
+
+mod agent;
+mod instance;
+pub mod keys;
+mod lists;
+mod query;
+mod shapes;
+
+use model::{Node, ServiceRegistration};
+use serde_json::{Value, json};
+use state::State;
+
+pub use instance::{Instance, node_address};
+pub use query::Query;
+
+/// A snapshot as one caller may see it.
+pub struct Catalog<'a> {
+    pub state: &'a State,
+    /// The node whose agent was asked.
+    pub local: Option<&'a Node>,
+    /// Whether the caller may see the services of a namespace.
+    pub sees_namespace: &'a dyn Fn(&str) -> bool,
+    /// Whether the caller may see nodes apart from their services, and their metadata.
+    pub sees_nodes: bool,
+    /// RPC address of the leader.
+    pub leader: String,
+    /// RPC addresses of all servers.
+    pub servers: Vec<String>,
+}
+
+/// An HTTP status with its body.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Answer {
+    pub status: u16,
+    pub body: Body,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum Body {
+    Json(Value),
+    Text(String),
+}
+
+impl Answer {
+    fn json(value: impl Into<Value>) -> Self {
+        Answer { status: 200, body: Body::Json(value.into()) }
+    }
+
+    fn text(status: u16, text: impl Into<String>) -> Self {
+        Answer { status, body: Body::Text(text.into()) }
+    }
+}
+
+impl<'a> Catalog<'a> {
+    /// Answers a path below `/v1/`, other than `kv/`.
+    ///
+    /// # Errors
+    /// The answer to a request that waiting cannot mend.
+    pub fn answer(&self, path: &str, query: &Query) -> Result<Answer, Answer> {
+        if query.datacenter().is_some_and(|wanted| !self.state.nodes().any(|node| node.datacenter == wanted))
+        {
+            return Err(Answer::text(500, "No path to datacenter"));
+        }
+        let value = match path.splitn(3, '/').collect::<Vec<_>>()[..] {
+            ["agent", _, ..] => return self.of_agent(&path["agent/".len()..], query),
+            ["catalog" | "health", "service" | "checks", ""] => {
+                return Err(Answer::text(400, "Missing service name"));
+            }
+            ["catalog", "datacenters"] => self.datacenters(),
+            ["catalog", "nodes"] => query.select(self.nodes(query).map(|node| self.node_json(node)))?.into(),
+            ["catalog", "node", name] => self.node_with_services(name, query, |list| keyed(list, "ID"))?,
+            ["catalog", "node-services", name] => self.node_with_services(name, query, Value::from)?,
+            ["catalog", "services"] => self.names_and_tags(query)?,
+            ["catalog", "service", name] => {
+                query.select(self.named(name, query).map(|one| self.flat_json(one)))?.into()
+            }
+            ["health", "service", name] => self.service_health(name, query)?,
+            ["health", "checks", name] => {
+                query.select(self.named(name, query).flat_map(shapes::checks))?.into()
+            }
+            ["health", "node", name] => self.node_checks(name, query)?,
+            ["health", "state", wanted] => self.checks_in_state(wanted, query)?,
+            ["status", "leader"] => json!(self.leader),
+            ["status", "peers"] => json!(self.servers),
+            _ => return Err(Answer::text(404, "")),
+        };
+        Ok(Answer::json(value))
+    }
+
+    fn visible(&self, service: &'a ServiceRegistration) -> Option<Instance<'a>> {
+        Instance::of(self.state, service).filter(|_| (self.sees_namespace)(&service.namespace))
+    }
+
+    fn on_node(&self, node: &Node) -> impl Iterator<Item = Instance<'a>> {
+        let state = self.state;
+        let services = state.allocs_of_node(node.id).flat_map(move |alloc| state.services_of_alloc(alloc.id));
+        services.filter_map(|service| self.visible(service))
+    }
+}
+
+/// A list of objects as a map by one of their fields.
+fn keyed(list: Vec<Value>, field: &str) -> Value {
+    list.into_iter().map(|item| (item[field].as_str().unwrap_or_default().to_owned(), item)).collect()
+}

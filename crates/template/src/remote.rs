@@ -1,0 +1,71 @@
+//! What templates read from a real Consul or Vault.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use crate::function::RenderContext;
+
+/// Where Consul's and Vault's functions get their data.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Backends {
+    /// From a real Consul instead of Drover's catalogue and variables.
+    pub consul: bool,
+    pub secrets: Secrets,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Secrets {
+    #[default]
+    Unavailable,
+    Vault,
+    Variables,
+}
+
+/// A request whose answer can change. Its `Debug` leaves out what is written, which may be secret.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Remote {
+    Consul(ConsulRead),
+    Vault(VaultRead),
+}
+
+impl std::fmt::Debug for Remote {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Remote::Consul(read) => write!(formatter, "{}{}", read.route, read.name),
+            Remote::Vault(read) => formatter.write_str(&read.path),
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ConsulRead {
+    /// The path below `/v1/`, up to the name.
+    pub route: &'static str,
+    pub name: String,
+    /// Empty for that of Consul's agent.
+    pub datacenter: String,
+    pub recurse: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct VaultRead {
+    pub path: String,
+    /// Lists the names below the path.
+    pub list: bool,
+    /// If there are any, they are written to the path, and the answer is the secret.
+    pub write: BTreeMap<String, String>,
+}
+
+impl RenderContext<'_> {
+    pub(crate) fn backends(&self) -> Backends {
+        self.source.map(|source| source.backends()).unwrap_or_default()
+    }
+
+    /// `None` while there is no answer.
+    pub(crate) fn fetch(&mut self, remote: Remote) -> Result<Option<Value>, String> {
+        let answer = self.source.and_then(|source| source.remote(&remote));
+        self.remotes.insert(remote);
+        answer.transpose()
+    }
+}
