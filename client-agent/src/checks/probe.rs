@@ -5,7 +5,6 @@ mod http;
 pub(super) mod script;
 mod tls;
 
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 use super::status::Status;
@@ -44,11 +43,6 @@ pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Answer {
     };
     answer.unwrap_or_else(Answer::failure)
 }
-
-/// A connection, encrypted or not.
-trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 async fn connect(spec: &CheckSpec) -> Result<TcpStream, String> {
     let address = spec.authority();

@@ -3,7 +3,7 @@
 //! `DROVER_UI_PICTURES=DIR` adds the walk through every page in both themes and sizes, and saves a picture of each.
 //! With `DROVER_GOLDEN=write` as well, it renews the pictures of docs/web-interface.md.
 
-#![allow(clippy::unwrap_used)]
+#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 mod access;
 mod browser;

@@ -6,8 +6,9 @@ use http_body_util::{BodyExt, Full, Limited};
 use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use tokio_util::task::AbortOnDropHandle;
+use transport::Io;
 
-use super::{Answer, OUTPUT_BYTES, Stream, connect, tls};
+use super::{Answer, OUTPUT_BYTES, connect, tls};
 use crate::services::CheckSpec;
 
 /// First byte of a message that is not compressed; its length follows in four bytes.
@@ -25,7 +26,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let (authority, service) = (spec.authority(), &spec.check.grpc_service);
     let encrypted = spec.check.grpc_use_tls;
     let plain = connect(spec).await?;
-    let stream: Box<dyn Stream> = match encrypted {
+    let stream: Box<dyn Io> = match encrypted {
         true => Box::new(tls::wrap(plain, spec, b"h2").await?),
         false => Box::new(plain),
     };

@@ -7,9 +7,10 @@ use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use tokio_util::task::AbortOnDropHandle;
+use transport::Io;
 
 use super::super::status::Status;
-use super::{Answer, OUTPUT_BYTES, Stream, connect, tls};
+use super::{Answer, OUTPUT_BYTES, connect, tls};
 use crate::services::CheckSpec;
 
 /// Sends one request and maps the response to a status.
@@ -23,7 +24,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     let asked = format!("{} \"{scheme}://{authority}{path}\"", title(method));
     let fault = |error: &dyn std::fmt::Display| format!("{asked}: {error}");
     let plain = connect(spec).await.map_err(|error| fault(&error))?;
-    let stream: Box<dyn Stream> = match encrypted {
+    let stream: Box<dyn Io> = match encrypted {
         true => Box::new(tls::wrap(plain, spec, b"http/1.1").await.map_err(|error| fault(&error))?),
         false => Box::new(plain),
     };
