@@ -3,7 +3,7 @@
 use super::overview::Overview;
 use super::process::Process;
 use crate::agent::END_TASKS_WITH_AGENT;
-use crate::http::ApiClient;
+use crate::console::Console;
 use serde_json::{Value, json};
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
@@ -16,8 +16,6 @@ pub(super) const CLIENTS: usize = 2;
 
 /// Timeout for an agent's graceful shutdown. Tasks get one second of it.
 const TIMEOUT: Duration = Duration::from_secs(8);
-/// Timeout for a restarted client agent to reattach to its tasks.
-const REATTACH_TIMEOUT: Duration = Duration::from_secs(5);
 /// Size of each node's dynamic port range. The ranges are disjoint, because the nodes share one machine.
 const PORTS_PER_NODE: u16 = 1_000;
 const FIRST_TASK_PORT: u16 = 20_000;
@@ -121,11 +119,12 @@ impl Cluster {
             if client.ended(TIMEOUT).await {
                 continue;
             }
-            // Only an agent can stop its tasks, so a killed agent is restarted first.
-            if client.start_again().is_ok() {
-                wait_for_reattach(&client.http).await;
-                client.terminate();
-                client.ended(TIMEOUT).await;
+            // A killed agent has left its tasks running.
+            let data = client.dir.join("data");
+            let ended =
+                client_agent::end_tasks(&data.join("client"), &data.join("alloc"), Default::default()).await;
+            if let Err(error) = ended {
+                Console::plain().error(format!("Tasks of {} may still run: {error}", client.name));
             }
         }
         self.servers.iter_mut().for_each(Process::terminate);
@@ -135,24 +134,9 @@ impl Cluster {
         let path: PathBuf = self.dir.path().to_owned();
         client_agent::detach_below(&path);
         if let Err(error) = self.dir.close() {
-            crate::console::Console::plain()
-                .error(format!("{} could not be removed: {error}", path.display()));
+            Console::plain().error(format!("{} could not be removed: {error}", path.display()));
         }
     }
-}
-
-/// Waits until an agent responds, which it does after reattaching to its tasks.
-async fn wait_for_reattach(http: &str) {
-    let Ok(client) = ApiClient::at(http) else {
-        return;
-    };
-    let answers = async {
-        while client.get::<Value>("/v1/agent/self", &[]).await.is_err() {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    // After a timeout, nothing more can be done about its tasks.
-    let _late = tokio::time::timeout(REATTACH_TIMEOUT, answers).await;
 }
 
 fn config(name: &str, home: &Path, ports: &Ports, role: Value) -> Value {

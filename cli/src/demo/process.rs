@@ -21,7 +21,7 @@ pub(super) struct Process {
     pub(super) name: String,
     /// `ip:port` of its HTTP API.
     pub(super) http: String,
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
     child: Child,
 }
 
@@ -45,14 +45,6 @@ impl Process {
             Ok(None) => self.child.id(),
             _ => None,
         }
-    }
-
-    /// Restarts the agent with its existing data. Does nothing if it is running.
-    pub(super) fn start_again(&mut self) -> io::Result<()> {
-        if self.pid().is_none() {
-            self.child = spawn(&self.dir)?;
-        }
-        Ok(())
     }
 
     /// Sends SIGTERM.

@@ -1,5 +1,8 @@
 //! The demo, from startup to cleanup.
 
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
+
 use crate::agent::{Done, drover};
 
 #[test]
@@ -18,4 +21,25 @@ fn the_demo_exits_and_cleans_up() {
     }
     let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
     assert!(left.is_empty(), "{left:?}");
+}
+
+#[test]
+fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
+    let (dir, bin) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
+    let program = bin.path().join("drover");
+    std::fs::hard_link(env!("CARGO_BIN_EXE_drover"), &program).unwrap();
+    let mut command = Command::new(program);
+    command.arg("demo").env("TMPDIR", dir.path()).stdin(Stdio::null()).stdout(Stdio::piped());
+    let mut demo = command.spawn().unwrap();
+    let mut lines = BufReader::new(demo.stdout.take().unwrap()).lines().map_while(Result::ok);
+    let kill_client = lines.find(|line| line.contains("# a client agent")).unwrap();
+    drop(bin);
+    let script = format!("{kill_client}\nkill -INT {}", demo.id());
+    assert!(Command::new("sh").args(["-ec", &script]).status().unwrap().success());
+    assert!(demo.wait().unwrap().success());
+    let processes = std::fs::read_dir("/proc").unwrap().flatten();
+    let mut commands =
+        processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok());
+    assert_eq!(commands.find(|command| command.contains(dir.path().to_str().unwrap())), None);
 }
