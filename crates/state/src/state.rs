@@ -2,6 +2,7 @@
 
 mod capacity;
 mod cluster;
+mod difference;
 mod quota;
 pub(crate) mod seek;
 
@@ -300,7 +301,7 @@ impl State {
     }
 
     /// All nodes, by id.
-    pub fn nodes(&self) -> impl Iterator<Item = &Arc<Node>> {
+    pub fn nodes(&self) -> impl ExactSizeIterator<Item = &Arc<Node>> {
         self.nodes.by_id.values()
     }
 

@@ -297,6 +297,37 @@ fn rows_in_any_order_rebuild_identical_indexes() {
 }
 
 #[test]
+fn snapshots_differ_in_the_jobs_and_nodes_that_were_written() {
+    let mut cluster = Cluster::new();
+    let nodes: Vec<_> = (0..40).map(|_| cluster.node()).collect();
+    for number in 0..40 {
+        cluster.register(job(&format!("job-{number}")), None);
+    }
+    let (changed, node_id) = (key("job-7"), nodes[21]);
+    let mut differs_after = |change: &dyn Fn(&mut Cluster) -> Outcome, nodes: &[&NodeId]| {
+        let before = cluster.state.clone();
+        change(&mut cluster);
+        for (one, other) in [(&before, &cluster.state), (&cluster.state, &before)] {
+            assert_eq!(one.jobs_that_differ(other), [&changed]);
+            assert_eq!(one.nodes_that_differ(other), nodes);
+        }
+    };
+    differs_after(&|cluster| cluster.place(&changed, &[node_id]), &[&node_id]);
+    // This changes no count and no summary of the job.
+    let describe = |cluster: &mut Cluster| {
+        let (seed, id) = (Seed(cluster.mint()), cluster.state.allocs().next().unwrap().id);
+        let update = AllocUpdate { id, client_description: "waiting".into(), ..AllocUpdate::default() };
+        cluster.apply(Command::UpdateAllocs { node_id, updates: vec![update], seed })
+    };
+    differs_after(&describe, &[]);
+    let purge = |cluster: &mut Cluster| {
+        let eval = Box::new(cluster.eval("job-7"));
+        cluster.apply(Command::DeregisterJob { job: changed.clone(), purge: true, eval })
+    };
+    differs_after(&purge, &[]);
+}
+
+#[test]
 fn a_dangling_row_is_refused() {
     let mut cluster = Cluster::new();
     let node = cluster.node();

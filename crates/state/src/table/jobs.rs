@@ -143,6 +143,14 @@ pub(crate) struct Record {
     pub(crate) deployments: LiteMap<DeploymentId, u64>,
 }
 
+/// Records are compared by identity. Every write of a job's allocation, evaluation or deployment copies a record that a
+/// snapshot shares, even if no count changes, and `State::jobs_that_differ` has to see that.
+impl PartialEq for Record {
+    fn eq(&self, other: &Record) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
 impl Record {
     /// A record with no tallies yet. `versions` must be sorted.
     pub(crate) fn of(entry: Option<JobEntry>, versions: Vec<Arc<Job>>) -> Self {
