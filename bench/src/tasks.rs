@@ -19,8 +19,8 @@ const PAIRS: usize = 15;
 const PROCESSES: u64 = 200;
 /// Timeout for all tasks to start.
 const TIMEOUT: Duration = Duration::from_secs(300);
-/// How long idle containers are watched.
-const IDLE: Duration = Duration::from_secs(20);
+/// How long idle containers are watched: one round of the agent's samples of their usage.
+const IDLE: Duration = Duration::from_secs(30);
 /// Time for the Docker engine to settle after starting containers.
 const REST: Duration = Duration::from_secs(10);
 

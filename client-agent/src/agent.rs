@@ -166,6 +166,7 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         alloc_dir: options.alloc_dir,
         samples: Default::default(),
         cpu_times: Default::default(),
+        history: Default::default(),
         host_stats: Recent::new(options.collection_interval),
         cancel: cancel_parts.clone(),
     });
@@ -187,6 +188,8 @@ async fn begin(mut options: Options, cancel: CancellationToken) -> Result<Client
         let collecting = crate::gc::watch(Arc::clone(&allocs), limits);
         tracker.spawn(cancel_parts.clone().run_until_cancelled_owned(collecting));
     }
+    let sampling = crate::stats::sampler::run(Arc::clone(&responder), options.history_interval_ms);
+    tracker.spawn(cancel_parts.clone().run_until_cancelled_owned(sampling));
     let looking =
         disk_usage::watch(Arc::clone(&allocs.registry), Duration::from_millis(options.disk_scan_interval_ms));
     let cancelled = cancel_parts.clone();

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
 
-use crate::{exec, fs, stats};
+use crate::{exec, fs};
 use query::Query;
 use responder::Responder;
 
@@ -75,7 +75,7 @@ pub(crate) async fn answer(
     }
     let parts: Vec<&str> = rest.split('/').collect();
     match parts.as_slice() {
-        ["stats"] if read => HttpAnswer::json(&*stats::host::host(responder).await),
+        ["stats"] if read => node::stats(responder, &query).await,
         ["gc"] if read || write => alloc::collect_all(responder).await,
         ["metadata"] if read => HttpAnswer::json(&responder.host.node.metadata()),
         ["metadata"] if write => node::apply_metadata(responder, body).await,
@@ -91,7 +91,7 @@ pub(crate) async fn answer(
         ["volume", id] if method == "DELETE" => volume::delete(Arc::clone(responder), (*id).to_owned()).await,
         ["fs", what] if read => fs::answer(responder, what, "", &query).await,
         ["fs", what, alloc] if read => fs::answer(responder, what, alloc, &query).await,
-        ["allocation", alloc, "stats"] => alloc::stats(responder, alloc, query.get("task")).await,
+        ["allocation", alloc, "stats"] => alloc::stats(responder, alloc, &query).await,
         ["allocation", alloc, "signal"] if write => alloc::signal(responder, alloc, body).await,
         ["allocation", alloc, "restart"] => alloc::restart(responder, alloc, body).await,
         ["allocation", alloc, "checks"] => alloc::checks(responder, alloc),

@@ -108,6 +108,8 @@ pub struct Options {
     pub status_gather_ms: u64,
     /// Interval between disk usage scans.
     pub disk_scan_interval_ms: u64,
+    /// Interval between the samples of the usage history.
+    pub history_interval_ms: u64,
     /// How long host and task statistics are cached.
     pub collection_interval: Duration,
     /// First pause before the servers are tried again, ms; it doubles up to `reconnect_max_ms`.
@@ -194,6 +196,7 @@ impl Default for Options {
             compat_version: runtime::COMPAT_VERSION.to_owned(),
             status_gather_ms: 25,
             disk_scan_interval_ms: 30_000,
+            history_interval_ms: 30_000,
             collection_interval: Duration::from_secs(1),
             reconnect_min_ms: 100,
             reconnect_max_ms: 5_000,

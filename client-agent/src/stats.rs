@@ -1,9 +1,11 @@
 //! Statistics of the agent, its host and its allocations.
 
 pub(crate) mod alloc;
+pub(crate) mod history;
 pub(crate) mod host;
 mod processes;
 pub(crate) mod recent;
+pub(crate) mod sampler;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Stats {

@@ -7,9 +7,11 @@ use serde_json::json;
 use tokio::sync::oneshot;
 
 use super::HttpAnswer;
+use super::query::Query;
 use super::responder::Responder;
 use crate::alloc::command::AllocCommand;
 use crate::alloc_registry::Listing;
+use crate::stats::history::Subject;
 use crate::task::runner::parse_signal;
 use crate::{fs, stats};
 
@@ -112,13 +114,18 @@ pub(super) async fn restart(responder: &Responder, id: &str, body: &[u8]) -> Htt
 }
 
 /// `GET /v1/client/allocation/:id/stats`, for all tasks or one. An unknown task has zero usage.
-pub(super) async fn stats(responder: &Arc<Responder>, id: &str, task: &str) -> HttpAnswer {
+pub(super) async fn stats(responder: &Arc<Responder>, id: &str, query: &Query) -> HttpAnswer {
     let listing = match find(responder, id) {
         Ok(listing) => listing,
         Err(answer) => return answer,
     };
-    let id = listing.update.borrow().id;
-    HttpAnswer::json(&stats::alloc::usage(responder, id, &listing, task).await)
+    let (id, task) = (listing.update.borrow().id, query.get("task"));
+    let mut usage = stats::alloc::usage(responder, id, &listing, task).await;
+    if query.get("history") == "true" {
+        let tasks = listing.tasks.iter().filter(|name| task.is_empty() || *name == task);
+        usage["History"] = responder.history.sum(tasks.map(|name| Subject::Task(id, name.clone())));
+    }
+    HttpAnswer::json(&usage)
 }
 
 /// `GET /v1/client/allocation/:id/gc`: removes the directory of an allocation that has ended.

@@ -1,16 +1,29 @@
-//! The node's metadata, set at run time.
+//! The node's usage, and its metadata that is set at run time.
+
+use std::sync::Arc;
 
 use serde::Deserialize;
 
 use super::HttpAnswer;
+use super::query::Query;
 use super::responder::Responder;
 use crate::node::{DynamicMeta, MetaError};
+use crate::stats::history::Subject;
 
 #[derive(Deserialize, Default)]
 #[serde(default)]
 struct ApplyBody {
     #[serde(alias = "meta", rename = "Meta")]
     meta: Option<DynamicMeta>,
+}
+
+/// `GET /v1/client/stats`
+pub(super) async fn stats(responder: &Arc<Responder>, query: &Query) -> HttpAnswer {
+    let mut usage = Arc::unwrap_or_clone(crate::stats::host::host(responder).await);
+    if query.get("history") == "true" {
+        usage["History"] = responder.history.sum([Subject::Host]);
+    }
+    HttpAnswer::json(&usage)
 }
 
 /// `POST /v1/client/metadata`: sets keys, and removes those that are `null`.

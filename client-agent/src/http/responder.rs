@@ -27,6 +27,7 @@ pub(crate) struct Responder {
     pub(crate) samples: stats::alloc::Samples,
     /// The previous sample of the host's CPU times.
     pub(crate) cpu_times: stats::host::CpuTimes,
+    pub(crate) history: stats::history::History,
     /// Cached host statistics.
     pub(crate) host_stats: stats::recent::Recent<serde_json::Value>,
     /// Ends streaming responses at shutdown.

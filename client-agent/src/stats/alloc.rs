@@ -8,6 +8,7 @@ use model::{AllocId, TaskRunState};
 use nix::unistd::{SysconfVar, sysconf};
 use serde_json::{Map, Value, json};
 
+use super::history::Reading;
 use super::processes::{self, Usage};
 use crate::alloc::dir::TaskDirs;
 use crate::alloc_registry::Listing;
@@ -36,6 +37,12 @@ struct Sample {
 struct CpuTime {
     user_us: u64,
     system_us: u64,
+}
+
+impl CpuTime {
+    fn seconds(self) -> f64 {
+        (self.user_us + self.system_us) as f64 / 1e6
+    }
 }
 
 /// The processes and cgroups of a running task.
@@ -165,6 +172,26 @@ pub(crate) async fn usage(
     tokio::task::spawn_blocking(read).await.unwrap_or_default()
 }
 
+/// Readings of the running tasks for the history. They leave alone the samples that requests compare with.
+pub(super) async fn readings(
+    responder: &Responder,
+    id: AllocId,
+    listing: Arc<Listing>,
+) -> Vec<(String, Reading)> {
+    let driver_usage = driver_usage(responder, id, &listing, &listing.tasks).await;
+    let read = move || {
+        let readings = listing.tasks.iter().filter_map(|name| {
+            let TaskUsage { used, spent, .. } = measure(&listing, name, &driver_usage)?;
+            Some((
+                name.clone(),
+                Reading::now(spent.seconds(), if used.rss > 0 { used.rss } else { used.usage }),
+            ))
+        });
+        readings.collect()
+    };
+    tokio::task::spawn_blocking(read).await.unwrap_or_default()
+}
+
 /// Collects usage from the drivers that report it themselves.
 async fn driver_usage(
     responder: &Responder,
@@ -194,9 +221,9 @@ fn read(
     let (mut sum, mut latest) = (Used::default(), 0);
     for name in wanted {
         let now = now_ns();
-        let found = driver_usage.get(name).map(DriverUsage::figures);
-        let found = found.or_else(|| Some(figures(members(&listing.root, name)?)));
-        let Some(TaskUsage { mut used, pids, spent, since }) = found else { continue };
+        let Some(TaskUsage { mut used, pids, spent, since }) = measure(listing, name, driver_usage) else {
+            continue;
+        };
         let sample = Sample { at_ns: now, spent };
         let before = responder.samples.take(id, name, sample).or(since);
         used.count_time(sample, before, mhz);
@@ -205,6 +232,10 @@ fn read(
         tasks.insert(name.clone(), json!({"ResourceUsage": used.json(true), "Timestamp": now, "Pids": pids}));
     }
     json!({"ResourceUsage": sum.json(!tasks.is_empty()), "Tasks": tasks, "Timestamp": latest})
+}
+
+fn measure(listing: &Listing, task: &str, driver_usage: &BTreeMap<String, DriverUsage>) -> Option<TaskUsage> {
+    driver_usage.get(task).map(DriverUsage::figures).or_else(|| Some(figures(members(&listing.root, task)?)))
 }
 
 /// A running task: its supervisor's descendants, and its control groups.
@@ -219,7 +250,7 @@ impl Samples {
     pub(crate) fn busy_seconds(&self, id: AllocId, task: &str) -> f64 {
         let samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let Sample { spent, .. } = samples.get(&(id, task.to_owned())).copied().unwrap_or_default();
-        (spent.user_us + spent.system_us) as f64 / 1e6
+        spent.seconds()
     }
 
     /// Stores a sample and returns the previous one.

@@ -8,6 +8,7 @@ use nix::sys::statvfs::statvfs;
 use serde_json::{Value, json};
 use sysinfo::{DiskRefreshKind, Disks};
 
+use super::history::Reading;
 use crate::clock::now_ns;
 use crate::fingerprint::memory;
 use crate::http::responder::Responder;
@@ -26,10 +27,14 @@ struct Times {
 impl CpuTimes {
     /// How long a processor has been busy since boot, s.
     pub(crate) fn busy_seconds(&self, cpu: &str) -> f64 {
-        let times =
-            self.0.lock().unwrap_or_else(PoisonError::into_inner).get(cpu).copied().unwrap_or_default();
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(cpu).map_or(0.0, Times::busy_seconds)
+    }
+}
+
+impl Times {
+    fn busy_seconds(&self) -> f64 {
         // /proc/stat counts in hundredths of a second.
-        (times.user + times.system) as f64 / 100.0
+        (self.user + self.system) as f64 / 100.0
     }
 }
 
@@ -37,6 +42,17 @@ pub(crate) async fn host(responder: &Arc<Responder>) -> Arc<Value> {
     let shared = Arc::clone(responder);
     let measure = async { tokio::task::spawn_blocking(move || read(&shared)).await.unwrap_or_default() };
     responder.host_stats.or_measure(measure).await
+}
+
+/// A reading for the history. It looks at no disk, which may hang.
+pub(super) fn reading() -> Reading {
+    let cpus = times(&std::fs::read_to_string("/proc/stat").unwrap_or_default());
+    let memory = memory::meminfo();
+    let of = |key: &str| memory.get(key).copied().unwrap_or(0);
+    Reading::now(
+        cpus.values().map(Times::busy_seconds).sum(),
+        of("MemTotal").saturating_sub(of("MemAvailable")),
+    )
 }
 
 fn read(responder: &Responder) -> Value {

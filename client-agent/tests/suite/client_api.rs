@@ -94,6 +94,31 @@ async fn running_task_reports_statistics() {
 }
 
 #[tokio::test]
+async fn usage_is_sampled_without_being_asked_for() {
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let options = client_agent::Options { history_interval_ms: 100, ..home.options(&server) };
+    let agent = client_agent::start(options, tokio_util::sync::CancellationToken::new()).await.unwrap();
+    let busy = shell("busy", "timeout --foreground 3 yes >/dev/null; true");
+    let id = server.place(&batch("sampled", vec![busy])).await;
+    server.until(id, ClientStatus::Complete).await;
+    let history = async |path: &str| {
+        let (_, text) = get(&agent, "GET", &format!("/v1/client/{path}"), "").await;
+        serde_json::from_str::<Value>(&text).unwrap()["History"].as_array().cloned()
+    };
+    for path in ["stats".to_owned(), format!("allocation/{id}/stats")] {
+        assert_eq!(history(&path).await, None);
+        let samples = history(&format!("{path}?history=true")).await.unwrap();
+        assert!(samples.iter().any(|one| one["TotalTicks"] != 0.0 && one["Memory"] != 0), "{samples:?}");
+        assert!(
+            samples.iter().all(|one| one["Timestamp"].as_i64().unwrap() % 100_000_000 == 0),
+            "{samples:?}"
+        );
+    }
+    assert_eq!(history(&format!("allocation/{id}/stats?history=true&task=other")).await, Some(Vec::new()));
+    agent.shutdown().await;
+}
+
+#[tokio::test]
 async fn exec_exchanges_input_and_output() {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.agent(&server).await;

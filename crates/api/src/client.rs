@@ -67,7 +67,10 @@ shape! {
         "Task" task: String = empty,
         "Timestamp" timestamp: i64,
     }
+    /// What was used at one time, ns since 1970: bytes of memory, and the mean MHz since the sample before.
+    UsageSample { "Memory" memory: u64, "Timestamp" timestamp: i64, "TotalTicks" total_ticks: f64 }
     AllocUsage {
+        "History" history: Option<Vec<UsageSample>> = empty,
         "ResourceUsage" resource_usage: Usage,
         "Tasks" tasks: BTreeMap<String, TaskUsage>,
         "Timestamp" timestamp: i64,
@@ -107,6 +110,7 @@ shape! {
         "CPUTicksConsumed" ticks: f64,
         "DeviceStats" devices: Vec<()>,
         "DiskStats" disks: Vec<DiskStats>,
+        "History" history: Option<Vec<UsageSample>> = empty,
         "Memory" memory: HostMemory,
         "Timestamp" timestamp: i64,
         "Uptime" uptime: u64,

@@ -40,6 +40,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("format", Text, "`prometheus` for its text format"),
     ("full", Boolean, "re-encrypt all variables with the new key"),
     ("global", Boolean, "in every region"),
+    ("history", Boolean, "add the samples of the last hour"),
     ("id", Text, "id of a server"),
     ("idempotency_token", Text, "dispatches with the same token count as one"),
     ("include_children", Boolean, "include child jobs"),

@@ -24,7 +24,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/client/fs/:what" Session [Namespace(&[ReadFs])] => client::fs_without_alloc(what),
         no_query().always_fails().other_responses(&[(200, Text)]);
     Get "/v1/client/stats" Session [NODE_READ] => client::stats(),
-        query("@node").answers(&[Json(HostStats::schema)]);
+        query("history @node").answers(&[Json(HostStats::schema)]);
     Act "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
         query("@node");
     Put "/v1/client/gc" Session [NODE_WRITE] => client::of_node(),
@@ -38,7 +38,7 @@ pub(super) const ROWS: &[Row] = rows! {
     Put "/v1/client/metadata" Session [NODE_WRITE] => client::apply_metadata(),
         query("@node").takes(NodeMetaApplyRequest::schema).answers(&[Json(NodeMeta::schema)]);
     Get "/v1/client/allocation/:alloc/stats" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
-        query("namespace task").answers(&[Json(AllocUsage::schema)]);
+        query("namespace task history").answers(&[Json(AllocUsage::schema)]);
     Get "/v1/client/allocation/:alloc/checks" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
         query("namespace").answers(&[Json(Checks::schema)]);
     Put "/v1/client/allocation/:alloc/signal" Session [Alloc(&[AllocLifecycle])] => client::signal(alloc),
