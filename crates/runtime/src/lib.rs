@@ -5,6 +5,7 @@
 
 pub mod background;
 pub mod backoff;
+pub mod blocking;
 pub mod clock;
 pub mod config;
 pub mod metrics;

@@ -5,7 +5,6 @@ use super::{Metrics, Series, Settings};
 use crate::config::Telemetry;
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
-use tokio::runtime::{Handle, RuntimeFlavor};
 
 /// Labels by name, shared between the series that have them.
 pub type Labels = Arc<BTreeMap<String, String>>;
@@ -83,10 +82,7 @@ pub fn job_labels<'a>(namespace: &'a str, job: &'a str, parent: &'a str) -> Vec<
 impl Metrics {
     /// Reads all series and renders them. Other tasks of the calling thread move to another one meanwhile.
     pub(super) fn scrape<T>(&self, render: impl FnOnce(Scrape) -> T) -> T {
-        match Handle::try_current().map(|runtime| runtime.runtime_flavor()) {
-            Ok(RuntimeFlavor::MultiThread) => tokio::task::block_in_place(|| render(self.read())),
-            _ => render(self.read()),
-        }
+        crate::blocking::in_place(|| render(self.read()))
     }
 
     fn read(&self) -> Scrape {
