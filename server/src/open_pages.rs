@@ -2,18 +2,24 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::sync::watch;
+use state::State;
+use tokio::sync::{Notify, watch};
+use ui::Overview;
 use ui::changes::Parts;
+
+/// How long the overview is kept after its last use. It holds on to a snapshot, and so to objects that are long gone.
+const OVERVIEW_LIFETIME: Duration = Duration::from_secs(600);
 
 /// A page's URL and the secret of its viewers' token.
 pub(crate) type RoomKey = (String, String);
 
 #[derive(Default)]
 pub(crate) struct OpenPages {
-    pub(crate) overview: ui::Overview,
+    overview: Arc<KeptOverview>,
     pub(crate) rooms: Mutex<BTreeMap<RoomKey, watch::Sender<Arc<Rendering>>>>,
     /// Rooms queue here before they render.
     pub(crate) turn: tokio::sync::Mutex<()>,
@@ -29,4 +35,50 @@ pub(crate) struct Rendering {
     pub(crate) parts: Parts,
     /// The patch from the rendering before.
     pub(crate) patch: Bytes,
+}
+
+#[derive(Default)]
+struct KeptOverview {
+    last: Mutex<Option<Overview>>,
+    used: Notify,
+}
+
+impl OpenPages {
+    /// The overview of this snapshot, made from that of the last page.
+    pub(crate) fn overview(&self, state: &State) -> Overview {
+        // The first one reads every job while other pages wait for the lock. Heartbeats must not wait with them.
+        runtime::blocking::in_place(|| self.move_overview(state))
+    }
+
+    fn move_overview(&self, state: &State) -> Overview {
+        let mut last = self.overview.last.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.is_none() {
+            tokio::spawn(self.overview.clone().drop_when_unused());
+        }
+        self.overview.used.notify_one();
+        let overview = last.take().unwrap_or_default().moved_to(state);
+        last.insert(overview).clone()
+    }
+}
+
+impl KeptOverview {
+    async fn drop_when_unused(self: Arc<Self>) {
+        while tokio::time::timeout(OVERVIEW_LIFETIME, self.used.notified()).await.is_ok() {}
+        self.last.lock().unwrap_or_else(PoisonError::into_inner).take();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_overview_is_kept_only_while_pages_use_it() {
+        let pages = OpenPages::default();
+        for (tenths, kept) in [(9, true), (9, true), (11, false), (9, true), (11, false)] {
+            pages.overview(&State::new());
+            tokio::time::sleep(OVERVIEW_LIFETIME / 10 * tenths).await;
+            assert_eq!(pages.overview.last.lock().unwrap().is_some(), kept);
+        }
+    }
 }

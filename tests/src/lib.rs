@@ -2,6 +2,7 @@
 //! client agents, histories and promise checks.
 
 pub mod agent;
+pub mod browser;
 pub mod chaos;
 pub mod cluster;
 pub mod eventually;

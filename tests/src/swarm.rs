@@ -35,6 +35,8 @@ pub struct Options {
     /// Sessions that share a connection; 1 is what real agents do.
     pub per_connection: usize,
     pub seed: u64,
+    /// Changes the node with this number before it registers.
+    pub adjust: fn(usize, &mut Node),
 }
 
 impl Default for Options {
@@ -48,6 +50,7 @@ impl Default for Options {
             batch_ms: 100,
             per_connection: 1,
             seed: 1,
+            adjust: |_, _| (),
         }
     }
 }
@@ -78,7 +81,9 @@ impl Swarm {
     pub fn begin(options: Options) -> Swarm {
         let mint = Mint::seeded(options.seed);
         let agent = |number: usize| {
-            let memory = Memory::new(node(&options, &mint, number), mint.secret());
+            let mut node = node(&options, &mint, number);
+            (options.adjust)(number, &mut node);
+            let memory = Memory::new(node, mint.secret());
             Agent { memory: Arc::new(Mutex::new(memory)), running: None }
         };
         let agents = (0..options.agents).map(agent).collect();

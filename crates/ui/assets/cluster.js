@@ -1,17 +1,22 @@
 // Draws many nodes on a canvas, from the bytes that src/part/cluster.rs writes.
 import { fetchElement } from "./patch.js";
 
-const NODE_BYTES = 6;
+const NODE_BYTES = 2;
 const TONES = ["running", "unplaced", "failed", "lost", "pending"];
 const [ORIGIN, TARGET] = [1, 2];
 
 function read(element) {
-  const text = [...element.querySelectorAll("data")].map((data) => atob(data.value)).join("");
-  return Array.from({ length: text.length / NODE_BYTES }, (_, at) => {
-    const [flags, percent, ...id] = [...text.slice(at * NODE_BYTES, (at + 1) * NODE_BYTES)].map((byte) => byte.charCodeAt(0));
-    return { tone: TONES[flags & 15], role: flags >> 4, percent, id: id.map((byte) => byte.toString(16).padStart(2, "0")).join("") };
+  return [...element.querySelectorAll("data")].flatMap((data) => {
+    const bytes = atob(data.value);
+    return Array.from({ length: bytes.length / NODE_BYTES }, (_, at) => {
+      const [flags, percent] = [0, 1].map((offset) => bytes.charCodeAt(at * NODE_BYTES + offset));
+      return { tone: TONES[flags & 15], role: flags >> 4, percent, place: `${data.dataset.id}.${at}` };
+    });
   });
 }
+
+// A sentence about a node, with a link to its page. The query has the filters that the picture was drawn with.
+const describe = ({ place }) => fetchElement(`/ui/topology${location.search || "?"}&describe=${place}`, "#description");
 
 // The stylesheet's colours in the current theme.
 function palette(canvas) {
@@ -41,6 +46,7 @@ export function start(element) {
   let step, columns, asking;
 
   function draw() {
+    if (!element.isConnected) return;
     const width = canvas.clientWidth;
     step = Math.max(8, Math.min(28, Math.floor(Math.sqrt((width * 480) / nodes.length))));
     columns = Math.max(1, Math.floor(width / step));
@@ -60,13 +66,17 @@ export function start(element) {
     chosen = at;
     draw();
     clearTimeout(asking);
-    asking = setTimeout(async (id) => {
-      const description = await fetchElement(`/ui/topology?describe=${id}`, "#description");
-      if (at === chosen) caption.textContent = description?.textContent ?? id;
-    }, 60, nodes[at].id);
+    asking = setTimeout(async (node) => {
+      const description = await describe(node);
+      if (at === chosen) caption.textContent = description?.textContent ?? "The server does not answer.";
+    }, 60, nodes[at]);
   }
 
-  const open = () => nodes[chosen] && location.assign(`/ui/clients/${nodes[chosen].id}`);
+  async function open() {
+    const link = nodes[chosen] && (await describe(nodes[chosen]))?.querySelector("a");
+    if (link) location.assign(link.getAttribute("href"));
+  }
+
   const under = ({ offsetX, offsetY }) => Math.floor(offsetY / step) * columns + Math.min(Math.floor(offsetX / step), columns - 1);
   canvas.onmousemove = (event) => choose(under(event));
   canvas.onclick = (event) => under(event) === chosen && open();

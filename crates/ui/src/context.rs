@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use state::{Seek, State};
 use uuid::Uuid;
 
+use crate::overview::{JobAllocs, JobRow, NodeRow};
 use crate::{Answers, Call, Need, Overview, Rights, Session, Url, shell::Preferences};
 
 /// Evaluates the URL's `filter` expression for a job, or says why it cannot.
@@ -24,11 +25,12 @@ pub struct Context<'a> {
     pub form: Option<&'a Params>,
     pub rights: &'a Rights,
     pub now_ns: i64,
-    /// False while this server knows no leader, and its snapshot may be old.
+    /// False while this server knows no leader with a majority, and its snapshot may be old.
     pub has_leader: bool,
     pub preferences: Preferences,
     pub answers: &'a Answers,
-    pub overview: &'a Overview,
+    /// Returns the overview of `state`. Pages that do not call it, such as the sign-in, do not pay for it.
+    pub overview: &'a dyn Fn() -> &'a Overview,
     pub job_filter: JobFilter<'a>,
 }
 
@@ -117,6 +119,31 @@ impl<'a> Context<'a> {
         Ok(job.ok_or_else(|| self.missing("job", name))?)
     }
 
+    pub(crate) fn row_of(&self, job: &Job) -> &'a JobRow {
+        (self.overview)().job(job)
+    }
+
+    pub(crate) fn allocs_of(&self, job: &Job) -> &'a JobAllocs {
+        self.row_of(job).allocs(self.state)
+    }
+
+    /// True if the allocation's node can be asked for its logs and usage.
+    pub(crate) fn reaches(&self, alloc: &Allocation) -> bool {
+        self.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
+    }
+
+    /// The jobs of the namespaces in which the viewer has one of these capabilities.
+    pub(crate) fn job_rows(&self, any_of: &[Capability]) -> impl Iterator<Item = &'a JobRow> {
+        let allowed =
+            (self.overview)().jobs_by_namespace().filter(move |(namespace, _)| self.may(namespace, any_of));
+        allowed.flat_map(|(_, rows)| rows).map(|row| &**row)
+    }
+
+    /// All nodes by id; none for a viewer who may not read them.
+    pub(crate) fn node_rows(&self) -> impl Iterator<Item = &'a NodeRow> {
+        self.rights.allows(Need::NodeRead).then(self.overview).into_iter().flat_map(Overview::nodes)
+    }
+
     pub(crate) fn allocs_by_prefix(&self, prefix: &str) -> impl Iterator<Item = &'a Allocation> {
         let allocs = id_range(prefix).into_iter().flat_map(|ids| self.state.seek_allocs(&Seek::Ids(ids)));
         allocs.filter(|alloc| self.reads_jobs(&alloc.namespace)).map(|alloc| &**alloc)
@@ -139,7 +166,7 @@ impl<'a> Context<'a> {
     /// The node with this name, or else with this id prefix.
     pub(crate) fn node(&self, name: &str) -> Result<&'a Node, Interrupt> {
         self.require(Need::NodeRead)?;
-        let named = || self.state.nodes().map(|node| &**node).filter(|node| node.name == name);
+        let named = || self.node_rows().filter(|row| *row.name == *name).map(|row| &*row.node);
         if name.parse::<Uuid>().is_err() && named().next().is_some() {
             return self.only("client", name, named());
         }
@@ -161,7 +188,7 @@ impl<'a> Context<'a> {
 }
 
 /// The ids that begin with `prefix`; `None` if no id can.
-fn id_range(prefix: &str) -> Option<RangeInclusive<Uuid>> {
+pub(crate) fn id_range(prefix: &str) -> Option<RangeInclusive<Uuid>> {
     let digits = Some(prefix.replace('-', "")).filter(|digits| !digits.is_empty())?;
     Some(format!("{digits:0<32}").parse().ok()?..=format!("{digits:f<32}").parse().ok()?)
 }

@@ -5,14 +5,18 @@
 
 mod act;
 pub mod assets;
+mod bookmarks;
 mod call;
 pub mod changes;
 mod context;
 mod health;
+mod order;
+mod overview;
 mod page;
 mod part;
 mod path;
 mod rights;
+mod selection;
 pub mod shell;
 pub mod terminal;
 mod url;
@@ -20,7 +24,7 @@ mod url;
 pub use act::act;
 pub use call::{Answer, Answers, Call};
 pub use context::{Context, Interrupt, JobFilter};
-pub use health::Overview;
+pub use overview::Overview;
 pub use page::Page;
 pub use page::logs::{LogSource, log_sources};
 pub use path::render;

@@ -13,6 +13,7 @@ pub(crate) mod files;
 pub(crate) mod group;
 pub(crate) mod job;
 pub(crate) mod job_lists;
+pub(crate) mod job_usage;
 pub(crate) mod jobs;
 pub(crate) mod logs;
 pub(crate) mod search;

@@ -1,6 +1,7 @@
 //! The pieces that several pages are made of.
 
 pub(crate) mod allocations;
+pub(crate) mod chart;
 pub(crate) mod cluster;
 pub(crate) mod deployment;
 pub(crate) mod diff;

@@ -21,6 +21,9 @@ pub fn render(cx: &Context) -> Result<Page, Interrupt> {
 }
 
 fn choose(cx: &Context) -> Result<Page, Interrupt> {
+    if let Some(ours) = crate::bookmarks::redirect(cx.url) {
+        return Err(Interrupt::Redirect(ours));
+    }
     let redirect = |to: &str| Err(Interrupt::Redirect(format!("/ui/{to}")));
     match cx.url.segments().as_slice() {
         [] | ["jobs"] => jobs::page(cx),

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use api::query::percent_decode;
 use model::id::{DEFAULT_NAMESPACE, JobKey};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::Value;
 
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 /// Parameters that concern one request, which links do not pass on.
@@ -77,22 +78,46 @@ impl Url {
         })
     }
 
-    /// A test for the values that a parameter selects: all, one, or a JSON list as in Nomad's bookmarks.
-    pub(crate) fn selection(&self, name: &str) -> impl Fn(&str) -> bool + use<> {
-        let selected: Vec<String> = match self.param(name) {
+    /// The values that a parameter selects: one, or a JSON list as in Nomad's bookmarks. Empty for all.
+    pub(crate) fn values(&self, name: &str) -> Vec<String> {
+        match self.param(name) {
             "" | "*" => Vec::new(),
-            text => serde_json::from_str(text).unwrap_or_else(|_| vec![text.to_owned()]),
-        };
+            text => match serde_json::from_str::<Vec<Value>>(text) {
+                Ok(list) => list
+                    .iter()
+                    .map(|one| one.as_str().map_or_else(|| one.to_string(), str::to_owned))
+                    .collect(),
+                Err(_) => vec![text.to_owned()],
+            },
+        }
+    }
+
+    /// A test for [`Url::values`].
+    pub(crate) fn selection(&self, name: &str) -> impl Fn(&str) -> bool + use<> {
+        let selected = self.values(name);
         move |value| selected.is_empty() || selected.iter().any(|one| one == value)
+    }
+
+    pub(crate) fn has(&self, name: &str) -> bool {
+        !self.param(name).is_empty()
+    }
+
+    /// The `search` parameter in lower case.
+    pub(crate) fn searched(&self) -> String {
+        self.param("search").trim().to_lowercase()
     }
 
     /// A test for texts that contain the `search` parameter, in any case.
     pub(crate) fn search(&self) -> impl Fn(&str) -> bool + use<> {
-        let wanted = self.param("search").trim().to_lowercase();
-        move |text| {
-            let lower = || text.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
-            wanted.is_empty()
-                || if lower() { text.contains(&wanted) } else { text.to_lowercase().contains(&wanted) }
+        let wanted = self.searched();
+        let is_ascii = wanted.is_ascii();
+        move |text| match wanted.as_bytes() {
+            [] => true,
+            // Lists test thousands of texts, and this way copies none.
+            bytes if is_ascii => {
+                text.as_bytes().windows(bytes.len()).any(|part| part.eq_ignore_ascii_case(bytes))
+            }
+            _ => text.to_lowercase().contains(&wanted),
         }
     }
 }

@@ -6,8 +6,9 @@
 #![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 mod access;
-mod browser;
 mod contrast;
+mod every_field;
+mod many_nodes;
 mod pages;
 #[path = "../operations/acl/provider.rs"]
 mod provider;

@@ -15,6 +15,7 @@ async fn everything_works_without_scripts() {
         visitor.sees(&path, &text).await;
     }
     bookmarks_of_nomad_lead_to_their_page(&cluster, &visitor).await;
+    bookmarks_keep_their_filters(&cluster, &visitor).await;
     hostile_text_stays_text(&cluster).await;
     bad_forms_change_nothing(&cluster, &visitor).await;
     variables_are_not_overwritten_unseen(&cluster, &visitor).await;
@@ -24,6 +25,16 @@ async fn everything_works_without_scripts() {
     visitor.sees("jobs", "switched off").await;
 }
 
+#[tokio::test]
+async fn a_leader_that_lost_its_majority_says_so() {
+    let mut cluster = site::cluster(3, 0).await;
+    let leader = cluster.leader().await.unwrap();
+    let mut page = Visitor::at(cluster.address(leader)).socket("live", &[("page", "/ui/jobs")]).await;
+    page.until("0 jobs").await;
+    (0..3).filter(|server| *server != leader).for_each(|follower| cluster.kill(follower).unwrap());
+    page.until("This server has no leader").await;
+}
+
 async fn bookmarks_of_nomad_lead_to_their_page(cluster: &Cluster, visitor: &Visitor) {
     let alloc = first(cluster, "job/shop/allocations").await;
     let [id, node] = ["ID", "NodeID"].map(|key| alloc[key].as_str().unwrap());
@@ -31,15 +42,42 @@ async fn bookmarks_of_nomad_lead_to_their_page(cluster: &Cluster, visitor: &Visi
         (&*format!("allocations/{}/main/logs", &id[..8]), &*format!("allocations/{id}/main/logs")),
         (&format!("clients/{}", &node[..8]), &format!("clients/{node}")),
         (&format!("search?search={}", &id[..8]), &format!("allocations/{id}")),
+        (&format!("jobs/shop?activeTask={id}-main"), &format!("allocations/{id}/main/logs")),
+        ("jobs/shop/allocations?sort=jobVersion", "jobs/shop/allocations?desc=true&sort=version"),
+        ("clients?sort=nodePool&desc=false", "clients?desc=false&sort=node%20pool"),
+        ("evaluations?searchTerm=shop", "evaluations?search=shop"),
+        ("topology?status=down", "topology?state=down"),
         ("csi/volumes", "storage/volumes"),
         ("access-control/policies", "administration/policies"),
         ("optimize/any", "jobs"),
     ] {
         assert_eq!(visitor.get(from).await.header("location"), format!("/ui/{to}"));
     }
+}
+
+async fn bookmarks_keep_their_filters(cluster: &Cluster, visitor: &Visitor) {
+    let node = first(cluster, "nodes").await;
+    let node = node["ID"].as_str().unwrap();
     for query in [r#"filter=Name matches "(?i)METR""#, r#"type=["system"]&namespace=*"#, "search=METR"] {
         visitor.get(&format!("jobs?{query}")).await.is(200, ">1 job<");
     }
+    for (path, allocs) in [
+        ("jobs/shop@default/allocations?namespace=other", 2),
+        (r#"jobs/shop/allocations?status=["running"]&version=[1]"#, 1),
+        (&format!(r#"jobs/shop/app?client=["{}"]"#, &node[..8]), 2),
+        (r#"jobs/shop/app?client=["00000000"]"#, 0),
+        (r#"jobs/shop/allocations?scheduling=["will-not-reschedule"]"#, 0),
+        (r#"jobs/billing/allocations?scheduling=["will-not-reschedule"]"#, 1),
+        (&format!(r#"clients/{node}?job=["shop","metrics"]"#), 3),
+        (&format!("clients/{node}?preemptions=true"), 0),
+    ] {
+        let seen = visitor.get(path).await;
+        assert_eq!((seen.status, seen.text.matches("View logs").count()), (200, allocs), "{path}");
+    }
+    let form = visitor.get(r#"jobs/shop/app?namespace=default&status=["failed","lost"]"#).await;
+    form.is(200, r#"type="hidden" name="namespace" value="default"><button>Filter"#);
+    form.is(200, ">failed, lost</option>");
+    visitor.get("jobs/shop/versions?diffVersion=1").await.is(200, "compared with version 1");
     visitor.get("jobs?filter=Name ==").await.is(200, "expression is invalid");
     visitor.get("jobs/run?sourceString=job%20x").await.is(200, "job x</textarea>");
     visitor.get("variables/var/nomad%2Fjobs%2Fshop@default").await.is(200, "password");
@@ -57,8 +95,7 @@ async fn hostile_text_stays_text(cluster: &Cluster) {
         assert!(seen.status < 400, "a link leads to {path}: {seen:?}");
         assert!(seen.header("content-security-policy").starts_with("default-src 'none'"), "{path}");
         if !seen.header("content-disposition").starts_with("attachment") {
-            let raw = ["<x-evil", "\"'", "href=\"javascript"].into_iter().find(|raw| seen.text.contains(raw));
-            assert_eq!(raw, None, "{path}: {}", seen.text);
+            seen.has_no_foreign_markup(path);
         }
     }
     for kind in

@@ -2,8 +2,8 @@
 
 use tests::cluster::Cluster;
 
-use super::browser::{Browser, ENTER};
 use super::site::{self, first};
+use tests::browser::{Browser, ENTER};
 
 const SOURCE: &str = r#"job "hello" {
   update {

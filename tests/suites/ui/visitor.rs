@@ -28,6 +28,13 @@ impl Seen {
         self.headers.get(name).map_or("", |value| value.to_str().unwrap())
     }
 
+    /// Fails if a part of `site::HOSTILE` or a script's URL is in the page as markup.
+    #[track_caller]
+    pub(crate) fn has_no_foreign_markup(&self, path: &str) {
+        let raw = ["<x-evil", "\"'", "href=\"javascript"].into_iter().find(|raw| self.text.contains(raw));
+        assert_eq!(raw, None, "{path}: {}", self.text);
+    }
+
     #[track_caller]
     pub(crate) fn is(&self, status: u16, text: &str) {
         assert!(

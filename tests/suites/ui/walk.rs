@@ -6,8 +6,8 @@ use serde_json::json;
 use tests::cluster::Cluster;
 use tests::swarm::{Options, Swarm};
 
-use super::browser::{Browser, ENTER};
 use super::site;
+use tests::browser::{Browser, ENTER};
 
 const LOOKS: [(u32, &str); 4] = [(390, "light"), (390, "dark"), (1280, "dark"), (1280, "light")];
 const IN_THE_MANUAL: [&str; 5] =
@@ -130,6 +130,8 @@ impl Walk {
         let arrow_right = "\u{e014}";
         self.browser.press(arrow_right).await;
         self.look("topology-large", ": ready, ").await;
+        self.browser.press(ENTER).await;
+        self.browser.sees("Drain client").await;
     }
 
     /// Browsers open six HTTP connections to a host, so ten live pages show that updates hold none of them.

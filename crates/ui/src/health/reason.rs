@@ -4,23 +4,16 @@ use api::evaluations::Metric;
 use model::{Allocation, ClientStatus, Job};
 use state::State;
 
-use super::{Health, current_allocs, failed_placement, is_broken, is_restarting};
+use super::{Health, failed_placement, is_broken, is_restarting};
 use crate::part::text::{counted, shortened};
 
 /// Characters of a task's message that a sentence quotes.
 const QUOTE_MAX: usize = 300;
 
-/// The allocation that shows best what is wrong with a job.
-pub(crate) fn worst_alloc<'a>(state: &'a State, job: &Job) -> Option<&'a Allocation> {
-    let troubled =
-        current_allocs(state, job).into_iter().filter(|alloc| is_broken(alloc) || is_restarting(alloc));
-    troubled.max_by_key(|alloc| (is_broken(alloc), alloc.create_index))
-}
-
-pub(crate) fn of_job(state: &State, job: &Job, health: Health) -> Option<String> {
+pub(crate) fn of_job(state: &State, job: &Job, health: Health, worst: Option<&Allocation>) -> Option<String> {
     let version = job.version;
     match health {
-        Health::Failed | Health::Degraded | Health::Restarting => of_alloc(worst_alloc(state, job)?),
+        Health::Failed | Health::Degraded | Health::Restarting => of_alloc(worst?),
         Health::Unplaced => {
             let (group, metric) = failed_placement(state, job)?.failed_tg_allocs.iter().next()?;
             Some(format!("Group {group} cannot be placed: {}.", of_metric(&(&**metric).into())))

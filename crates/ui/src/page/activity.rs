@@ -1,13 +1,13 @@
 //! The newest changes in the cluster. They are read from the state, so a restart of the server loses none.
 
-use std::cmp::Reverse;
-
+use acl::Capability::ReadJob;
 use maud::{Markup, html};
 use model::node::NodeEvent;
 use model::{Allocation, Deployment, Job, NodeId};
 use state::Seek;
 
 use crate::health::reason;
+use crate::order::first_by;
 use crate::part::allocations;
 use crate::part::mark::mark;
 use crate::part::table::Table;
@@ -31,15 +31,17 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let deployments = cx.state.seek_deployments(&Seek::Created(0..=u64::MAX)).rev();
     let deployments = deployments.filter(|one| cx.reads_jobs(&one.namespace)).take(SHOWN);
     changes.extend(deployments.map(|one| (one.modify_time_ns, Change::Deployment(one))));
+    // The newest changes of allocations and nodes belong to the jobs and nodes that changed last.
     let since_ns = keep_newest(&mut changes);
-    let allocs =
-        cx.state.allocs().filter(|alloc| alloc.modify_time_ns >= since_ns && cx.reads_jobs(&alloc.namespace));
-    changes.extend(allocs.map(|alloc| (alloc.modify_time_ns, Change::Alloc(alloc))));
-    if cx.rights.allows(Need::NodeRead) {
-        for node in cx.state.nodes() {
-            let events = node.events.iter().filter(|event| event.time_ns >= since_ns);
-            changes.extend(events.map(|event| (event.time_ns, Change::Node(node.id, event))));
-        }
+    let jobs = cx.job_rows(&[ReadJob]).filter(|row| row.allocs_changed_ns(cx.state) >= since_ns);
+    for row in first_by(jobs, SHOWN, |row| -row.allocs_changed_ns(cx.state)) {
+        changes.extend(
+            row.allocs(cx.state).all.iter().map(|alloc| (alloc.modify_time_ns, Change::Alloc(alloc))),
+        );
+    }
+    let nodes = cx.node_rows().filter(|row| row.last_event_ns >= since_ns);
+    for row in first_by(nodes, SHOWN, |row| -row.last_event_ns) {
+        changes.extend(row.node.events.iter().map(|event| (event.time_ns, Change::Node(row.id, event))));
     }
     keep_newest(&mut changes);
     let table = Table::new("changes", &changes, |(time_ns, _)| time_ns.to_string())
@@ -51,8 +53,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
 
 /// Drops all but the newest changes, and returns the time before which no other can be among them.
 fn keep_newest(changes: &mut Vec<(i64, Change)>) -> i64 {
-    changes.sort_by_key(|(time_ns, _)| Reverse(*time_ns));
-    changes.truncate(SHOWN);
+    *changes = first_by(changes.drain(..), SHOWN, |(time_ns, _)| -time_ns);
     changes.get(SHOWN - 1).map_or(0, |(time_ns, _)| *time_ns)
 }
 

@@ -4,19 +4,21 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use acl::Capability::{AllocExec, AllocLifecycle};
-use api::client::{AllocUsage, CheckStatus};
+use api::client::CheckStatus;
 use maud::{Markup, html};
-use model::resources::fit::ResourceAmount;
 use model::{Allocation, ClientStatus, TaskRunState};
 
 use crate::health::reason;
+use crate::part::chart::{self, Chart};
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
 use crate::part::table::Table;
 use crate::part::text::{alloc_link, card, command_in, eval_link, facts, link, time};
-use crate::part::{allocations, usage, why};
+use crate::part::{allocations, why};
 use crate::{Call, Context, Page, url};
 
+/// How long client agents keep samples of usage.
+const HISTORY_NS: i64 = 3_600_000_000_000;
 const SIGNALS: [&str; 7] = ["SIGHUP", "SIGINT", "SIGTERM", "SIGUSR1", "SIGUSR2", "SIGQUIT", "SIGKILL"];
 
 /// The names of an allocation's tasks, including those that have not started.
@@ -106,9 +108,8 @@ pub(crate) fn overview(cx: &Context, alloc: &Allocation, task: Option<&str>) -> 
             p #reason class={ "notice " (tone(allocations::state(alloc))) } { (reason) }
         }
         section #details .card { (details) }
-        @if alloc.client_status == ClientStatus::Running {
-            (card("Resources", resources(cx, alloc, task))) (checks(cx, alloc))
-        }
+        (resources(cx, alloc, task))
+        @if alloc.client_status == ClientStatus::Running { (checks(cx, alloc)) }
         @if task.is_none() { (card("Tasks", task_table(cx, alloc))) }
         (card("Recent events", events(cx, alloc, task)))
         @if let Some(metric) = placed.filter(|_| task.is_none()) {
@@ -118,20 +119,12 @@ pub(crate) fn overview(cx: &Context, alloc: &Allocation, task: Option<&str>) -> 
 }
 
 fn resources(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
-    let mut stats: AllocUsage =
-        match cx.ask(Call::optional(format!("/v1/client/allocation/{}/stats", alloc.id))) {
-            Ok(stats) => stats,
-            Err(error) => return html! { p.quiet { "The client reports no usage: " (error.reason()) } },
-        };
-    let (used, reserved) = match task.and_then(|task| alloc.resources.tasks.get_key_value(task)) {
-        Some((task, own)) => (
-            stats.tasks.remove(task).unwrap_or_default().resource_usage,
-            ResourceAmount { cpu: own.cpu_shares, memory_mb: own.memory_mb, disk_mb: 0 },
-        ),
-        None => (stats.resource_usage, ResourceAmount::of_alloc(&alloc.resources)),
-    };
-    let memory = &used.memory;
-    usage::charts(used.cpu.total_ticks, if memory.rss > 0 { memory.rss } else { memory.usage }, reserved)
+    let runs = alloc.client_status == ClientStatus::Running;
+    // What a task used before it failed often says why.
+    let has_just_failed = reason::of_alloc(alloc).is_some() && cx.now_ns - alloc.modify_time_ns < HISTORY_NS;
+    let chart = (runs || (has_just_failed && cx.reaches(alloc))).then(|| Chart::of_alloc(cx, alloc, task));
+    let shown = chart.filter(|chart| runs || chart.as_ref().is_ok_and(Chart::has_past));
+    shown.map(|chart| card("Resources", chart::or_reason(chart))).unwrap_or_default()
 }
 
 fn checks(cx: &Context, alloc: &Allocation) -> Markup {

@@ -1,20 +1,19 @@
 //! One client: what is allocated beside what is used, its events and attributes, drain and eligibility.
 
-use api::client::HostStats;
 use maud::{Markup, html};
 use model::Node;
 use model::node::Eligibility;
-use model::resources::fit::ResourceAmount;
 use serde_json::json;
 
 use super::whatif;
 use crate::part::allocations;
+use crate::part::chart::{self, Chart};
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, node_state, tone};
 use crate::part::table::Table;
 use crate::part::text::{card, command, counted, facts, pairs, time};
-use crate::part::usage::{Load, charts};
-use crate::{Call, Context, Need, Page};
+use crate::part::usage::Load;
+use crate::{Context, Need, Page};
 
 /// The page around each tab.
 pub(crate) fn frame(node: &Node) -> Page {
@@ -38,14 +37,20 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
         "ineligible" => "This client takes no new allocations. Those that it has keep running.",
         _ => "",
     };
+    let in_namespace = cx.url.selection("namespace");
+    let allocs = allocations::visible(
+        cx,
+        cx.state.allocs_of_node(node.id).filter(|alloc| in_namespace(&alloc.namespace)),
+    );
     let volumes = node.host_volumes.iter().map(|(name, volume)| (name.clone(), volume.path.clone()));
     let body = html! {
         @if !reason.is_empty() { p #reason class={ "notice " (tone(node_state(node))) } { (reason) } }
         section #details .card { (details) }
         (card("Resources", html! {
-            (Load::of(cx.state, node).bars()) @if !node.is_unreachable() { (used(cx, node)) }
+            (Load::of(cx.state, node).bars())
+            @if !node.is_unreachable() { (chart::or_reason(Chart::of_node(cx, node))) }
         }))
-        (card("Allocations", allocations::table(cx, cx.state.allocs_of_node(node.id))))
+        (allocations::filtered(cx, allocs, Some(("Namespace", "namespace", &cx.namespaces()))))
         (card("Events", events(cx, node)))
         (card("Drivers", drivers(cx, node)))
         (pairs("Host volumes", &volumes.collect()))
@@ -53,17 +58,6 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
         (pairs("Attributes", &node.attributes))
     };
     frame(node).actions(actions(cx, node)).body(body)
-}
-
-fn used(cx: &Context, node: &Node) -> Markup {
-    match cx.ask::<HostStats>(Call::optional(format!("/v1/client/stats?node_id={}", node.id))) {
-        Ok(stats) => {
-            let memory_mb = (stats.memory.total >> 20) as i64;
-            let host = ResourceAmount { cpu: node.resources.cpu_shares, memory_mb, disk_mb: 0 };
-            charts(stats.ticks, stats.memory.used, host)
-        }
-        Err(error) => html! { p.quiet { "The client reports no usage: " (error.reason()) } },
-    }
 }
 
 fn actions(cx: &Context, node: &Node) -> Markup {

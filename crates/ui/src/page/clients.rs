@@ -1,45 +1,23 @@
 //! The list of clients, with those that take no work first.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use maud::html;
-use model::Node;
+use maud::{Markup, html};
 
+use crate::overview::NodeRow;
 use crate::part::form;
-use crate::part::mark::node_state;
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, counted, node_link};
-use crate::part::usage::{Load, gauge};
+use crate::part::usage::gauge;
+use crate::selection::{self, NODE_SWITCHES};
 use crate::{Context, Interrupt, Need, Page};
 
 pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     cx.require(Need::NodeRead)?;
-    let [in_state, in_datacenter, in_pool, in_class] =
-        ["state", "dc", "nodePool", "class"].map(|name| cx.url.selection(name));
-    let found = cx.url.search();
-    let by_id: BTreeSet<_> = cx.nodes_by_prefix(cx.url.param("search")).map(|node| node.id).collect();
-    let (mut datacenters, mut pools, mut ready, mut others) =
-        (BTreeSet::new(), BTreeSet::new(), Vec::new(), Vec::new());
-    for node in cx.state.nodes() {
-        datacenters.insert(node.datacenter.as_str());
-        pools.insert(node.node_pool.as_str());
-        if in_state(node_state(node))
-            && in_datacenter(&node.datacenter)
-            && in_pool(&node.node_pool)
-            && in_class(&node.node_class)
-            && (found(&node.name) || by_id.contains(&node.id))
-        {
-            if node.ready() { ready.push(node) } else { others.push(node) }
-        }
-    }
-    let selections: [(&str, &str, &[&str]); 3] = [
-        ("State", "state", &["ready", "ineligible", "draining", "down", "disconnected", "initializing"]),
-        ("Datacenter", "dc", &Vec::from_iter(datacenters)),
-        ("Node pool", "nodePool", &Vec::from_iter(pools)),
-    ];
+    let (ready, others): (Vec<_>, Vec<_>) =
+        selection::nodes(cx).into_iter().partition(|row| row.state == "ready");
     let body = html! {
-        (form::filters(cx, "Search clients", &selections, html! {}))
+        (filters(cx))
         @if !others.is_empty() { (card("Needs attention", table(cx, "problems", &others).short().render(cx))) }
         (card("Ready clients", table(cx, "clients", &ready).render(cx)))
     };
@@ -47,28 +25,46 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     Ok(Page::new("Clients").state(summary).body(body))
 }
 
+/// The fields for what [`selection::nodes`] reads.
+pub(crate) fn filters(cx: &Context) -> Markup {
+    let (mut datacenters, mut pools) = (BTreeSet::new(), BTreeSet::new());
+    for row in cx.node_rows() {
+        datacenters.insert(&*row.datacenter);
+        pools.insert(&*row.pool);
+    }
+    let selections: [(&str, &str, &[&str]); 3] = [
+        ("State", "state", &["ready", "ineligible", "draining", "down", "disconnected", "initializing"]),
+        ("Datacenter", "dc", &Vec::from_iter(datacenters)),
+        ("Node pool", "nodePool", &Vec::from_iter(pools)),
+    ];
+    html! {
+        (form::filters(cx, "Search clients", &selections, html! {}))
+        (form::filters_without_field(cx, &[&["class", "version", "volume", "status"][..], &NODE_SWITCHES].concat()))
+    }
+}
+
 pub(crate) fn table<'a>(
     cx: &'a Context,
     name: &'static str,
-    nodes: &'a [&'a Arc<Node>],
-) -> Table<'a, &'a Arc<Node>> {
-    let load = |node: &Node| Load::of(cx.state, node);
-    Table::new(name, nodes, |node| node.id.text())
-        .column("Name", |node| node_link(cx, node.id))
-        .by(|node| Key::Text(&node.name))
-        .column("ID", |node| html! { span.id { (node.id.short()) } })
+    nodes: &'a [&'a NodeRow],
+) -> Table<'a, &'a NodeRow> {
+    Table::new(name, nodes, |row| row.id.text())
+        .column("Name", |row| node_link(cx, row.id))
+        .by(|row| Key::Text(&row.name))
+        .column("ID", |row| html! { span.id { (row.id.short()) } })
+        .by(|row| Key::of_id(row.id.0))
         .minor()
-        .status(|node| node_state(node))
-        .text("Datacenter", |node| &node.datacenter)
+        .status(|row| row.state)
+        .text("Datacenter", |row| &row.datacenter)
         .minor()
-        .text("Node pool", |node| &node.node_pool)
+        .text("Node pool", |row| &row.pool)
         .minor()
-        .number("Allocations", move |node| load(node).allocs.into())
-        .column("CPU allocated", move |node| gauge(load(node).cpu_percent()))
-        .by(move |node| Key::Number(load(node).cpu_percent()))
+        .number("Allocations", |row| row.load.allocs.into())
+        .column("CPU allocated", |row| gauge(row.load.cpu_percent()))
+        .by(|row| Key::Number(row.load.cpu_percent()))
         .minor()
-        .column("Memory allocated", move |node| gauge(load(node).memory_percent()))
-        .by(move |node| Key::Number(load(node).memory_percent()))
+        .column("Memory allocated", |row| gauge(row.load.memory_percent()))
+        .by(|row| Key::Number(row.load.memory_percent()))
         .minor()
         .ordered_by("Name")
 }

@@ -21,14 +21,15 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     if !id.is_empty() {
         return Ok(one(cx, cx.only("evaluation", id, cx.evals_by_prefix(id))?));
     }
-    let [has_status, in_namespace, has_trigger] =
-        ["status", "namespace", "triggeredBy"].map(|name| cx.url.selection(name));
+    let [has_status, in_namespace, has_trigger, has_type] =
+        ["status", "namespace", "triggeredBy", "type"].map(|name| cx.url.selection(name));
     let found = cx.url.search();
     let by_id = cx.evals_by_prefix(cx.url.param("search")).next().map(|eval| eval.id);
     let selected = cx.state.seek_evals(&state::Seek::Created(0..=u64::MAX)).rev().filter(|eval| {
         has_status(eval.status.as_str())
             && in_namespace(&eval.namespace)
             && has_trigger(eval.triggered_by.as_str())
+            && has_type(if eval.node_id.is_nil() { "no client" } else { "client" })
             && (found(&eval.job_id) || by_id == Some(eval.id))
             && cx.reads_jobs(&eval.namespace)
     });
@@ -39,6 +40,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     ];
     Ok(Page::new("Evaluations").body(html! {
         (form::filters(cx, "Search evaluations", &selections, html! {}))
+        (form::filters_without_field(cx, &["triggeredBy", "type"]))
         (card("Newest evaluations", table(cx, &evals)))
     }))
 }
@@ -81,7 +83,7 @@ fn one(cx: &Context, eval: &Evaluation) -> Page {
         @for (group, metric) in eval.placed_metrics.iter() {
             (card(&format!("Placement of {group}"), why::scores(cx, metric)))
         }
-        (card("Allocations", allocations::table(cx, cx.state.allocs_of_eval(eval.id))))
+        (card("Allocations", allocations::table(cx, allocations::visible(cx, cx.state.allocs_of_eval(eval.id)))))
     };
     let page = Page::new(format!("Evaluation {}", eval.id.short())).below("Evaluations", "/ui/evaluations");
     page.state(mark(eval.status.as_str())).body(body)

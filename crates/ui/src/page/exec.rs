@@ -5,20 +5,27 @@ use maud::{Markup, html};
 use model::{Allocation, Job};
 
 use super::allocation::{task_state, tasks};
+use crate::part::form;
 use crate::part::table::Table;
 use crate::part::text::{alloc_link, card, command_in, link};
-use crate::{Context, Interrupt, Need, Page, url};
+use crate::{Context, Interrupt, Need, Page, selection, url};
+
+/// The most tasks to choose from. A search by client or allocation reaches the others.
+const LISTED_MAX: usize = 1_000;
 
 /// `chosen` is the group and the task, as far as the URL names them.
 pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Interrupt> {
     cx.require(Need::In(&job.namespace, &[AllocExec]))?;
     let key = job.key();
-    let allocs =
-        cx.state.allocs_of_job(&key).filter(|alloc| alloc.id.text().starts_with(cx.url.param("allocation")));
-    let mut running: Vec<_> = allocs.flat_map(|alloc| tasks(alloc).map(move |task| (alloc, task))).collect();
-    running.retain(|(alloc, task)| {
-        task_state(alloc, task) == "running" && [alloc.task_group.as_str(), task].starts_with(chosen)
-    });
+    let prefix = cx.url.param("allocation");
+    let mut allocs = selection::allocs(cx, cx.allocs_of(job).all.iter().collect());
+    allocs.retain(|alloc| prefix.is_empty() || alloc.id.text().starts_with(prefix));
+    let running = allocs.into_iter().flat_map(|alloc| tasks(alloc).map(move |task| (alloc, task))).filter(
+        |(alloc, task)| {
+            task_state(alloc, task) == "running" && [alloc.task_group.as_str(), task].starts_with(chosen)
+        },
+    );
+    let running: Vec<_> = running.take(LISTED_MAX).collect();
     let page = super::job::page_below(&key, "Exec").without_updates();
     if let Some((alloc, task)) = running.first().filter(|_| chosen.len() == 2 || running.len() == 1) {
         let place = html! { "Task " (task) " of " (alloc_link(alloc.id)) " on " (alloc.node_name) };
@@ -28,7 +35,11 @@ pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Int
         .column("Task", |(alloc, task)| link(task, &url::exec(alloc, task)))
         .text("Allocation", |(alloc, _)| &alloc.name)
         .text("Client", |(alloc, _)| &alloc.node_name);
-    Ok(page.body(card("Choose a task", table.ordered_by("Allocation").render(cx))))
+    Ok(page.body(html! {
+        (form::filters(cx, "Search allocations", &[], html! {}))
+        @if running.len() == LISTED_MAX { p.quiet { "These are the newest " (LISTED_MAX) " tasks. Search for others." } }
+        (card("Choose a task", table.ordered_by("Allocation").render(cx)))
+    }))
 }
 
 fn terminal(alloc: &Allocation, task: &str) -> Markup {

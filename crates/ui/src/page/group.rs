@@ -7,7 +7,6 @@ use model::resources::fit::ResourceAmount;
 use model::{AllocatedResources, Job, TaskGroup};
 
 use crate::health::runs_everywhere;
-use crate::part::mark::Counts;
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, command_in, facts, link, mebibytes, megahertz, pairs};
 use crate::part::{allocations, form};
@@ -19,7 +18,7 @@ pub(crate) fn table(cx: &Context, job: &Job) -> Markup {
             link(&group.name, &format!("{}/{}", url::job(&job.key()), url::encode(&group.name)))
         })
         .by(|group| Key::Text(&group.name))
-        .column("Allocations", |group| Counts::of(cx.state, job, Some(&group.name)).strip())
+        .column("Allocations", |group| cx.allocs_of(job).counts_of(&group.name).strip())
         .column("CPU each", |group| html! { (megahertz(reserved(group).cpu)) })
         .minor()
         .column("Memory each", |group| html! { (mebibytes(reserved(group).memory_mb)) })
@@ -34,10 +33,11 @@ pub(crate) fn page(cx: &Context, job: &Job, name: &str) -> Result<Page, Interrup
     let group = job.group(name).ok_or_else(|| cx.missing("task group", name))?;
     let (key, each) = (job.key(), reserved(group));
     let events = cx.state.scaling_events(&key).and_then(|events| events.groups.get(name));
+    let allocs: Vec<_> = cx.allocs_of(job).all.iter().filter(|alloc| alloc.task_group == name).collect();
     let tasks: Vec<_> = group.tasks.iter().map(|task| format!("{} ({})", task.name, task.driver)).collect();
     let body = html! {
         section #details .card {
-            (Counts::of(cx.state, job, Some(name)).legend())
+            (cx.allocs_of(job).counts_of(name).legend())
             (facts(&[
                 ("Count", &count(cx, job, group)),
                 ("Tasks", &tasks.join(", ")),
@@ -46,7 +46,7 @@ pub(crate) fn page(cx: &Context, job: &Job, name: &str) -> Result<Page, Interrup
                 ("Disk each", &mebibytes(each.disk_mb)),
             ]))
         }
-        (card("Allocations", allocations::table(cx, cx.state.allocs_of_job(&key).filter(|alloc| alloc.task_group == name))))
+        (allocations::filtered(cx, allocs, None))
         @if let Some(events) = events { (card("Scaling events", scaling_events(cx, events))) }
         (pairs("Meta", &group.meta))
     };

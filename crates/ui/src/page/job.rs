@@ -1,17 +1,17 @@
 //! A job's heading, tabs and actions, and its overview.
 
-use std::cmp::Reverse;
-
 use acl::Capability::{
     AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
 };
 use maud::{Markup, html};
-use model::{ClientStatus, Job};
+use model::Job;
 
-use super::{group, jobs};
+use super::{group, job_usage, jobs};
 use crate::health::{Health, reason};
+use crate::order::first_by;
+use crate::overview::kind;
 use crate::part::form::{self, Confirm};
-use crate::part::mark::{Counts, mark, tone};
+use crate::part::mark::{mark, tone};
 use crate::part::text::{card, command_in, counted, external_link, facts, pairs, time};
 use crate::part::{allocations, deployment, why};
 use crate::{Context, Page, url};
@@ -36,9 +36,7 @@ pub(crate) fn frame(cx: &Context, job: &Job) -> Page {
         None => Page::new(&job.id).below("Jobs", "/ui/jobs"),
     };
     let tabs = if job.launches_children() { &TABS[..3] } else { &TABS };
-    page.state(mark(Health::of(cx.state, job).word()))
-        .actions(actions(cx, job))
-        .tabs(&url::job(&job.key()), tabs)
+    page.state(mark(cx.row_of(job).health.word())).actions(actions(cx, job)).tabs(&url::job(&job.key()), tabs)
 }
 
 /// A page whose breadcrumbs lead to a job.
@@ -47,12 +45,11 @@ pub(crate) fn page_below(job: &model::JobKey, title: &str) -> Page {
 }
 
 fn actions(cx: &Context, job: &Job) -> Markup {
-    let (key, kind) = (job.key(), jobs::kind(job));
+    let (key, kind) = (job.key(), kind(job));
     let may = |capabilities: &[_]| cx.may(&job.namespace, capabilities);
     let command = |words| command_in(&job.namespace, words, &[&job.id]);
     let confirm = |label, action, words| Confirm { label, action, command: command(words) };
-    let running =
-        cx.state.allocs_of_job(&key).filter(|alloc| alloc.client_status == ClientStatus::Running).count();
+    let running = cx.row_of(job).running;
     html! {
         @if job.stop {
             @if may(&[SubmitJob, RegisterJob]) {
@@ -93,13 +90,14 @@ fn actions(cx: &Context, job: &Job) -> Markup {
 }
 
 pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
-    let (key, health) = (job.key(), Health::of(cx.state, job));
+    let (key, health) = (job.key(), cx.row_of(job).health);
+    let allocs = cx.allocs_of(job);
     let rollout = cx.state.latest_deployment(&key);
     html! {
-        @if let Some(reason) = reason::of_job(cx.state, job, health) {
+        @if let Some(reason) = reason::of_job(cx.state, job, health, allocs.worst.as_deref()) {
             p #reason class={ "notice " (tone(health.word())) } {
                 (reason)
-                @if let Some(alloc) = reason::worst_alloc(cx.state, job) {
+                @if let Some(alloc) = &allocs.worst {
                     " " a href={ "/ui/allocations/" (alloc.id) "/logs" } { "Read its logs" }
                 }
             }
@@ -108,11 +106,13 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
         @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::DeploymentFailed) {
             (deployment::progress(cx, rollout))
         }
-        section #details .card { (Counts::of(cx.state, job, None).legend()) (details(cx, job)) }
+        section #details .card { (allocs.counts.legend()) (details(cx, job)) }
         @if job.launches_children() { (card("Launched jobs", children(cx, job))) }
         @else {
-            (card("Task groups", group::table(cx, job)))
-            (card("Allocations", allocations::table(cx, cx.state.allocs_of_job(&key))))
+            (card("Task groups", html! {
+                (group::table(cx, job)) @if cx.row_of(job).running > 0 { (job_usage::on_request(cx, job)) }
+            }))
+            (card("Allocations", allocations::table(cx, allocs.all.iter().collect())))
         }
         (pairs("Meta", &job.meta))
     }
@@ -128,7 +128,7 @@ fn details(cx: &Context, job: &Job) -> Markup {
         }
         (facts(&[
             ("Name", &if job.name == job.id { "" } else { &job.name }),
-            ("Type", &jobs::kind(job)),
+            ("Type", &kind(job)),
             ("Version", &job.version),
             ("Priority", &job.priority),
             ("Namespace", &job.namespace),
@@ -145,11 +145,7 @@ fn details(cx: &Context, job: &Job) -> Markup {
 }
 
 fn children(cx: &Context, job: &Job) -> Markup {
-    let prefix = format!("{}/", job.id);
-    let children =
-        cx.state.jobs_with_prefix(&job.namespace, &prefix).filter(|(child, _)| child.parent_id == job.id);
-    let mut rows: Vec<_> =
-        children.map(|(job, _)| jobs::Row { job, health: Some(Health::of(cx.state, job)) }).collect();
-    rows.sort_by_key(|row| Reverse(row.job.create_index));
+    let children = (cx.overview)().children(job).map(|row| jobs::Listed { row, health: Some(row.health) });
+    let rows = first_by(children, usize::MAX, |child| -child.row.submit_time_ns);
     jobs::table(cx, &rows)
 }

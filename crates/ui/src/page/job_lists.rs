@@ -1,15 +1,14 @@
 //! The tabs of a job that list its deployments, allocations, evaluations, clients and services.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
 use maud::{Markup, html};
-use model::Job;
+use model::{ClientStatus, Job};
 
 use crate::part::table::{Key, Table};
 use crate::part::text::{alloc_link, card, link, node_link};
-use crate::part::{self, deployment, form};
-use crate::{Context, Interrupt, Need, url};
+use crate::part::{self, deployment};
+use crate::{Context, Interrupt, Need, selection, url};
 
 pub(crate) fn deployments(cx: &Context, job: &Job) -> Markup {
     let mut all: Vec<_> = cx.state.deployments_of_job(&job.key()).collect();
@@ -29,22 +28,12 @@ pub(crate) fn deployments(cx: &Context, job: &Job) -> Markup {
 }
 
 pub(crate) fn allocations(cx: &Context, job: &Job) -> Markup {
-    let (key, found) = (job.key(), cx.url.search());
-    let [has_status, in_group] = ["status", "taskGroup"].map(|name| cx.url.selection(name));
-    let allocs = cx.state.allocs_of_job(&key).filter(|alloc| {
-        has_status(alloc.client_status.as_str())
-            && in_group(&alloc.task_group)
-            && (found(&alloc.name) || found(&alloc.node_name) || found(&alloc.id.text()))
-    });
     let groups: Vec<_> = job.task_groups.iter().map(|group| group.name.as_str()).collect();
-    let selections: [(&str, &str, &[&str]); 2] = [
-        ("Status", "status", &["running", "pending", "complete", "failed", "lost", "unknown"]),
-        ("Task group", "taskGroup", &groups),
-    ];
-    html! {
-        (form::filters(cx, "Search allocations", &selections, html! {}))
-        (card("Allocations", part::allocations::table(cx, allocs)))
-    }
+    part::allocations::filtered(
+        cx,
+        cx.allocs_of(job).all.iter().collect(),
+        Some(("Task group", "taskGroup", &groups)),
+    )
 }
 
 pub(crate) fn evaluations(cx: &Context, job: &Job) -> Markup {
@@ -55,15 +44,24 @@ pub(crate) fn evaluations(cx: &Context, job: &Job) -> Markup {
 
 pub(crate) fn clients(cx: &Context, job: &Job) -> Result<Markup, Interrupt> {
     cx.require(Need::NodeRead)?;
-    let ids: BTreeSet<_> =
-        crate::health::current_allocs(cx.state, job).iter().map(|alloc| alloc.node_id).collect();
-    let nodes: Vec<_> = ids.into_iter().filter_map(|id| cx.state.node(id)).collect();
-    Ok(card("Clients", super::clients::table(cx, "clients", &nodes).render(cx)))
+    let has_status = cx.url.selection("status");
+    let places = cx.allocs_of(job).places.iter().filter(|(_, status)| {
+        has_status(if *status == ClientStatus::Pending { "starting" } else { status.as_str() })
+    });
+    // Both lists are in the order of the nodes' ids.
+    let (mut nodes, mut ids) = (selection::nodes(cx), places.map(|(id, _)| *id).peekable());
+    nodes.retain(|row| {
+        while ids.next_if(|id| *id < row.id).is_some() {}
+        ids.peek() == Some(&row.id)
+    });
+    Ok(
+        html! { (super::clients::filters(cx)) (card("Clients", super::clients::table(cx, "clients", &nodes).render(cx))) },
+    )
 }
 
 pub(crate) fn services(cx: &Context, job: &Job, name: Option<&str>) -> Markup {
     let key = job.key();
-    let all = cx.state.allocs_of_job(&key).flat_map(|alloc| cx.state.services_of_alloc(alloc.id));
+    let all = cx.allocs_of(job).all.iter().flat_map(|alloc| cx.state.services_of_alloc(alloc.id));
     let services: Vec<_> = all.filter(|one| name.is_none_or(|name| one.service_name == name)).collect();
     let table = Table::new("registered services", &services, |one| one.id.clone())
         .column("Name", |one| {

@@ -1,7 +1,5 @@
 //! Logs of a task, an allocation, a job or an agent. `assets/log.js` follows them over a socket.
 
-use std::cmp::Reverse;
-
 use acl::Capability::{ReadFs, ReadLogs};
 use maud::{Markup, html};
 use model::{Allocation, Job};
@@ -52,10 +50,8 @@ pub fn log_sources(cx: &Context) -> Result<Vec<LogSource>, Interrupt> {
         ["allocations", id, "logs"] => of_tasks(cx.alloc(id)?, None, "", HISTORY_BYTES),
         ["allocations", id, task, "logs"] => of_tasks(cx.alloc(id)?, Some(task), "", HISTORY_BYTES),
         ["jobs", name, "logs"] => {
-            let mut allocs: Vec<_> = cx.state.allocs_of_job(&cx.job(name)?.key()).collect();
-            allocs.retain(|alloc| cx.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable()));
-            allocs.sort_by_key(|alloc| (alloc.terminal(), Reverse(alloc.create_index)));
-            allocs.truncate(ALLOCS_MAX);
+            let reachable = cx.allocs_of(cx.job(name)?).all.iter().filter(|alloc| cx.reaches(alloc));
+            let allocs: Vec<_> = reachable.take(ALLOCS_MAX).collect();
             let each = HISTORY_BYTES / allocs.len().max(1);
             allocs.iter().flat_map(|alloc| of_tasks(alloc, None, &alloc.id.short(), each)).collect()
         }

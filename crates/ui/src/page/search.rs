@@ -3,6 +3,7 @@
 use acl::Capability::{ListJobs, ReadJob};
 use maud::html;
 
+use crate::order::first_by;
 use crate::part::text::card;
 use crate::{Context, Interrupt, Need, Page, url};
 
@@ -38,28 +39,20 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
 }
 
 fn find(cx: &Context, text: &str) -> Vec<Hit> {
-    let found = cx.url.search();
+    let (found, wanted) = (cx.url.search(), cx.url.searched());
     let mut hits = Vec::new();
     let mut add =
         |name: &str, kind: &str, url| hits.push(Hit { name: name.to_owned(), kind: kind.to_owned(), url });
-    let jobs =
-        cx.state.jobs().filter(|(key, job, _)| found(key.id()) || found(&job.name)).map(|(key, ..)| key);
-    let mut jobs: Vec<_> = jobs.filter(|key| cx.may(key.namespace(), &[ListJobs, ReadJob])).collect();
+    let jobs = cx.job_rows(&[ListJobs, ReadJob]).filter(|row| row.searched.contains(&wanted));
     // The shortest names are the closest matches.
-    jobs.sort_by_key(|key| key.text().len() - key.namespace().len());
-    for key in jobs.into_iter().take(RESULTS_MAX) {
+    for key in first_by(jobs, RESULTS_MAX, |row| row.id.len() as i64).into_iter().map(|row| &row.key) {
         add(key.id(), &format!("job in {}", key.namespace()), url::job(key));
     }
     // One or two letters would match ids by chance.
     let prefix = if text.len() > 3 { text } else { "" };
-    let named = cx
-        .state
-        .nodes()
-        .map(|node| &**node)
-        .filter(|node| found(&node.name) && cx.rights.allows(Need::NodeRead));
-    let mut nodes: Vec<_> = named.chain(cx.nodes_by_prefix(prefix)).collect();
-    nodes.sort_by_key(|node| node.name.len());
-    for node in nodes.into_iter().take(RESULTS_MAX) {
+    let named = cx.node_rows().filter(|row| row.searched.contains(&wanted));
+    let named = first_by(named, RESULTS_MAX, |row| row.name.len() as i64).into_iter().map(|row| &*row.node);
+    for node in named.chain(cx.nodes_by_prefix(prefix)).take(RESULTS_MAX) {
         add(&node.name, "client", format!("/ui/clients/{}", node.id));
     }
     for alloc in cx.allocs_by_prefix(prefix).take(RESULTS_MAX) {

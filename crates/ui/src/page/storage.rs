@@ -3,10 +3,10 @@
 use acl::Capability::HostVolumeRead;
 use maud::html;
 
-use crate::part::allocations;
 use crate::part::mark::mark;
 use crate::part::table::{Key, Table};
 use crate::part::text::{bytes, card, facts, link, node_link, time};
+use crate::part::{allocations, form};
 use crate::url::encode;
 use crate::{Context, Interrupt, Need, Page};
 
@@ -16,8 +16,16 @@ fn frame() -> Page {
 
 pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
     cx.require_a_namespace().or_else(|_| cx.require(Need::NodeRead))?;
-    let dynamic: Vec<_> =
-        cx.state.dynamic_volumes().filter(|(_, one)| cx.may(&one.namespace, &[HostVolumeRead])).collect();
+    let (found, in_namespace) = (cx.url.search(), cx.url.selection("namespace"));
+    // A dynamic volume needs no right to read its node.
+    let nodes = || (cx.overview)().nodes().filter(|row| row.has_volumes).map(|row| &row.node);
+    let mut dynamic: Vec<_> =
+        nodes().flat_map(|node| node.dynamic_volumes.values().map(move |one| (node, one))).collect();
+    dynamic.retain(|(_, one)| {
+        (found(&one.name) || found(&one.id))
+            && in_namespace(&one.namespace)
+            && cx.may(&one.namespace, &[HostVolumeRead])
+    });
     let dynamic = Table::new("dynamic host volumes", &dynamic, |(_, one)| one.id.clone())
         .column("Name", |(_, one)| {
             link(
@@ -32,9 +40,10 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
         .minor()
         .text("Plugin", |(_, one)| &one.plugin_id)
         .minor();
-    let configured = cx.state.nodes().flat_map(|node| node.host_volumes.values().map(move |one| (node, one)));
-    let configured: Vec<_> =
-        configured.filter(|(node, one)| !node.dynamic_volumes.contains_key(&one.name)).collect();
+    let configured = nodes().flat_map(|node| node.host_volumes.values().map(move |one| (node, one)));
+    let configured: Vec<_> = configured
+        .filter(|(node, one)| found(&one.name) && !node.dynamic_volumes.contains_key(&one.name))
+        .collect();
     let configured =
         Table::new("static host volumes", &configured, |(node, one)| format!("{}{}", node.id, one.name))
             .text("Name", |(_, one)| &one.name)
@@ -43,6 +52,7 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
             .minor()
             .text("Access", |(_, one)| if one.read_only { "read" } else { "read and write" });
     Ok(frame().body(html! {
+        (form::filters(cx, "Search volumes", &[("Namespace", "namespace", &cx.namespaces())], html! {}))
         (card("Dynamic host volumes", dynamic.ordered_by("Name").render(cx)))
         @if cx.rights.allows(Need::NodeRead) {
             (card("Static host volumes", configured.ordered_by("Name").short().render(cx)))
@@ -67,8 +77,7 @@ pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
         ("Created", &time(volume.create_time_ns)),
     ]);
     let users = cx.state.allocs_of_node(node.id).filter(|alloc| alloc.mounts(&volume.name));
-    let body =
-        html! { section #details .card { (details) } (card("Allocations", allocations::table(cx, users))) };
+    let body = html! { section #details .card { (details) } (card("Allocations", allocations::table(cx, allocations::visible(cx, users)))) };
     Ok(Page::new(&volume.name).below("Storage", "/ui/storage").state(mark(&volume.state)).body(body))
 }
 

@@ -1,16 +1,17 @@
 //! The table of allocations.
 
-use std::cmp::Reverse;
 use std::sync::Arc;
 
 use maud::{Markup, html};
 use model::Allocation;
 
+use super::form;
 use super::mark::mark;
 use super::table::{Key, Table};
-use super::text::{alloc_link, job_link, link, node_link};
+use super::text::{alloc_link, card, job_link, link, node_link};
 use crate::health::is_restarting;
-use crate::{Context, Need};
+use crate::overview::sort_for_tables;
+use crate::{Context, Need, selection};
 
 pub(crate) fn state(alloc: &Allocation) -> &'static str {
     if is_restarting(alloc) { "restarting" } else { alloc.client_status.as_str() }
@@ -25,16 +26,35 @@ pub(crate) fn client(cx: &Context, alloc: &Allocation) -> Markup {
     }
 }
 
-/// Lists those that the viewer may see: the living first, then the newest.
-pub(crate) fn table<'a>(cx: &Context, allocs: impl Iterator<Item = &'a Arc<Allocation>>) -> Markup {
-    render(cx, allocs.filter(|alloc| cx.reads_jobs(&alloc.namespace)).collect())
+/// Those that the viewer may see, in the order of tables.
+pub(crate) fn visible<'a>(
+    cx: &Context,
+    allocs: impl Iterator<Item = &'a Arc<Allocation>>,
+) -> Vec<&'a Arc<Allocation>> {
+    let mut allocs: Vec<_> = allocs.filter(|alloc| cx.reads_jobs(&alloc.namespace)).collect();
+    sort_for_tables(&mut allocs);
+    allocs
 }
 
-fn render(cx: &Context, mut allocs: Vec<&Arc<Allocation>>) -> Markup {
-    allocs.sort_by_cached_key(|alloc| (alloc.terminal(), Reverse(alloc.create_index), alloc.index()));
+/// The table of those that the URL selects, below its filters. `choice` is one more selection for the viewer.
+pub(crate) fn filtered(
+    cx: &Context,
+    allocs: Vec<&Arc<Allocation>>,
+    choice: Option<(&str, &str, &[&str])>,
+) -> Markup {
+    let status = ("Status", "status", &["running", "pending", "complete", "failed", "lost", "unknown"][..]);
+    html! {
+        (form::filters(cx, "Search allocations", &Vec::from_iter([status].into_iter().chain(choice)), html! {}))
+        (form::filters_without_field(cx, &["job", "client", "version", "preemptions", "scheduling"]))
+        (card("Allocations", table(cx, selection::allocs(cx, allocs))))
+    }
+}
+
+/// Lists all of these allocations; the caller has checked the right to see them.
+pub(crate) fn table(cx: &Context, allocs: Vec<&Arc<Allocation>>) -> Markup {
     let mut table = Table::new("allocations", &allocs, |alloc| alloc.id.text())
         .column("ID", |alloc| alloc_link(alloc.id))
-        .by(|alloc| Key::Number((alloc.id.0.as_u64_pair().0 >> 1) as i64));
+        .by(|alloc| Key::of_id(alloc.id.0));
     let of_one_job = cx.url.segments().first() == Some(&"jobs");
     if !of_one_job {
         table = table.column("Job", |alloc| job_link(&alloc.job_key())).by(|alloc| Key::Text(&alloc.job_id));

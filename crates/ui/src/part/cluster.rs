@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
-use model::{Node, NodeId};
+use model::NodeId;
 
-use super::mark::{mark, node_state, tone};
+use super::mark::{mark, tone};
 use super::text::{card, counted, node_link};
-use super::usage::{Load, gauge};
-use crate::{Context, Need};
+use super::usage::gauge;
+use crate::overview::NodeRow;
+use crate::{Context, selection};
 
 const TILES_MAX: usize = 48;
-/// Nodes in one `<data>` element, which is the unit of a live update.
-const NODES_PER_PART: usize = 128;
+/// The average number of nodes in one `<data>` element, which is the unit of a live update.
+const NODES_PER_PART: u128 = 128;
 /// The states in the order in which the script numbers them.
 const TONES: [&str; 5] = ["running", "unplaced", "failed", "lost", "pending"];
 
@@ -21,29 +22,46 @@ const TONES: [&str; 5] = ["running", "unplaced", "failed", "lost", "pending"];
 pub(crate) type Traffic = BTreeMap<NodeId, (u32, u32)>;
 
 pub(crate) fn picture(cx: &Context, traffic: &Traffic) -> Markup {
-    let mut groups: BTreeMap<(&str, &str), Vec<&Node>> = BTreeMap::new();
-    if cx.rights.allows(Need::NodeRead) {
-        cx.state
-            .nodes()
-            .for_each(|node| groups.entry((&node.datacenter, &node.node_pool)).or_default().push(node));
-    }
+    let groups = groups(cx);
     let few = groups.values().map(Vec::len).sum::<usize>() <= TILES_MAX;
     html! {
         @for ((datacenter, pool), nodes) in groups {
-            @let body = if few { tiles(cx, nodes, traffic) } else { canvas(cx, &nodes, traffic) };
+            @let body = if few { tiles(cx, nodes, traffic) } else { canvas(&nodes, traffic) };
             (card(&format!("Datacenter {datacenter}, node pool {pool}"), body))
         }
     }
 }
 
-fn tiles(cx: &Context, mut nodes: Vec<&Node>, traffic: &Traffic) -> Markup {
+/// The node that the canvas calls `PART.NUMBER`; `None` if that part has other nodes by now.
+pub(crate) fn node_at<'a>(cx: &Context<'a>, place: &str) -> Option<&'a NodeRow> {
+    let ((wanted, number), groups) = (place.split_once('.')?, groups(cx));
+    let (_, part) = groups.values().flat_map(|nodes| parts(nodes)).find(|(name, _)| name == wanted)?;
+    part.get(number.parse::<usize>().ok()?).copied()
+}
+
+/// The selected nodes by datacenter and node pool.
+fn groups<'a>(cx: &Context<'a>) -> BTreeMap<(&'a str, &'a str), Vec<&'a NodeRow>> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for row in selection::nodes(cx) {
+        groups.entry((&*row.datacenter, &*row.pool)).or_default().push(row);
+    }
+    groups
+}
+
+/// Cuts after certain ids, so that a new node changes only its own part. A part's name is made from all its ids.
+fn parts<'a, 'b>(nodes: &'b [&'a NodeRow]) -> impl Iterator<Item = (String, &'b [&'a NodeRow])> {
+    let parts = nodes.split_inclusive(|row| row.id.0.as_u128().is_multiple_of(NODES_PER_PART));
+    parts.map(|part| (format!("{:x}", part.iter().fold(0, |name, row| name ^ row.id.0.as_u128())), part))
+}
+
+fn tiles(cx: &Context, mut nodes: Vec<&NodeRow>, traffic: &Traffic) -> Markup {
     nodes.sort_by_key(|node| &node.name);
     html! {
         ul.tiles { @for node in nodes {
-            @let load = Load::of(cx.state, node);
+            @let load = node.load;
             @let (leaving, arriving) = traffic.get(&node.id).copied().unwrap_or_default();
             li.origin[leaving > 0].target[arriving > 0] data-id=(node.id) {
-                div.spread { b { (node_link(cx, node.id)) } (mark(node_state(node))) }
+                div.spread { b { (node_link(cx, node.id)) } (mark(node.state)) }
                 dl {
                     dt { "CPU" } dd { (gauge(load.cpu_percent())) } dt { "Memory" } dd {
                         (gauge(load.memory_percent()))
@@ -59,15 +77,13 @@ fn tiles(cx: &Context, mut nodes: Vec<&Node>, traffic: &Traffic) -> Markup {
     }
 }
 
-fn canvas(cx: &Context, nodes: &[&Node], traffic: &Traffic) -> Markup {
-    // Six bytes a node: state and role, the fuller of CPU and memory, and the start of the id.
-    let encoded = |node: &&Node| {
-        let load = Load::of(cx.state, node);
-        let own = tone(node_state(node));
+fn canvas(nodes: &[&NodeRow], traffic: &Traffic) -> Markup {
+    // Two bytes a node: state and role, and the fuller of CPU and memory. Ids would not compress.
+    let encoded = |node: &&NodeRow| {
+        let own = tone(node.state);
         let state = TONES.iter().position(|tone| *tone == own).unwrap_or(TONES.len() - 1) as u8;
         let role = traffic.get(&node.id).map_or(0, |(_, arriving)| if *arriving > 0 { 2 } else { 1 });
-        let id = node.id.0.as_bytes();
-        [state | role << 4, load.cpu_percent().max(load.memory_percent()) as u8, id[0], id[1], id[2], id[3]]
+        [state | role << 4, node.load.cpu_percent().max(node.load.memory_percent()) as u8]
     };
     html! {
         div.cluster data-script="cluster" {
@@ -75,8 +91,9 @@ fn canvas(cx: &Context, nodes: &[&Node], traffic: &Traffic) -> Markup {
                 "Each square is a client, filled as far as it is allocated. Point at one."
             }
             canvas data-scripted tabindex="0" role="application" aria-label="Clients. Arrow keys select, Enter opens." {}
-            @for part in nodes.chunks(NODES_PER_PART) {
-                data value=(BASE64_STANDARD.encode(part.iter().flat_map(encoded).collect::<Vec<u8>>())) {}
+            @for (name, part) in parts(nodes) {
+                @let bytes: Vec<u8> = part.iter().flat_map(encoded).collect();
+                data data-id=(name) value=(BASE64_STANDARD.encode(bytes)) {}
             }
         }
     }

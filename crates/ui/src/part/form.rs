@@ -5,6 +5,7 @@
 
 use maud::{Markup, html};
 
+use super::text::shortened;
 use crate::Context;
 
 /// A form for the action `action`, with hidden fields.
@@ -125,18 +126,42 @@ pub(crate) fn filters(
     selections: &[(&str, &str, &[&str])],
     more: Markup,
 ) -> Markup {
+    let shown = || selections.iter().filter(|(_, name, values)| values.len() > 1 || cx.url.has(name));
+    // The others must survive a search: the order, the filters of a link, and the namespace of the page's job.
+    let is_replaced =
+        |name| ["search", "filter", "page"].contains(&name) || shown().any(|(_, own, _)| *own == name);
     html! {
         form #filters action=(cx.url.path()) {
             input type="search" name="search" value=(cx.url.param("search")) aria-label=(label) placeholder=(label);
-            @for (label, name, values) in selections.iter().filter(|(_, _, values)| values.len() > 1) {
-                @let selected = cx.url.selection(name);
+            @for (label, name, values) in shown() {
+                @let chosen = cx.url.param(name);
                 select name=(name) aria-label=(label) {
                     option value="" { (label) ": all" }
-                    @for value in *values { option selected[selected(value) && !selected("")] { (value) } }
+                    @for value in *values { option selected[*value == chosen] { (value) } }
+                    // A link may select several values, or one that no longer exists.
+                    @if !["", "*"].contains(&chosen) && !values.contains(&chosen) {
+                        option selected value=(chosen) { (shortened(&cx.url.values(name).join(", "), 30)) }
+                    }
                 }
+            }
+            @for (name, value) in cx.url.lasting_params() {
+                @if !is_replaced(name) { input type="hidden" name=(name) value=(value); }
             }
             (more)
             button { "Filter" }
+        }
+    }
+}
+
+/// Names those of these parameters that a link has set. They have no field, so the list would seem complete otherwise.
+pub(crate) fn filters_without_field(cx: &Context, names: &[&str]) -> Markup {
+    let set: Vec<_> = names.iter().filter(|name| cx.url.has(name)).map(|name| (*name, "")).collect();
+    html! {
+        @if !set.is_empty() {
+            p #filtered .quiet {
+                "Filtered by " @for (name, _) in &set { code { (name) "=" (cx.url.param(name)) } " " }
+                a href=(cx.url.with(&set)) { "Remove filter" }
+            }
         }
     }
 }

@@ -1,10 +1,7 @@
 //! States as a mark with a word, and many states as a strip. Colour never stands alone.
 
 use maud::{Markup, html};
-use model::{Job, Node, NodeStatus};
-use state::State;
-
-use crate::health::current_allocs;
+use model::{Node, NodeStatus};
 
 /// Up to this many allocations, a strip has a box for each.
 const BOXES_MAX: i64 = 60;
@@ -39,20 +36,14 @@ pub(crate) fn node_state(node: &Node) -> &'static str {
 }
 
 /// The current allocations of a job or a group, counted in the order of [`STATES`].
+#[derive(Clone, Copy, Default)]
 pub(crate) struct Counts([i64; 7]);
 
 impl Counts {
-    pub(crate) fn of(state: &State, job: &Job, group: Option<&str>) -> Counts {
-        let counts = |name: &str| group.is_none_or(|group| group == name);
-        let mut allocs = current_allocs(state, job);
-        allocs.retain(|alloc| counts(&alloc.task_group));
-        let groups = state.job_summary(&job.key()).into_iter().flat_map(|summary| summary.groups.iter());
-        let queued =
-            groups.filter(|(name, _)| !job.stop && counts(name)).map(|(_, group)| group.queued).sum();
-        Counts(STATES.map(|word| match word {
-            "not placed" => queued,
-            _ => allocs.iter().filter(|alloc| alloc.client_status.as_str() == word).count() as i64,
-        }))
+    pub(crate) fn add(&mut self, word: &str, count: i64) {
+        if let Some(at) = STATES.iter().position(|state| *state == word) {
+            self.0[at] += count;
+        }
     }
 
     fn present(&self) -> impl Iterator<Item = (&'static str, i64)> {

@@ -15,6 +15,12 @@ pub(crate) enum Key<'a> {
     Text(&'a str),
 }
 
+impl Key<'_> {
+    pub(crate) fn of_id(id: uuid::Uuid) -> Self {
+        Key::Number((id.as_u64_pair().0 >> 1) as i64)
+    }
+}
+
 /// A function of a row's number. Numbers keep the row's type out of the code that sorts and renders.
 type OfRow<'a, T> = Box<dyn Fn(usize) -> T + 'a>;
 

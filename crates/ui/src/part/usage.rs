@@ -1,4 +1,4 @@
-//! Bars and charts of CPU and memory. They are SVG, because the content security policy forbids inline styles.
+//! Bars of allocated CPU and memory. They are SVG, because the content security policy forbids inline styles.
 
 use maud::{Markup, html};
 use model::Node;
@@ -53,24 +53,6 @@ pub(crate) fn bar(percent: i64) -> Markup {
 
 pub(crate) fn gauge(percent: i64) -> Markup {
     html! { span.gauge { (bar(percent)) span { (percent) "%" } } }
-}
-
-/// Charts of the CPU and memory in use. `assets/chart.js` draws the line from the values of successive updates.
-pub(crate) fn charts(used_mhz: f64, used_bytes: u64, limit: ResourceAmount) -> Markup {
-    let used =
-        ResourceAmount { cpu: used_mhz as i64, memory_mb: used_bytes.div_ceil(1 << 20) as i64, disk_mb: 0 };
-    html! {
-        div.columns {
-            @for (name, words, percent) in amounts(used, limit) {
-                figure data-script="chart" data-percent=(percent) {
-                    figcaption { b { (name) " used" } span { (words) } }
-                    svg.chart data-scripted viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" {
-                        path d={ "M0 110V" (100 - percent) "H100V110" } {}
-                    }
-                }
-            }
-        }
-    }
 }
 
 fn amounts(part: ResourceAmount, whole: ResourceAmount) -> [(&'static str, String, i64); 2] {

@@ -77,7 +77,7 @@ async fn keep(visit: Visit, key: RoomKey, room: Room) {
 async fn update(visit: &Visit, room: &Room) -> Option<()> {
     let app = &visit.viewer.app;
     let circumstances = async || {
-        let has_leader = app.leadership.borrow().leader.is_some();
+        let has_leader = app.working_leader().is_some();
         (app.state().last_index(&Table::ALL), has_leader, visit.viewer.rights().await.session)
     };
     let mut before = circumstances().await;

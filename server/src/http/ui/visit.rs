@@ -1,6 +1,6 @@
 //! Runs a page or an action of the crate `ui`, and makes the calls that it asks for.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use api::query::Params;
 use futures::StreamExt;
@@ -36,7 +36,7 @@ impl Visit {
         let app = &self.viewer.app;
         let rights = self.viewer.rights().await;
         let (state, now_ns) = (app.state(), app.clock.now_ns());
-        let has_leader = app.leadership.borrow().leader.is_some();
+        let has_leader = app.working_leader().is_some();
         let filter = page::parse_filter(self.url.param("filter"));
         let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
         let job_filter = |job: &Arc<model::Job>| match &filter {
@@ -44,6 +44,7 @@ impl Visit {
             Ok(None) => Ok(true),
             Err(error) => Err(error.to_string()),
         };
+        let overview = OnceLock::new();
         let mut answers = Answers::default();
         for _ in 0..ROUNDS_MAX {
             let outcome = work(&Context {
@@ -57,7 +58,7 @@ impl Visit {
                     cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
                 ),
                 answers: &answers,
-                overview: &app.pages.overview,
+                overview: &|| overview.get_or_init(|| app.pages.overview(&state)),
                 job_filter: &job_filter,
             });
             let wanted = answers.take_wanted();

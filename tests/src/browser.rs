@@ -1,14 +1,16 @@
 //! Drives headless Chromium over WebDriver. Controls are found by the name that a screen reader would say.
 
+#![expect(clippy::unwrap_used, reason = "a browser that fails ends the test or the benchmark")]
+
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
+use crate::cluster::free_ports;
+use crate::eventually::eventually;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::{Value, json};
-use tests::cluster::free_ports;
-use tests::eventually::eventually;
 
-pub(crate) const ENTER: &str = "\u{e007}";
+pub const ENTER: &str = "\u{e007}";
 const FLAGS: [&str; 9] = [
     "--headless=new",
     "--no-sandbox",
@@ -27,7 +29,7 @@ const CONTROLS: [&str; 8] =
 const CANDIDATES: &str = "return [...document.querySelectorAll('a, button, input, select, textarea')].filter((one) =>
     [one.ariaLabel, one.textContent, one.labels?.[0]?.textContent].some((text) => text?.includes(arguments[0])))";
 
-pub(crate) struct Browser {
+pub struct Browser {
     driver: Child,
     http: reqwest::Client,
     session: String,
@@ -37,7 +39,7 @@ pub(crate) struct Browser {
 
 impl Browser {
     /// `None`, with the reason printed, where there is no `chromedriver`.
-    pub(crate) async fn start(site: String) -> Option<Browser> {
+    pub async fn start(site: String) -> Option<Browser> {
         let (port, home) = (free_ports(1).unwrap()[0], tempfile::tempdir().unwrap());
         let mut command = Command::new("chromedriver");
         command
@@ -62,7 +64,7 @@ impl Browser {
     }
 
     /// A WebDriver command; without a body it is a GET.
-    pub(crate) async fn send(&self, path: &str, body: Value) -> Result<Value, String> {
+    pub async fn send(&self, path: &str, body: Value) -> Result<Value, String> {
         let url = format!("{}{path}", self.session);
         let request = if body.is_null() { self.http.get(url) } else { self.http.post(url).json(&body) };
         let response = request.send().await.map_err(|error| error.to_string())?;
@@ -71,22 +73,23 @@ impl Browser {
         if succeeded { Ok(value) } else { Err(value["message"].to_string()) }
     }
 
-    async fn devtools(&self, command: &str, params: Value) -> Value {
+    /// A command of the Chrome DevTools Protocol.
+    pub async fn devtools(&self, command: &str, params: Value) -> Value {
         self.send("/goog/cdp/execute", json!({ "cmd": command, "params": params })).await.unwrap()
     }
 
-    pub(crate) async fn evaluate(&self, expression: &str) -> Result<Value, String> {
+    pub async fn evaluate(&self, expression: &str) -> Result<Value, String> {
         self.send("/execute/sync", json!({ "script": format!("return {expression}"), "args": [] })).await
     }
 
-    pub(crate) async fn emulate(&self, width: u32, theme: &str) {
+    pub async fn emulate(&self, width: u32, theme: &str) {
         let screen = json!({ "width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false });
         self.devtools("Emulation.setDeviceMetricsOverride", screen).await;
         let media = json!({ "features": [{ "name": "prefers-color-scheme", "value": theme }] });
         self.devtools("Emulation.setEmulatedMedia", media).await;
     }
 
-    pub(crate) async fn open(&self, path: &str) {
+    pub async fn open(&self, path: &str) {
         self.send("/url", json!({ "url": format!("{}/ui/{path}", self.site) })).await.unwrap();
     }
 
@@ -112,19 +115,19 @@ impl Browser {
         Err(self.text().await?)
     }
 
-    pub(crate) async fn click(&self, name: &str) {
+    pub async fn click(&self, name: &str) {
         eventually(name, || async { self.send(&(self.control(name).await? + "/click"), json!({})).await })
             .await;
     }
 
     /// Replaces the text of a field, as pasting would.
-    pub(crate) async fn fill(&self, name: &str, text: &str) {
+    pub async fn fill(&self, name: &str, text: &str) {
         self.click(name).await;
         self.evaluate("document.activeElement.select()").await.unwrap();
         self.devtools("Input.insertText", json!({ "text": text })).await;
     }
 
-    pub(crate) async fn press(&self, keys: &str) {
+    pub async fn press(&self, keys: &str) {
         let strokes = keys
             .chars()
             .flat_map(|key| ["keyDown", "keyUp"].map(|kind| json!({ "type": kind, "value": key })));
@@ -134,7 +137,7 @@ impl Browser {
     }
 
     /// Waits until the page shows a text, and returns all that it shows.
-    pub(crate) async fn sees(&self, text: &str) -> String {
+    pub async fn sees(&self, text: &str) -> String {
         eventually(text, || async {
             self.text().await.and_then(|all| if all.contains(text) { Ok(all) } else { Err(all) })
         })
@@ -142,7 +145,7 @@ impl Browser {
     }
 
     /// Errors on the console since the last call, sideways scrolling, and controls without a name.
-    pub(crate) async fn faults(&self) -> Vec<String> {
+    pub async fn faults(&self) -> Vec<String> {
         let log = self.send("/se/log", json!({ "type": "browser" })).await.unwrap();
         let errors = log.as_array().unwrap().iter().filter(|entry| entry["level"] == "SEVERE");
         let tree = self.devtools("Accessibility.getFullAXTree", json!({})).await;
@@ -158,7 +161,7 @@ impl Browser {
             .collect()
     }
 
-    pub(crate) async fn picture(&self, format: &str) -> Vec<u8> {
+    pub async fn picture(&self, format: &str) -> Vec<u8> {
         let picture =
             self.devtools("Page.captureScreenshot", json!({ "format": format, "quality": 80 })).await;
         BASE64_STANDARD.decode(picture["data"].as_str().unwrap()).unwrap()

@@ -1,0 +1,73 @@
+//! A job in the overview.
+
+use std::sync::{Arc, OnceLock};
+
+use model::{Job, JobKey, JobStatus, JobType};
+use state::State;
+
+use super::JobAllocs;
+use crate::health::Health;
+
+/// A job with copies of the fields that lists filter and sort by. Methods take the snapshot of the overview.
+pub(crate) struct JobRow {
+    pub(crate) key: JobKey,
+    pub(crate) job: Arc<Job>,
+    pub(crate) id: Box<str>,
+    /// The id and the name in lower case.
+    pub(crate) searched: Box<str>,
+    pub(crate) parent_id: Box<str>,
+    pub(crate) node_pool: Box<str>,
+    pub(crate) health: Health,
+    pub(crate) status: JobStatus,
+    pub(crate) scheduler: JobType,
+    /// See [`kind`].
+    pub(crate) kind: Box<str>,
+    pub(crate) submit_time_ns: i64,
+    pub(crate) running: i64,
+    allocs: OnceLock<Box<JobAllocs>>,
+    allocs_changed_ns: OnceLock<i64>,
+}
+
+impl JobRow {
+    pub(super) fn of(state: &State, key: &JobKey) -> Option<JobRow> {
+        let (job, summary) = (state.job(key)?, state.job_summary(key)?);
+        let searched = if job.name == job.id { &job.id } else { &format!("{}\n{}", job.id, job.name) };
+        let mut row = JobRow {
+            key: key.clone(),
+            job: job.clone(),
+            id: job.id.as_str().into(),
+            searched: searched.to_lowercase().into(),
+            parent_id: job.parent_id.as_str().into(),
+            node_pool: job.node_pool.as_str().into(),
+            health: Health::Pending,
+            status: job.reported_status(),
+            scheduler: job.kind.clone(),
+            kind: kind(job).into(),
+            submit_time_ns: job.submit_time_ns,
+            running: summary.groups.values().map(|group| group.running).sum(),
+            allocs: OnceLock::new(),
+            allocs_changed_ns: OnceLock::new(),
+        };
+        row.health = Health::of(state, job, summary, || row.allocs(state).worst.as_deref());
+        Some(row)
+    }
+
+    pub(crate) fn allocs(&self, state: &State) -> &JobAllocs {
+        self.allocs.get_or_init(|| Box::new(JobAllocs::of(state, &self.job)))
+    }
+
+    /// When one of the job's allocations last changed; 0 if it has none.
+    pub(crate) fn allocs_changed_ns(&self, state: &State) -> i64 {
+        let newest = || state.allocs_of_job(&self.key).map(|alloc| alloc.modify_time_ns).max().unwrap_or(0);
+        *self.allocs_changed_ns.get_or_init(newest)
+    }
+}
+
+/// The job's type, or how it launches other jobs.
+pub(crate) fn kind(job: &Job) -> &str {
+    match job.launches_children() {
+        true if job.parameterized_job.is_some() && !job.dispatched => "parameterized",
+        true => "periodic",
+        false => job.kind.as_str(),
+    }
+}
