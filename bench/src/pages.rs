@@ -53,7 +53,7 @@ async fn requests(address: &str, round: usize) -> anyhow::Result<Vec<(&'static s
     ])
 }
 
-pub(crate) async fn median_ms(request: impl Fn() -> reqwest::RequestBuilder) -> anyhow::Result<f64> {
+async fn median_ms(request: impl Fn() -> reqwest::RequestBuilder) -> anyhow::Result<f64> {
     let mut times = Vec::new();
     for _ in 0..TIMES {
         let began = Instant::now();
