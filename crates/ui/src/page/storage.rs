@@ -77,7 +77,8 @@ pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
         ("Created", &time(volume.create_time_ns)),
     ]);
     let users = cx.state.allocs_of_node(node.id).filter(|alloc| alloc.mounts(&volume.name));
-    let body = html! { section #details .card { (details) } (card("Allocations", allocations::table(cx, allocations::visible(cx, users)))) };
+    let users = allocations::table(cx, allocations::visible(cx, users));
+    let body = html! { section #details .card { (details) } (card("Allocations", users)) };
     Ok(Page::new(&volume.name).below("Storage", "/ui/storage").state(mark(&volume.state)).body(body))
 }
 
