@@ -3,8 +3,7 @@
 use crate::url::{Url, encode};
 
 /// The first segment of a path, Nomad's parameter there, and ours.
-const PARAMETERS: [(&str, &str, &str); 5] = [
-    ("clients", "status", "state"),
+const PARAMETERS: [(&str, &str, &str); 4] = [
     ("evaluations", "searchTerm", "search"),
     ("jobs", "clientclass", "class"),
     ("storage", "dhvFilter", "search"),

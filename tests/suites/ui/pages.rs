@@ -69,6 +69,7 @@ async fn bookmarks_keep_their_filters(cluster: &Cluster, visitor: &Visitor) {
         (r#"jobs/shop/allocations?scheduling=["will-not-reschedule"]"#, 0),
         (r#"jobs/billing/allocations?scheduling=["will-not-reschedule"]"#, 1),
         (&format!(r#"clients/{node}?job=["shop","metrics"]"#), 3),
+        (&format!("clients/{node}?status=failed"), 1),
         (&format!("clients/{node}?preemptions=true"), 0),
     ] {
         let seen = visitor.get(path).await;

@@ -17,7 +17,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let (ready, others): (Vec<_>, Vec<_>) =
         selection::nodes(cx).into_iter().partition(|row| row.state == "ready");
     let body = html! {
-        (filters(cx))
+        (filters(cx, &[]))
         @if !others.is_empty() { (card("Needs attention", table(cx, "problems", &others).short().render(cx))) }
         (card("Ready clients", table(cx, "clients", &ready).render(cx)))
     };
@@ -25,8 +25,8 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     Ok(Page::new("Clients").state(summary).body(body))
 }
 
-/// The fields for what [`selection::nodes`] reads.
-pub(crate) fn filters(cx: &Context) -> Markup {
+/// The fields for what [`selection::nodes`] reads. `own` are parameters that only the calling page reads.
+pub(crate) fn filters(cx: &Context, own: &[&str]) -> Markup {
     let (mut datacenters, mut pools) = (BTreeSet::new(), BTreeSet::new());
     for row in cx.node_rows() {
         datacenters.insert(&*row.datacenter);
@@ -39,7 +39,7 @@ pub(crate) fn filters(cx: &Context) -> Markup {
     ];
     html! {
         (form::filters(cx, "Search clients", &selections, html! {}))
-        (form::filters_without_field(cx, &[&["class", "version", "volume", "status"][..], &NODE_SWITCHES].concat()))
+        (form::filters_without_field(cx, &[own, &["class", "version", "volume"], &NODE_SWITCHES].concat()))
     }
 }
 

@@ -1,5 +1,7 @@
 //! A job's heading, tabs and actions, and its overview.
 
+use std::cmp::Reverse;
+
 use acl::Capability::{
     AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
 };
@@ -8,7 +10,6 @@ use model::Job;
 
 use super::{group, job_usage, jobs};
 use crate::health::{Health, reason};
-use crate::order::first_by;
 use crate::overview::kind;
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
@@ -146,6 +147,7 @@ fn details(cx: &Context, job: &Job) -> Markup {
 
 fn children(cx: &Context, job: &Job) -> Markup {
     let children = (cx.overview)().children(job).map(|row| jobs::Listed { row, health: Some(row.health) });
-    let rows = first_by(children, usize::MAX, |child| -child.row.submit_time_ns);
+    let mut rows: Vec<_> = children.collect();
+    rows.sort_by_cached_key(|child| Reverse(child.row.job.create_index));
     jobs::table(cx, &rows)
 }

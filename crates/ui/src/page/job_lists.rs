@@ -54,9 +54,8 @@ pub(crate) fn clients(cx: &Context, job: &Job) -> Result<Markup, Interrupt> {
         while ids.next_if(|id| *id < row.id).is_some() {}
         ids.peek() == Some(&row.id)
     });
-    Ok(
-        html! { (super::clients::filters(cx)) (card("Clients", super::clients::table(cx, "clients", &nodes).render(cx))) },
-    )
+    let table = super::clients::table(cx, "clients", &nodes).render(cx);
+    Ok(html! { (super::clients::filters(cx, &["status"])) (card("Clients", table)) })
 }
 
 pub(crate) fn services(cx: &Context, job: &Job, name: Option<&str>) -> Markup {

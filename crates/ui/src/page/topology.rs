@@ -25,7 +25,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         .state(html! { (counted(total.allocs, "allocation")) " on " (counted(nodes, "client")) })
         .actions(html! { a.button href=(cx.url.with(&[]).replacen("topology", "clients", 1)) { "Show as a table" } })
         .body(html! {
-            (super::clients::filters(cx)) (card("Cluster", total.bars())) (picture(cx, &Traffic::new()))
+            (super::clients::filters(cx, &[])) (card("Cluster", total.bars())) (picture(cx, &Traffic::new()))
         }))
 }
 
