@@ -80,8 +80,11 @@ impl<'a> Checker<'a> {
 
 /// True when a node is of the job's pool and datacenters.
 pub fn in_reach(job: &Job, node: &Node) -> bool {
-    let pool = job.node_pool == ALL_NODE_POOL || job.node_pool == node.node_pool;
-    pool && datacenter::matches_any(&job.datacenters, &node.datacenter)
+    in_pool(job, node) && datacenter::matches_any(&job.datacenters, &node.datacenter)
+}
+
+pub(crate) fn in_pool(job: &Job, node: &Node) -> bool {
+    job.node_pool == ALL_NODE_POOL || job.node_pool == node.node_pool
 }
 
 /// Checks many nodes against one group's requirements, ignoring capacity.

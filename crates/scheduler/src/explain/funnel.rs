@@ -5,13 +5,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use model::job::defaults::ALL_NODE_POOL;
 use model::{Job, Node, NodeId, TaskGroup};
 use state::State;
 use state::table::capacity::Slot;
 
 use super::Rule;
-use crate::feasible::{Checker, datacenter};
+use crate::feasible::{Checker, datacenter, in_pool};
 
 /// Number of excluded nodes to name for each rule.
 const EXAMPLES_MAX: usize = 20;
@@ -43,8 +42,7 @@ impl<'a> Funnel<'a> {
     }
 
     pub(super) fn through_pool_and_datacenters(&mut self, job: &Job) {
-        let in_pool = |node: &Node| job.node_pool == ALL_NODE_POOL || node.node_pool == job.node_pool;
-        self.keep(&format!("node pool \"{}\"", job.node_pool), in_pool);
+        self.keep(&format!("node pool \"{}\"", job.node_pool), |node| in_pool(job, node));
         let in_datacenter = |node: &Node| datacenter::matches_any(&job.datacenters, &node.datacenter);
         self.keep(&format!("datacenters {}", job.datacenters.join(", ")), in_datacenter);
     }
