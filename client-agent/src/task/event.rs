@@ -1,7 +1,6 @@
 //! Task events in Nomad's words. Pure; times come in as arguments.
 
-use std::collections::BTreeMap;
-
+use model::ByName;
 use model::{TaskEvent, go_duration};
 use supervisor::ExitResult;
 
@@ -49,7 +48,7 @@ pub(crate) fn terminated(now_ns: i64, exit: &ExitResult) -> TaskEvent {
     let mut event = event("Terminated", now_ns, parts.join(", "));
     event.exit_code = exit.exit_code;
     event.signal = exit.signal;
-    event.details = BTreeMap::from([
+    event.details = ByName::from([
         ("exit_code".to_owned(), exit.exit_code.to_string()),
         ("signal".to_owned(), exit.signal.to_string()),
         ("oom_killed".to_owned(), exit.oom_killed.to_string()),

@@ -300,7 +300,7 @@ async fn a_task_has_its_cores_to_itself() {
     eventually("the common ones sleep", || (both().len() == 2).then_some(())).await;
     let own = batch("own", vec![shell("t", &format!("echo $NOMAD_CPU_CORES; sleep {mark}3; true"))]);
     let own = server
-        .place_with(&own, |alloc| alloc.resources.tasks.entry("t".into()).or_default().cores = vec![0])
+        .place_with(&own, |alloc| alloc.resources.tasks.iter_mut().for_each(|(_, task)| task.cores = vec![0]))
         .await;
     server.until(own, ClientStatus::Running).await;
     let pid_of = |which: &str| processes(&format!("sleep\0{mark}{which}")).first().copied();

@@ -1,5 +1,6 @@
 //! An allocation: one instance of a task group on one node, with its desired and its reported state.
 
+mod empty;
 mod standing;
 pub mod task_state;
 
@@ -10,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 pub use task_state::{TaskEvent, TaskRunState, TaskState};
 
+use crate::ByName;
 use crate::eval::named;
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
 use crate::job::{Job, TaskGroup};
@@ -121,7 +123,7 @@ pub struct StatusChange {
 }
 
 /// One instance of a task group on one node.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Allocation {
     pub id: AllocId,
@@ -146,7 +148,7 @@ pub struct Allocation {
     pub desired_transition: DesiredTransition,
     pub client_status: ClientStatus,
     pub client_description: String,
-    pub task_states: BTreeMap<String, TaskState>,
+    pub task_states: ByName<TaskState>,
     pub deployment_id: DeploymentId,
     pub deployment_status: Option<DeploymentHealth>,
     /// The allocation that this one replaces.

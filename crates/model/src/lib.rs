@@ -6,6 +6,7 @@
 
 pub mod acl;
 pub mod alloc;
+mod by_name;
 pub mod codec;
 pub mod cron;
 pub mod deployment;
@@ -31,6 +32,7 @@ pub mod variable;
 pub mod wire;
 
 pub use alloc::{AllocUpdate, Allocation, ClientStatus, DesiredStatus, TaskEvent, TaskRunState, TaskState};
+pub use by_name::ByName;
 pub use deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment};
 pub use eval::{EvalStatus, Evaluation, Trigger};
 pub use feature_level::FeatureLevel;

@@ -10,12 +10,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::ByName;
 use crate::job::{Task, TaskGroup};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
 pub struct AllocatedResources {
-    pub tasks: BTreeMap<String, TaskResources>,
+    pub tasks: ByName<TaskResources>,
     /// Disk that the tasks share, MiB.
     pub disk_mb: i64,
     pub ports: Vec<AllocatedPort>,

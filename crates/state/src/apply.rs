@@ -28,7 +28,7 @@ mod volume;
 
 use std::sync::Arc;
 
-use model::id::{EvalId, JobKey, NodeId};
+use model::id::{DeploymentId, EvalId, JobKey, NodeId};
 use model::injected_faults::{self, Bug};
 use model::{Allocation, ClientStatus, Deployment, Evaluation, FeatureLevel, Job, JobStatus, Node};
 
@@ -100,6 +100,8 @@ struct Tx<'a> {
     touched: Vec<JobKey>,
     /// Nodes that may have lost the last allocation that waited for their return. May contain duplicates.
     absent: Vec<NodeId>,
+    /// Deployments whose counters changed in place. May contain duplicates.
+    recounted: Vec<DeploymentId>,
     replaced: bool,
 }
 
@@ -115,6 +117,7 @@ impl<'a> Tx<'a> {
             events: Vec::new(),
             touched: Vec::new(),
             absent: Vec::new(),
+            recounted: Vec::new(),
             replaced: false,
         }
     }
@@ -160,6 +163,7 @@ impl<'a> Tx<'a> {
             self.release_withheld(&key);
             self.settle_job_status(&key);
         }
+        self.put_recounted();
         self.settle_absent_nodes();
         self.dirty.push(RowKey::meta());
         self.dirty.sort_unstable();
@@ -262,9 +266,8 @@ impl<'a> Tx<'a> {
         self.state.jobs.count_alloc(&key, old.as_deref(), Some(&alloc));
         let from = old.as_ref().map(|old| old.client_status);
         if from != Some(alloc.client_status) {
-            let group = alloc.task_group.clone();
             self.change_summary(&key, |summary| {
-                if let Some(counts) = summary.groups.get_mut(&group) {
+                if let Some(counts) = summary.groups.get_mut(&alloc.task_group) {
                     counts.shift(from, alloc.client_status);
                 }
             });

@@ -14,6 +14,7 @@ pub mod job_operation;
 mod level;
 pub mod operation;
 pub mod restore;
+pub mod urgency;
 
 use model::alloc::DesiredTransition;
 use model::codec::{self, CodecError};
@@ -138,34 +139,6 @@ pub enum Command {
     RaiseFeatureLevel { tenure: u64, level: FeatureLevel },
     /// Only advances the index. Used for measurements and probes.
     Noop,
-}
-
-impl Command {
-    /// True for the leader's background work. No client waits for it, so it may be delayed to share a log entry with
-    /// the next urgent command.
-    pub fn is_background(&self) -> bool {
-        match self {
-            Command::UpdateEvals { .. }
-            | Command::ApplyPlan { .. }
-            | Command::UpdateDeployment { .. }
-            | Command::Collect { .. } => true,
-            Command::BeginTenure { .. }
-            | Command::RegisterJob { .. }
-            | Command::OperateJob { .. }
-            | Command::DeregisterJob { .. }
-            | Command::EvaluateJob { .. }
-            | Command::RegisterNode { .. }
-            | Command::SetNodeStatus { .. }
-            | Command::SetNodeEligibility { .. }
-            | Command::UpdateAllocs { .. }
-            | Command::TransitionAllocs { .. }
-            | Command::PutRootKey { .. }
-            | Command::Operate { .. }
-            | Command::Restore { .. }
-            | Command::RaiseFeatureLevel { .. }
-            | Command::Noop => false,
-        }
-    }
 }
 
 /// Candidates for removal.

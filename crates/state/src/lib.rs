@@ -17,6 +17,7 @@ pub use apply::Applied;
 pub use command::job_operation::JobOperation;
 pub use command::operation::{DeploymentAction, Operation};
 pub use command::restore::{RestoreStep, RestoredRow};
+pub use command::urgency::Urgency;
 pub use command::{Collect, Command, Envelope, Seed};
 pub use event::Event;
 pub use outcome::answer::Answer;

@@ -57,6 +57,10 @@ const ROOT_KEY: u8 = 8;
 
 /// A pack group spans 2^this indexes.
 const PACK_GROUP_BITS: u32 = 4;
+/// The allocations of one plan are spread over 2^this pack groups, by the first bits of their ids.
+const PLAN_PACK_BITS: u32 = 6;
+/// Set in the pack groups of allocations, and in no other.
+const ALLOC_PACKS: u64 = 1 << 63;
 
 /// A table's tag followed by the key within that table.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -153,13 +157,17 @@ impl RowKey {
         })
     }
 
-    /// Pack group: rows created within the same 16 indexes share it, and mostly change together. `None` if the row is
-    /// stored alone.
+    /// Pack group: rows that were created together share it, and mostly change together. `None` if the row is stored
+    /// alone.
     pub fn pack_group(&self) -> Option<u64> {
         let made = match self.tag() {
             JOB | SUMMARY => Some(self.incarnation).filter(|&made| made > 0),
             JOB_VERSION => self.number_at(self.bytes.len().checked_sub(16)?),
             EVAL | DEPLOYMENT => self.created(),
+            ALLOC => {
+                let part = u64::from(self.id()?.as_bytes()[0]) >> (8 - PLAN_PACK_BITS);
+                return Some(ALLOC_PACKS | self.created()? << PLAN_PACK_BITS | part);
+            }
             _ => None,
         };
         Some(made? >> PACK_GROUP_BITS)

@@ -23,7 +23,9 @@ pub(crate) const SUM: [u8; 2] = [0xFF, b's'];
 /// Key of the layout's number.
 pub(crate) const LAYOUT: [u8; 2] = [0xFF, b'l'];
 /// The layout that this version writes.
-pub(crate) const CURRENT: [u8; 1] = [5];
+pub(crate) const CURRENT: [u8; 1] = [6];
+/// The layout that stores each allocation alone. It is read like the current one, and then written again.
+pub(crate) const UNPACKED_ALLOCS: [u8; 1] = [5];
 
 /// The number of chunks of each chunked row, by key.
 pub(crate) type Pieces = BTreeMap<Vec<u8>, u16>;

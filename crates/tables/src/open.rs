@@ -112,8 +112,9 @@ fn open_and_load<P: Position>(dir: &Path) -> Result<Loaded<P>, String> {
     let config = sled::Config::new().path(dir).cache_capacity(CACHE_BYTES).flush_every_ms(None);
     let database = unlocked(&config)?;
     let get = |key: [u8; 2]| database.get(key).map_err(|error| error.to_string());
-    let current = get(codec::LAYOUT)?.is_some_and(|layout| layout == codec::CURRENT);
-    let Some(applied) = get(codec::APPLIED)?.filter(|_| current) else {
+    let layout = get(codec::LAYOUT)?.unwrap_or_default();
+    let current = layout == codec::CURRENT;
+    let Some(applied) = get(codec::APPLIED)?.filter(|_| current || layout == codec::UNPACKED_ALLOCS) else {
         // Empty, half written, or of another version: snapshot and log have everything.
         let stale = !database.is_empty();
         return Ok(Loaded { database, known: Contents::default(), stale, found: None });
@@ -131,7 +132,7 @@ fn open_and_load<P: Position>(dir: &Path) -> Result<Loaded<P>, String> {
             applied.index()
         ));
     }
-    Ok(Loaded { database, known, stale: false, found: Some((applied, state)) })
+    Ok(Loaded { database, known, stale: !current, found: Some((applied, state)) })
 }
 
 /// Waits for the lock and opens the database. sled's own threads or a dying process may hold it briefly, which is not

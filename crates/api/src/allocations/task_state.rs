@@ -91,7 +91,7 @@ impl From<&model::TaskEvent> for TaskEvent {
             task_signal_reason: detail("task_signal_reason"),
             validation_error: detail("validation_error"),
             vault_error: detail("vault_error"),
-            details: event.details.clone(),
+            details: event.details.iter().map(|(key, text)| (key.clone(), text.clone())).collect(),
         }
     }
 }

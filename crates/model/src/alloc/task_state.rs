@@ -1,9 +1,8 @@
 //! State and history of one task of an allocation.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 
+use crate::ByName;
 use crate::eval::named;
 
 named!(
@@ -61,7 +60,7 @@ pub struct TaskEvent {
     /// The text that the CLI shows.
     pub display_message: String,
     /// Additional data, such as `exit_code`.
-    pub details: BTreeMap<String, String>,
+    pub details: ByName<String>,
     /// This event made the task fail.
     pub fails_task: bool,
     /// Exit code, for `Terminated`.

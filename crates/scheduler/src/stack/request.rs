@@ -23,8 +23,10 @@ pub(super) struct GroupRequest<'a> {
 impl<'a> GroupRequest<'a> {
     pub(super) fn of(group: &'a TaskGroup, oversubscribed: bool, limits_allocs: bool) -> Self {
         let mut without_cores = AllocatedResources::of_group(group, &Assigned::default());
-        for task in group.tasks.iter().filter(|task| task.resources.cores > 0) {
-            without_cores.tasks.entry(task.name.clone()).or_default().cpu_shares = 0;
+        let has_cores =
+            |name: &str| group.tasks.iter().any(|task| task.name == name && task.resources.cores > 0);
+        for (_, task) in without_cores.tasks.iter_mut().filter(|(name, _)| has_cores(name)) {
+            task.cpu_shares = 0;
         }
         GroupRequest {
             group,

@@ -2,7 +2,10 @@
 
 use model::alloc::{DeploymentHealth, DesiredTransition, StatusChange};
 use model::id::{AllocId, DeploymentId, NodeId};
-use model::{AllocUpdate, Allocation, ClientStatus, DesiredStatus, EvalStatus, Evaluation, JobType, Trigger};
+use model::{
+    AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, EvalStatus, Evaluation,
+    GroupDeployment, JobType, Trigger,
+};
 
 use super::{Tx, first_level};
 use crate::command::Seed;
@@ -120,11 +123,26 @@ impl Tx<'_> {
         ids.dedup();
         for id in ids {
             let Some(deployment) = self.state.deployment(id).cloned() else { continue };
-            if deployment.status.active() {
+            if deployment.status.active() && !self.only_collects_verdicts(&deployment) {
                 self.evaluate_deployment(&deployment, seed.eval_id(*number));
                 *number += 1;
             }
         }
+    }
+
+    /// True while a first rollout has placed everything, nothing has gone wrong, and verdicts are still to come. The
+    /// scheduler has nothing to do then, and an evaluation for each verdict would cost more than the allocation.
+    fn only_collects_verdicts(&self, deployment: &Deployment) -> bool {
+        let groups = || deployment.task_groups.values();
+        let placed = |group: &GroupDeployment| {
+            group.placed_allocs == group.desired_total && group.desired_canaries + group.unhealthy_allocs == 0
+        };
+        let tally = self.state.jobs.tally(&deployment.job_key());
+        let wanted: i64 = groups().map(|group| group.desired_total).sum();
+        self.promises()
+            && groups().all(placed)
+            && groups().any(|group| group.healthy_allocs < group.desired_total)
+            && [tally.allocs, tally.allocs_live].iter().all(|&count| i64::try_from(count) == Ok(wanted))
     }
 
     /// Creates one evaluation per affected job, in the same command so that none can be lost.
@@ -167,8 +185,9 @@ fn with_update(old: &Allocation, update: &AllocUpdate) -> Allocation {
         alloc.client_status = update.client_status;
         alloc.client_description.clone_from(&update.client_description);
     }
-    if !update.task_states.is_empty() {
-        alloc.task_states.clone_from(&update.task_states);
+    if !update.task_states.is_empty() && !alloc.task_states.iter().eq(&update.task_states) {
+        let states = update.task_states.iter().map(|(task, state)| (task.clone(), state.clone()));
+        alloc.task_states = states.collect();
     }
     alloc
 }

@@ -1,5 +1,7 @@
 //! Deployment progress and completion. Deadlines are absolute times, based on the command's timestamp.
 
+use std::sync::Arc;
+
 use model::{
     Allocation, ClientStatus, Deployment, DeploymentStatus, DeploymentStatusUpdate, DesiredStatus, Job,
 };
@@ -121,10 +123,22 @@ impl Tx<'_> {
         if !deployment.status.active() || deployment.job_version != alloc.job_version {
             return;
         }
-        let mut deployment = (**deployment).clone();
-        if let Some(group) = deployment.task_groups.get_mut(&alloc.task_group) {
+        let deployment = self.state.deployments.get_mut(alloc.deployment_id).map(Arc::make_mut);
+        if let Some(group) = deployment.and_then(|own| own.task_groups.get_mut(&alloc.task_group)) {
             change(group);
-            self.put_deployment(deployment);
+            self.recounted.push(alloc.deployment_id);
+        }
+    }
+
+    /// Writes each deployment whose counters changed, once for the command and not once for each allocation.
+    pub(super) fn put_recounted(&mut self) {
+        let mut ids = std::mem::take(&mut self.recounted);
+        ids.sort_unstable();
+        ids.dedup();
+        for id in ids {
+            if let Some(deployment) = self.state.deployment(id) {
+                self.put_deployment(Deployment::clone(deployment));
+            }
         }
     }
 }

@@ -10,6 +10,7 @@ use super::Tx;
 use crate::command::Seed;
 use crate::outcome::answer::Answer;
 use crate::outcome::{Outcome, Refusal};
+use crate::state::State;
 
 impl Tx<'_> {
     pub(super) fn register_node(&mut self, node: &Node, seed: Seed) -> Outcome {
@@ -17,33 +18,14 @@ impl Tx<'_> {
         if old.as_ref().is_some_and(|old| old.secret_hash != node.secret_hash) {
             return Outcome::Refused(Refusal::WrongNodeSecret);
         }
-        let mut fresh = Node {
-            status: NodeStatus::Ready,
-            status_description: String::new(),
-            status_updated_at: self.now_ns / 1_000_000_000,
-            computed_class: computed_class(node),
-            eligibility: Eligibility::Eligible,
-            events: Vec::new(),
-            create_index: 0,
-            ..node.clone()
-        };
+        let mut fresh = registered(old.as_deref(), node);
+        if old.as_ref().is_some_and(|old| unchanged(old, &fresh)) {
+            return Outcome::Done;
+        }
+        fresh.status_updated_at = self.now_ns / 1_000_000_000;
         let message = match &old {
-            Some(old) => {
-                fresh.eligibility = old.eligibility;
-                fresh.drain.clone_from(&old.drain);
-                fresh.last_drain.clone_from(&old.last_drain);
-                fresh.last_missed_heartbeat_index = old.last_missed_heartbeat_index;
-                fresh.last_alloc_update_index = old.last_alloc_update_index;
-                fresh.events.clone_from(&old.events);
-                fresh.create_index = old.create_index;
-                let claims =
-                    old.volume_claims.iter().filter(|claim| node.dynamic_volumes.contains_key(&claim.volume));
-                fresh.volume_claims = claims.cloned().collect();
-                if unchanged(old, &fresh) {
-                    return Outcome::Done;
-                }
-                if old.status == NodeStatus::Ready { None } else { Some("Node reregistered by heartbeat") }
-            }
+            Some(old) if old.status == NodeStatus::Ready => None,
+            Some(_) => Some("Node reregistered by heartbeat"),
             None => Some("Node registered"),
         };
         if let Some(message) = message {
@@ -166,6 +148,37 @@ impl Tx<'_> {
         let excess = node.events.len().saturating_sub(NODE_EVENTS_MAX);
         node.events.drain(..excess);
     }
+}
+
+impl State {
+    /// True if registering `node` would change nothing: it is known by this secret, ready, and described the same.
+    pub fn has_registered(&self, node: &Node) -> bool {
+        self.node(node.id).is_some_and(|old| unchanged(old, &registered(Some(old), node)))
+    }
+}
+
+/// The node as its agent describes it, with the fields that the servers keep.
+fn registered(old: Option<&Node>, node: &Node) -> Node {
+    let mut fresh = Node {
+        status: NodeStatus::Ready,
+        status_description: String::new(),
+        computed_class: computed_class(node),
+        eligibility: Eligibility::Eligible,
+        events: Vec::new(),
+        create_index: 0,
+        ..node.clone()
+    };
+    let Some(old) = old else { return fresh };
+    fresh.eligibility = old.eligibility;
+    fresh.drain.clone_from(&old.drain);
+    fresh.last_drain.clone_from(&old.last_drain);
+    fresh.last_missed_heartbeat_index = old.last_missed_heartbeat_index;
+    fresh.last_alloc_update_index = old.last_alloc_update_index;
+    fresh.events.clone_from(&old.events);
+    fresh.create_index = old.create_index;
+    let claims = old.volume_claims.iter().filter(|claim| node.dynamic_volumes.contains_key(&claim.volume));
+    fresh.volume_claims = claims.cloned().collect();
+    fresh
 }
 
 /// True if a repeated registration differs only in timestamps, so that no write is needed.

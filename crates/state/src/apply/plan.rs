@@ -17,6 +17,7 @@ use model::{
 
 use super::Tx;
 use super::succession::Stopping;
+use crate::event::Event;
 use crate::outcome::Outcome;
 use crate::table::Table;
 
@@ -260,6 +261,7 @@ impl Tx<'_> {
             trace: self.trace.to_owned(),
             ..Allocation::default()
         };
+        self.share_resources(&mut alloc);
         self.withhold(&mut alloc, stopping);
         for preempted in &placement.preempted {
             self.preempt(*preempted, alloc.id);
@@ -272,6 +274,17 @@ impl Tx<'_> {
         self.claim_volumes(&alloc, sticky.map(|(name, _)| name));
         self.count_placed(&alloc);
         self.put_alloc(alloc, true);
+    }
+
+    /// Allocations of one group mostly get equal resources, so they keep one copy. A plan places group by group.
+    fn share_resources(&self, alloc: &mut Allocation) {
+        let before = self.events.iter().rev().find_map(|event| match event {
+            Event::Alloc { alloc, .. } => Some(alloc),
+            _ => None,
+        });
+        if let Some(before) = before {
+            alloc.resources.tasks.share_with(&before.resources.tasks);
+        }
     }
 
     /// The reschedule history of a new allocation. An update or a migration starts with none, except at level 0.

@@ -5,6 +5,7 @@
 
 mod jobs;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::OrdSet;
@@ -35,7 +36,7 @@ enum Decoded {
     Eval(Arc<Evaluation>),
     Deployment(Arc<Deployment>),
     Node(Arc<Node>),
-    Alloc(Box<Allocation>),
+    Alloc(Arc<Allocation>),
     RootKey(Arc<RootKey>),
     /// A row of a small table, decoded later.
     Other(RowKey, Vec<u8>),
@@ -58,7 +59,7 @@ impl DecodedRow {
             EVAL => Decoded::Eval(Arc::new(read(&key, value)?)),
             DEPLOYMENT => Decoded::Deployment(Arc::new(read(&key, value)?)),
             NODE => Decoded::Node(Arc::new(read(&key, value)?)),
-            ALLOC => Decoded::Alloc(Box::new(read(&key, value)?)),
+            ALLOC => Decoded::Alloc(Arc::new(read(&key, value)?)),
             ROOT_KEY => Decoded::RootKey(Arc::new(read(&key, value)?)),
             _ => Decoded::Other(key, value.to_vec()),
         }))
@@ -73,7 +74,7 @@ struct Rows {
     summaries: Vec<(JobKey, Arc<JobSummary>)>,
     evals: Vec<Arc<Evaluation>>,
     deployments: Vec<Arc<Deployment>>,
-    allocs: Vec<Allocation>,
+    allocs: Vec<Arc<Allocation>>,
     others: Vec<(RowKey, Vec<u8>)>,
 }
 
@@ -103,7 +104,7 @@ impl State {
                 Decoded::Eval(eval) => rows.evals.push(eval),
                 Decoded::Deployment(deployment) => rows.deployments.push(deployment),
                 Decoded::Node(node) => drop(state.nodes.by_id.insert(node.id, node)),
-                Decoded::Alloc(alloc) => rows.allocs.push(*alloc),
+                Decoded::Alloc(alloc) => rows.allocs.push(alloc),
                 Decoded::RootKey(key) => drop(state.root_keys.by_id.insert(key.id.clone(), key)),
                 Decoded::Other(key, value) => rows.others.push((key, value)),
             }
@@ -178,12 +179,13 @@ impl State {
 
     fn load_allocs(
         &mut self,
-        all: Vec<Allocation>,
+        all: Vec<Arc<Allocation>>,
         names: &Names,
         tallies: &mut [Tally],
     ) -> Result<(), RowError> {
         let mut of_jobs = Vec::with_capacity(all.len());
-        let mut allocs = Vec::with_capacity(all.len());
+        let mut allocs: Vec<Arc<Allocation>> = Vec::with_capacity(all.len());
+        let mut resources = BTreeMap::new();
         for mut alloc in all {
             // Every job with a version is in `names`.
             let number = names.number(&alloc.namespace, &alloc.job_id);
@@ -193,8 +195,12 @@ impl State {
             let Some((number, job)) = number.and_then(|number| Some((number, version(number)?))) else {
                 return Err(RowError::Dangling(RowKey::alloc(&alloc)));
             };
-            alloc.job = job.clone();
-            let alloc = Arc::new(alloc);
+            let own = Arc::make_mut(&mut alloc);
+            own.job = job.clone();
+            let group = job.task_groups.iter().position(|group| group.name == own.task_group);
+            let first = resources.entry((number, own.job_version, group));
+            let first = first.or_insert_with(|| own.resources.tasks.clone());
+            own.resources.tasks.share_with(first);
             tallies[number].allocs += 1;
             tallies[number].allocs_live += u64::from(!alloc.terminal());
             tallies[number].allocs_withheld += u64::from(alloc.is_withheld());
@@ -208,7 +214,7 @@ impl State {
         );
         extend_sorted(&mut self.allocs.by_node, allocs.iter().map(|alloc| (alloc.node_id, alloc.id)));
         extend_sorted(&mut self.allocs.by_eval, allocs.iter().map(|alloc| (alloc.eval_id, alloc.id)));
-        allocs.sort_unstable_by_key(|alloc| alloc.id);
+        allocs.sort_by_cached_key(|alloc| alloc.id);
         self.allocs.by_id.extend(allocs.into_iter().map(|alloc| (alloc.id, alloc)));
         Ok(())
     }

@@ -64,6 +64,10 @@ impl<T: Created> ByCreation<T> {
         self.rows.get(&(create_index, id))
     }
 
+    pub(crate) fn get_mut(&mut self, id: T::Id) -> Option<&mut Arc<T>> {
+        self.rows.get_mut(&(*self.by_id.get(&id)?, id))
+    }
+
     /// Looks up rows by (id, create index).
     pub(crate) fn named<'a>(
         &'a self,

@@ -1,0 +1,129 @@
+//! A small map that costs what it holds, and that its clones share.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Index;
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// Values sorted by name, encoded as any other map.
+///
+/// An allocation holds several maps with one or two entries. A B-tree would give each a node with room for eleven, and
+/// every new version of the allocation would copy it.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ByName<V>(Arc<[(String, V)]>);
+
+impl<V> ByName<V> {
+    pub fn get(&self, name: &str) -> Option<&V> {
+        let at = self.0.binary_search_by(|(own, _)| own.as_str().cmp(name)).ok()?;
+        Some(&self.0[at].1)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The entries in the order of their names.
+    pub fn iter(&self) -> impl Iterator<Item = (&String, &V)> + Clone {
+        self.0.iter().map(|(name, value)| (name, value))
+    }
+
+    pub fn keys(&self) -> impl Iterator<Item = &String> + Clone {
+        self.iter().map(|(name, _)| name)
+    }
+
+    pub fn values(&self) -> impl Iterator<Item = &V> + Clone {
+        self.iter().map(|(_, value)| value)
+    }
+
+    /// Gives up this map's own memory if `other` holds the same entries.
+    pub fn share_with(&mut self, other: &Self)
+    where
+        V: PartialEq,
+    {
+        if self == other {
+            self.0 = Arc::clone(&other.0);
+        }
+    }
+}
+
+impl<V: Clone> ByName<V> {
+    /// Sets a value, which copies all entries.
+    pub fn insert(&mut self, name: String, value: V) {
+        *self = self.0.iter().cloned().chain([(name, value)]).collect();
+    }
+
+    /// The entries for changing. They are copied first if another map shares them.
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = (&String, &mut V)> {
+        Arc::make_mut(&mut self.0).iter_mut().map(|(name, value)| (&*name, value))
+    }
+}
+
+impl<V> Default for ByName<V> {
+    fn default() -> Self {
+        ByName(Arc::default())
+    }
+}
+
+/// Of two entries with one name, the later stays.
+impl<V> FromIterator<(String, V)> for ByName<V> {
+    fn from_iter<I: IntoIterator<Item = (String, V)>>(entries: I) -> Self {
+        let entries: Vec<_> = entries.into_iter().collect();
+        match entries.len() {
+            0 => ByName::default(),
+            _ if entries.is_sorted_by(|(one, _), (next, _)| one < next) => ByName(entries.into()),
+            _ => ByName(BTreeMap::from_iter(entries).into_iter().collect()),
+        }
+    }
+}
+
+impl<V, const N: usize> From<[(String, V); N]> for ByName<V> {
+    fn from(entries: [(String, V); N]) -> Self {
+        entries.into_iter().collect()
+    }
+}
+
+impl<V> Index<&str> for ByName<V> {
+    type Output = V;
+
+    fn index(&self, name: &str) -> &V {
+        self.get(name).expect("the caller knows that the name is there")
+    }
+}
+
+impl<V: fmt::Debug> fmt::Debug for ByName<V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self.iter()).finish()
+    }
+}
+
+impl<V: Serialize> Serialize for ByName<V> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.iter())
+    }
+}
+
+impl<'de, V: Deserialize<'de>> Deserialize<'de> for ByName<V> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(BTreeMap::deserialize(deserializer)?.into_iter().collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::codec::{decode, encode};
+
+    #[test]
+    fn it_holds_and_encodes_what_an_ordered_map_would() {
+        let entries = [("b", 1), ("a", 2), ("b", 3)].map(|(name, value)| (name.to_owned(), value));
+        let (mut small, mut tree) = (ByName::from(entries.clone()), BTreeMap::from(entries));
+        let before = small.clone();
+        small.insert("aa".into(), 4);
+        tree.insert("aa".into(), 4);
+        assert_eq!(encode(&small), encode(&tree));
+        assert_eq!(decode::<ByName<i32>>(&encode(&tree)).unwrap(), small);
+        assert_eq!((small["b"], small.get("c"), before.get("aa")), (3, None, None));
+    }
+}
