@@ -122,8 +122,8 @@ impl Session {
                     let why = self.serve_connection(established, node).await;
                     self.contact.send_replace(Some(now_ns()));
                     tracing::warn!(server = %address, why, "session ended");
-                    // Reconnect at once, before the node's heartbeat expires.
-                    return Duration::from_millis(1);
+                    // The first pause is short. It only keeps the agents of a lost server from arriving together.
+                    return backoff.next_delay();
                 }
                 Err(error) if error.fatal() => {
                     tracing::error!(server = %address, %error, "node registration rejected; operator action is required");

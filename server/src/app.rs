@@ -4,6 +4,7 @@ pub(crate) mod access;
 pub(crate) mod acl;
 pub(crate) mod admission;
 pub(crate) mod allocs;
+mod backlog;
 mod backup_keys;
 pub(crate) mod dispatch;
 pub(crate) mod exec_stream;
@@ -31,7 +32,7 @@ use std::sync::Arc;
 
 use raft::{Committed, Leadership, ProposeError, Raft};
 use runtime::{Clock, Metrics, Mint};
-use state::{Command, Envelope, Outcome, State};
+use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch;
 
 use crate::error::ApiError;
@@ -66,6 +67,7 @@ pub struct App {
     pub(crate) workers: watch::Sender<workers::Workers>,
     pub(crate) events: Events,
     pub(crate) liveness: Liveness,
+    pub(crate) backlog: backlog::Backlog,
     pub(crate) json_cache: JsonCache,
     pub(crate) pages: OpenPages,
     /// The last raft term in which this server, as the leader, has tried to raise the feature level.
@@ -83,6 +85,9 @@ pub(crate) enum CommandError {
     /// The proposal queue is full. The command was not applied.
     #[error("too many requests are waiting to be committed")]
     Busy,
+    /// The scheduler is too far behind for a new job. The command was not applied.
+    #[error("too many evaluations are waiting for the scheduler; the limit is server.eval_backlog_limit")]
+    Backlog,
     /// The command may have been applied.
     #[error("outcome unknown: {0}")]
     Unknown(String),
@@ -96,6 +101,7 @@ impl From<CommandError> for ApiError {
         match error {
             CommandError::NotLeader => ApiError::NotLeader,
             CommandError::Busy => ApiError::Busy,
+            CommandError::Backlog => ApiError::try_later(error.to_string()),
             CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
             CommandError::Refused(text) => ApiError::Server(text),
         }
@@ -121,7 +127,8 @@ impl App {
             workers: watch::Sender::new(workers::Workers::new(options.workers)),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
-            liveness: Liveness::default(),
+            liveness: Liveness::new(raft.server_id()),
+            backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
             json_cache: JsonCache::default(),
             pages: OpenPages::default(),
             level_tried_in: watch::Sender::new(0),
@@ -157,6 +164,12 @@ impl App {
             // Boxed, because this rare path would otherwise enlarge the future of every write.
             Box::pin(self.check_servers_read(&command)).await?;
         }
+        let _admitted = match command.urgency() {
+            Urgency::NewWork => {
+                Some(self.backlog.admit(|| self.state().index()).await.ok_or(CommandError::Backlog)?)
+            }
+            _ => None,
+        };
         let envelope =
             Envelope { trace: runtime::trace::current_traceparent(), now_ns: self.clock.now_ns(), command };
         let committed = self.raft.propose(envelope).await.map_err(|error| match error {

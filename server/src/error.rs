@@ -46,6 +46,11 @@ pub(crate) enum ApiError {
 }
 
 impl ApiError {
+    /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
+    pub(crate) fn try_later(text: String) -> Self {
+        ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
+    }
+
     pub(crate) fn into_response(self) -> Response {
         let (status, text) = match self {
             ApiError::BadRequest(text) => (StatusCode::BAD_REQUEST, text),
@@ -66,7 +71,8 @@ impl ApiError {
                 (StatusCode::INTERNAL_SERVER_ERROR, format!("outcome unknown: {why}"))
             }
             ApiError::Busy => {
-                (StatusCode::TOO_MANY_REQUESTS, "too many requests are waiting to be committed".to_owned())
+                let text = "too many requests are waiting to be committed".to_owned();
+                return ApiError::try_later(text).into_response();
             }
             ApiError::TooLarge(limit) => {
                 (StatusCode::PAYLOAD_TOO_LARGE, format!("http: request body too large: {limit}"))

@@ -12,8 +12,10 @@ use raft::Batch;
 use state::Event;
 use tokio::sync::watch;
 
-/// Minimum number of commands whose events are kept for slow subscribers. The newest batch is always kept whole.
+/// Number of commands whose events are kept for slow subscribers. The newest batch is always kept whole.
 const KEPT_MAX: usize = 1_024;
+/// Fewer commands are kept if they have more events than this, because each event keeps an old object in memory.
+const EVENTS_MAX: usize = 32_768;
 
 /// The events of one command.
 pub(crate) struct CommandEvents {
@@ -59,7 +61,12 @@ impl Events {
             self.push(index, mine.iter().map(|(_, event)| event.clone()).collect());
         }
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
-        let superfluous = kept.len().saturating_sub(commands.max(KEPT_MAX).max(self.buffer));
+        let mut events = 0;
+        let affordable = kept.iter().rev().take(KEPT_MAX).take_while(|command| {
+            events += command.events.len();
+            events <= EVENTS_MAX
+        });
+        let superfluous = kept.len().saturating_sub(commands.max(affordable.count()).max(self.buffer));
         kept.drain(..superfluous);
     }
 

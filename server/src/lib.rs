@@ -84,7 +84,7 @@ impl Server {
         tasks.spawn(app::health::probe(app.clone(), cancel.clone()));
         tasks.spawn(cancel.clone().run_until_cancelled_owned(app::access::keep_fresh(app.clone())));
         tasks.spawn(app::keys::replicate(app.clone(), cancel.clone()));
-        tasks.spawn(sessions::report_alive(app.clone(), cancel.clone()));
+        tasks.spawn(sessions::report::report_alive(app.clone(), cancel.clone()));
         let leading = leader::tenure::watch_leadership(app.clone(), cancel.clone());
         tasks.spawn_on(leading, background.tasks());
         for listener in listeners.http {

@@ -13,6 +13,8 @@ pub struct Limits {
     pub priority_max: i64,
     /// Maximum sum of a job's group counts.
     pub count_max: i64,
+    /// Evaluations that may wait for a worker before new jobs are held back.
+    pub eval_backlog_max: usize,
     /// Maximum size of a stored job source, in bytes.
     pub source_max: usize,
     /// Number of past commands replayed to a new subscriber. `None` disables the event stream.
@@ -39,6 +41,7 @@ impl Default for Limits {
             default_priority: DEFAULT_PRIORITY,
             priority_max: PRIORITY_MAX,
             count_max: JOB_MAX_COUNT,
+            eval_backlog_max: 100_000,
             source_max: SOURCE_MAX,
             event_buffer: Some(100),
             search: SearchLimits { fuzzy: true, text_min: 2, objects_max: usize::MAX, matches_max: 20 },

@@ -75,6 +75,10 @@ fn limits(server: &Server) -> Limits {
         default_priority: server.job_default_priority.into(),
         priority_max: server.job_max_priority.into(),
         count_max: if server.job_max_count == 0 { usual.count_max } else { server.job_max_count.into() },
+        eval_backlog_max: match server.eval_backlog_limit {
+            0 => usual.eval_backlog_max,
+            limit => limit as usize,
+        },
         source_max: source_max.unwrap_or(usual.source_max),
         event_buffer: server.enable_event_broker.then_some(server.event_buffer_size as usize),
         search: SearchLimits {

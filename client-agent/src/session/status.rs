@@ -6,15 +6,17 @@ use model::AllocUpdate;
 use model::codec::encode;
 use proto::v1;
 use proto::v1::agent_message::Body as AgentBody;
+use runtime::Backoff;
 use tokio::time::{Instant, sleep_until};
 
 use crate::alloc::outbox::{BATCH_MAX, Outbox};
 use crate::node::store::Store;
 
-/// An unacknowledged batch is resent after this time.
-const ACK_TIMEOUT: Duration = Duration::from_secs(10);
-/// A rejected batch is resent after this time.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// An unacknowledged batch is resent after this time. A server answers within half of it, so a slow commit does not
+/// cause a second one.
+const ACK_TIMEOUT: Duration = Duration::from_secs(30);
+/// A rejected batch is resent after a random pause, whose limit doubles from the first of these to the second.
+const RETRY_PAUSE: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(8));
 
 /// Sends what the outbox holds over one session.
 pub(super) struct StatusSender {
@@ -22,6 +24,7 @@ pub(super) struct StatusSender {
     gather_until: Option<Instant>,
     under_way: Option<UnderWay>,
     batches: u64,
+    backoff: Backoff,
 }
 
 struct UnderWay {
@@ -37,6 +40,7 @@ impl StatusSender {
             gather_until: None,
             under_way: None,
             batches: 0,
+            backoff: Backoff::new(RETRY_PAUSE.0, RETRY_PAUSE.1),
         }
     }
 
@@ -83,10 +87,11 @@ impl StatusSender {
                 updates = under_way.updates.len(),
                 "the server rejected status updates; retrying"
             );
-            let again_at = Instant::now() + RETRY_PAUSE;
+            let again_at = Instant::now() + self.backoff.next_delay();
             self.under_way = Some(UnderWay { again_at, ..under_way });
             return;
         }
+        self.backoff.reset();
         for update in &under_way.updates {
             // This only avoids a duplicate update after an agent restart, so failure is harmless.
             if let Err(error) = store.put_acknowledged(update) {

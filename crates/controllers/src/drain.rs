@@ -69,11 +69,14 @@ impl Drainer {
             } else if left.iter().all(|alloc| alloc.job.kind == JobType::System) {
                 drains.allocs.extend(left.iter().filter(|alloc| stays(alloc)).map(|alloc| alloc.id));
             } else {
-                let services = left.iter().filter(|alloc| alloc.job.kind == JobType::Service);
+                let services = left.iter().filter(|alloc| alloc.job.kind == JobType::Service && stays(alloc));
                 jobs.extend(services.map(|alloc| alloc.job_key()));
             }
         }
         for job in &jobs {
+            if drains.allocs.len() > max {
+                break;
+            }
             drains.allocs.extend(self.of_service(state, job, now_ns));
         }
         if drains.allocs.len() > max {

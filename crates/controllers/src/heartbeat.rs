@@ -1,8 +1,14 @@
 //! Tracks node liveness with one deadline per node and reports only changes. See `docs/design/scheduling.md`.
 
+mod mass_silence;
+#[cfg(test)]
+mod tests;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::NodeId;
+
+use self::mass_silence::MassSilence;
 
 /// The keys `server.min_heartbeat_ttl`, `heartbeat_grace` and `failover_heartbeat_ttl`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -36,8 +42,11 @@ pub enum HeartbeatEffect {
 pub struct Heartbeats {
     times: HeartbeatTimes,
     deadline: BTreeMap<NodeId, u64>,
+    /// Since when each node with a deadline has been silent.
+    heard: BTreeMap<NodeId, u64>,
     by_deadline: BTreeSet<(u64, NodeId)>,
     down: BTreeSet<NodeId>,
+    mass_silence: Option<MassSilence>,
 }
 
 impl Heartbeats {
@@ -50,7 +59,7 @@ impl Heartbeats {
     ) -> Self {
         let mut heartbeats = Heartbeats { times, down: down.collect(), ..Heartbeats::default() };
         for node in ready {
-            heartbeats.set(node, now_ms + times.failover_ms);
+            heartbeats.renew(node, now_ms, times.failover_ms);
         }
         heartbeats
     }
@@ -61,7 +70,7 @@ impl Heartbeats {
             self.clear(node);
             self.down.insert(node);
         } else if self.down.remove(&node) || !self.deadline.contains_key(&node) {
-            self.set(node, now_ms + self.times.failover_ms);
+            self.renew(node, now_ms, self.times.failover_ms);
         }
     }
 
@@ -71,7 +80,7 @@ impl Heartbeats {
             return Some(HeartbeatEffect::Back(node));
         }
         if self.deadline.contains_key(&node) {
-            self.set(node, now_ms + self.times.silence_ms());
+            self.renew(node, now_ms, self.times.silence_ms());
         }
         None
     }
@@ -93,13 +102,23 @@ impl Heartbeats {
         self.down.remove(&node);
     }
 
-    /// Returns expired nodes, repeating each until its status is written.
-    pub fn tick(&mut self, now_ms: u64) -> Vec<HeartbeatEffect> {
-        let mut due = Vec::new();
-        while let Some(&(at, node)) = self.by_deadline.first().filter(|(at, _)| *at <= now_ms) {
-            self.by_deadline.remove(&(at, node));
-            due.push(node);
+    /// The nodes whose deadline has passed.
+    pub fn overdue(&self, now_ms: u64) -> Vec<NodeId> {
+        self.by_deadline.iter().take_while(|(at, _)| *at <= now_ms).map(|(_, node)| *node).collect()
+    }
+
+    /// Takes `deaf_ms` off a node's silence, because the servers could not have heard it for that long.
+    pub fn excuse(&mut self, node: NodeId, deaf_ms: u64) {
+        if let (Some(&deadline), Some(heard)) = (self.deadline.get(&node), self.heard.get_mut(&node)) {
+            *heard += deaf_ms;
+            self.set(node, deadline + deaf_ms);
         }
+    }
+
+    /// Returns the nodes to mark down, repeating each until its status is written.
+    pub fn tick(&mut self, now_ms: u64) -> Vec<HeartbeatEffect> {
+        let overdue = self.overdue(now_ms);
+        let due = self.limit_mass_silence(overdue, now_ms);
         for &node in &due {
             self.set(node, now_ms + self.times.grace_ms);
         }
@@ -110,61 +129,26 @@ impl Heartbeats {
     pub fn postpone(&mut self, now_ms: u64) {
         let nodes: Vec<_> = self.deadline.keys().copied().collect();
         for node in nodes {
-            self.set(node, now_ms + self.times.failover_ms);
+            self.renew(node, now_ms, self.times.failover_ms);
         }
     }
 
+    fn renew(&mut self, node: NodeId, now_ms: u64, limit_ms: u64) {
+        self.heard.insert(node, now_ms);
+        self.set(node, now_ms + limit_ms);
+    }
+
     fn set(&mut self, node: NodeId, at: u64) {
-        self.clear(node);
-        self.deadline.insert(node, at);
+        if let Some(before) = self.deadline.insert(node, at) {
+            self.by_deadline.remove(&(before, node));
+        }
         self.by_deadline.insert((at, node));
     }
 
     fn clear(&mut self, node: NodeId) {
+        self.heard.remove(&node);
         if let Some(at) = self.deadline.remove(&node) {
             self.by_deadline.remove(&(at, node));
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn node(number: u64) -> NodeId {
-        NodeId(uuid::Uuid::from_u64_pair(0, number))
-    }
-
-    fn one_node(times: HeartbeatTimes) -> Heartbeats {
-        Heartbeats::new(times, [node(1)].into_iter(), [].into_iter(), 0)
-    }
-
-    #[test]
-    fn silence_marks_a_node_down_and_a_heartbeat_revives_it() {
-        let mut beats = one_node(HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 });
-        assert!(beats.tick(29_999).is_empty());
-        assert_eq!(beats.alive(node(1), 29_999), None);
-        assert!(beats.tick(39_998).is_empty());
-        assert_eq!(beats.tick(39_999), [HeartbeatEffect::Down(node(1))]);
-        beats.note(node(1), true, 39_999);
-        assert!(beats.tick(100_000).is_empty());
-        assert_eq!(beats.alive(node(1), 100_000), Some(HeartbeatEffect::Back(node(1))));
-    }
-
-    #[test]
-    fn a_node_whose_connection_ended_has_time_to_come_back() {
-        let mut beats = one_node(HeartbeatTimes { ttl_ms: 1_000, grace_ms: 1_000, failover_ms: 30_000 });
-        beats.alive(node(1), 1_000);
-        beats.ended(node(1), 1_300);
-        assert!(beats.tick(31_299).is_empty());
-        assert_eq!(beats.tick(31_300), [HeartbeatEffect::Down(node(1))]);
-    }
-
-    #[test]
-    fn a_connection_that_ends_because_of_silence_gives_no_time() {
-        let mut beats = one_node(HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 });
-        beats.alive(node(1), 1_000);
-        beats.ended(node(1), 9_000);
-        assert_eq!(beats.tick(11_000), [HeartbeatEffect::Down(node(1))]);
     }
 }

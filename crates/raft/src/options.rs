@@ -45,7 +45,7 @@ pub struct Options {
     pub snapshot_after_entries: u64,
     /// Entries kept behind a snapshot, so that a short absence needs no snapshot.
     pub keep_entries: u64,
-    /// Commands that may wait to be proposed; beyond it [`crate::ProposeError::Full`].
+    /// Commands of one urgency that may wait to be proposed; beyond it [`crate::ProposeError::Full`].
     pub queue_commands: usize,
     /// How long a proposal may take before its outcome is called unknown.
     pub propose_timeout_ms: u64,

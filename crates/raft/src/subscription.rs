@@ -41,7 +41,7 @@ impl Subscription {
         Subscription { start, batches, next: None, calm: None }
     }
 
-    /// The state that the first batch follows.
+    /// The state that the next batch follows. Keeping the first one would keep all its objects in memory.
     pub fn start(&self) -> &Arc<State> {
         &self.start
     }
@@ -56,6 +56,12 @@ impl Subscription {
     /// # Errors
     /// [`SubscriptionError::Lagged`] once there is a gap; from then on always.
     pub async fn next(&mut self) -> Result<Arc<Batch>, SubscriptionError> {
+        let batch = self.receive().await?;
+        self.start = Arc::clone(&batch.state);
+        Ok(batch)
+    }
+
+    async fn receive(&mut self) -> Result<Arc<Batch>, SubscriptionError> {
         if self.next.is_none() {
             if let Ok(batch) = self.batches.try_recv() {
                 return Ok(batch);

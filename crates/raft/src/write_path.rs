@@ -2,6 +2,7 @@
 
 pub(crate) mod batch;
 pub(crate) mod commit_notices;
+mod lanes;
 pub(crate) mod proposer;
 pub(crate) mod quorum_progress;
 pub(crate) mod speculative_apply;

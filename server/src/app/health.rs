@@ -75,7 +75,7 @@ pub(super) async fn ask(app: &App, server: &Member) -> Result<Option<Condition>,
         return Ok(Some(app.condition()));
     }
     let mut client = app.peers.client(&server.rpc_addr).map_err(|_| Fault::Silent)?;
-    let nothing = AliveBatch { server_id: app.raft.server_id(), ..AliveBatch::default() };
+    let nothing = AliveBatch { server_id: app.raft.server_id(), probe: true, ..AliveBatch::default() };
     let Ok(Ok(answer)) = tokio::time::timeout(PROBE, client.alive(nothing)).await else {
         return Err(Fault::Silent);
     };

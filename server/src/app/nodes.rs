@@ -18,20 +18,27 @@ pub(crate) fn secret_hash(secret: &str) -> String {
 }
 
 impl App {
-    /// Registers a node through the leader. Returns the index of the write.
-    pub(crate) async fn register_node(&self, node: Node) -> Result<u64, CommandError> {
+    /// Registers a node through the leader, unless that would change nothing. Agents that only reconnect make no
+    /// writes, so they neither wait for a busy log nor add to it.
+    pub(crate) async fn register_node(&self, node: Node) -> Result<(), CommandError> {
+        if self.state().has_registered(&node) {
+            self.raft.read_barrier().await.map_err(|error| CommandError::Refused(error.to_string()))?;
+            if self.state().has_registered(&node) {
+                return Ok(());
+            }
+        }
         let message = RegisterNodeRequest { node: model::codec::encode(&node).into() };
         for _ in 0..ATTEMPTS {
             if self.leads() {
                 match self.register_node_here(node.clone()).await {
                     Err(CommandError::NotLeader) => {}
-                    decided => return decided,
+                    decided => return decided.map(drop),
                 }
             } else if let Some(mut leader) = self.leader_client() {
                 match leader.register_node(message.clone()).await {
                     Ok(reply) => match from_reply(reply.into_inner()) {
                         Err(CommandError::NotLeader) => {}
-                        decided => return decided,
+                        decided => return decided.map(drop),
                     },
                     // Registration is idempotent, so an unknown outcome is retried.
                     Err(status) => {

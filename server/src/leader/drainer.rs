@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::drain::Drainer;
+use controllers::drain::{Drainer, Drains};
 use state::{Command, Event, Operation};
 
 use crate::app::App;
@@ -15,7 +15,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// How long node changes are collected into one batch.
 const BATCH_WINDOW: Duration = Duration::from_millis(20);
 /// Maximum number of allocations migrated by one command.
-const MOVES_MAX: usize = 1_024;
+const MOVES_MAX: usize = 4_096;
 
 /// Runs until it is dropped with its tenure.
 pub(crate) async fn run(app: Arc<App>, tenure: u64) {
@@ -43,15 +43,20 @@ async fn follow(app: &Arc<App>, tenure: u64) {
                     }
                 }
             }
-            _ = interval.tick(), if drainer.count() > 0 => advance(app, tenure, &drainer).await,
+            _ = interval.tick(), if drainer.count() > 0 => {
+                let before = app.clock.ticks();
+                let drains = drainer.decide(&app.state(), app.clock.now_ns(), MOVES_MAX);
+                // A decision reads every job on the draining nodes, and the scheduler needs this thread too.
+                interval.reset_after(TICK.max(4 * app.clock.ticks().since(before)));
+                advance(app, tenure, drains).await;
+            }
         }
     }
 }
 
 /// Proposes the next migrations. A failure is retried on the next tick.
-async fn advance(app: &App, tenure: u64, drainer: &Drainer) {
-    let drains = drainer.decide(&app.state(), app.clock.now_ns(), MOVES_MAX);
-    if drains == controllers::drain::Drains::default() {
+async fn advance(app: &App, tenure: u64, drains: Drains) {
+    if drains == Drains::default() {
         return;
     }
     let (allocs, nodes) = (drains.allocs.len(), drains.nodes.len());

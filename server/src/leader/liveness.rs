@@ -1,36 +1,74 @@
-//! Collects node heartbeats from all servers for the leader, and tracks which server holds each session.
+//! Collects node heartbeats from all servers for the leader. It tracks which server holds each session, and for how
+//! long that server could not have passed on a heartbeat.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::NodeId;
 
-/// A server that does not report for this long is presumed dead, along with its sessions. A server with sessions
-/// reports four times within this period.
-const SERVER_SILENCE_MS: u64 = 1_000;
+/// Servers report twice within this time. The rest of a longer gap does not count as the silence of their nodes.
+const REPORT_GAP_MS: u64 = 500;
+/// A server that does not report for this long has lost its sessions, because its agents give up a second earlier.
+const SERVER_SILENCE_MS: u64 = 5_000;
 
-#[derive(Default)]
+/// The reports since the start of the tenure.
 pub(crate) struct Liveness {
+    /// This server's id.
+    me: u64,
     inner: Mutex<Inner>,
 }
 
 #[derive(Default)]
 struct Inner {
     heard: BTreeSet<NodeId>,
-    ended: BTreeMap<NodeId, u64>,
-    holder: BTreeMap<NodeId, u64>,
-    /// When each server last reported, ms.
-    reported: BTreeMap<u64, u64>,
+    ended: BTreeMap<NodeId, Ended>,
+    holders: BTreeMap<NodeId, Holder>,
+    servers: BTreeMap<u64, Listener>,
+    /// How much of this server's deafness the nodes without a session have been excused for, ms.
+    excused_ms: u64,
 }
 
-/// The changes since the last [`Liveness::take`]. No node is in both fields.
+#[derive(Clone, Copy)]
+struct Holder {
+    server: u64,
+    /// That server's deafness when the node was last heard or excused, ms.
+    deaf_ms: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Listener {
+    reported_ms: u64,
+    /// The sum of the late parts of its gaps up to that report.
+    deaf_ms: u64,
+}
+
+impl Listener {
+    fn deaf_until(self, now_ms: u64) -> u64 {
+        self.deaf_ms + now_ms.saturating_sub(self.reported_ms + REPORT_GAP_MS)
+    }
+}
+
+/// The end of a node's connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Ended {
+    pub(crate) at_ms: u64,
+    /// For how long before that the node could not have been heard.
+    pub(crate) deaf_ms: u64,
+}
+
+/// The changes since the last [`Liveness::take`]. No node is in both collections.
 pub(crate) struct LivenessChanges {
     pub(crate) heard: BTreeSet<NodeId>,
-    /// Nodes whose connection ended, and when, ms.
-    pub(crate) ended: BTreeMap<NodeId, u64>,
+    pub(crate) ended: BTreeMap<NodeId, Ended>,
+    /// For how long this server could not have heard a node that opens a session, ms.
+    pub(crate) deaf_ms: u64,
 }
 
 impl Liveness {
+    pub(crate) fn new(me: u64) -> Self {
+        Liveness { me, inner: Mutex::default() }
+    }
+
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -44,15 +82,16 @@ impl Liveness {
         now_ms: u64,
     ) {
         let mut inner = self.lock();
-        inner.reported.insert(server, now_ms);
+        let deaf_ms = inner.deafness(server, now_ms);
+        inner.servers.insert(server, Listener { reported_ms: now_ms, deaf_ms });
         for node in ended {
             // Ignore the old connection of a node that has moved to another server.
-            if inner.holder.get(&node).is_none_or(|holder| *holder == server) {
+            if inner.holders.get(&node).is_none_or(|holder| holder.server == server) {
                 inner.end(node, now_ms);
             }
         }
         for node in heard {
-            inner.holder.insert(node, server);
+            inner.holders.insert(node, Holder { server, deaf_ms });
             inner.heard.insert(node);
             inner.ended.remove(&node);
         }
@@ -61,21 +100,30 @@ impl Liveness {
     /// Returns and clears the recorded changes.
     pub(crate) fn take(&self, now_ms: u64) -> LivenessChanges {
         let mut inner = self.lock();
-        let gone = |last: &u64| last + SERVER_SILENCE_MS <= now_ms;
-        while let Some((server, last)) = inner.reported.iter().find(|(_, last)| gone(last)) {
-            let (server, last) = (*server, *last);
-            inner.reported.remove(&server);
-            let held = inner.holder.iter().filter(|(_, holder)| **holder == server);
+        let gone = |(server, own): &(&u64, &Listener)| {
+            **server != self.me && own.reported_ms + SERVER_SILENCE_MS <= now_ms
+        };
+        while let Some((&server, _)) = inner.servers.iter().find(gone) {
+            let held = inner.holders.iter().filter(|(_, holder)| holder.server == server);
             for node in held.map(|(node, _)| *node).collect::<Vec<_>>() {
-                inner.end(node, last);
+                inner.end(node, now_ms);
             }
+            inner.servers.remove(&server);
         }
-        LivenessChanges { heard: std::mem::take(&mut inner.heard), ended: std::mem::take(&mut inner.ended) }
+        let all_ms = inner.deafness(self.me, now_ms).max(inner.excused_ms);
+        let deaf_ms = all_ms - std::mem::replace(&mut inner.excused_ms, all_ms);
+        let (heard, ended) = (std::mem::take(&mut inner.heard), std::mem::take(&mut inner.ended));
+        LivenessChanges { heard, ended, deaf_ms }
+    }
+
+    /// For how long the server with the node's session could not have heard it, ms. No time is returned twice.
+    pub(crate) fn excuse(&self, node: NodeId, now_ms: u64) -> u64 {
+        self.lock().excuse(node, now_ms)
     }
 
     /// The server that holds a node's session, as far as the leader knows.
     pub(crate) fn holder(&self, node: NodeId) -> Option<u64> {
-        self.lock().holder.get(&node).copied()
+        self.lock().holders.get(&node).map(|holder| holder.server)
     }
 
     /// Resets everything at the start of a tenure.
@@ -85,10 +133,22 @@ impl Liveness {
 }
 
 impl Inner {
+    fn deafness(&self, server: u64, now_ms: u64) -> u64 {
+        self.servers.get(&server).map_or(0, |own| own.deaf_until(now_ms))
+    }
+
+    fn excuse(&mut self, node: NodeId, now_ms: u64) -> u64 {
+        let Some(&before) = self.holders.get(&node) else { return 0 };
+        let deaf_ms = self.deafness(before.server, now_ms).max(before.deaf_ms);
+        self.holders.insert(node, Holder { deaf_ms, ..before });
+        deaf_ms - before.deaf_ms
+    }
+
     fn end(&mut self, node: NodeId, at_ms: u64) {
-        self.holder.remove(&node);
+        let deaf_ms = self.excuse(node, at_ms);
+        self.holders.remove(&node);
         self.heard.remove(&node);
-        self.ended.insert(node, at_ms);
+        self.ended.insert(node, Ended { at_ms, deaf_ms });
     }
 }
 
@@ -102,22 +162,36 @@ mod tests {
 
     #[test]
     fn the_end_of_a_connection_counts_unless_the_node_has_moved() {
-        let liveness = Liveness::default();
+        let liveness = Liveness::new(0);
         liveness.note(1, [node(1), node(2)].into_iter(), [].into_iter(), 0);
         liveness.note(2, [node(2)].into_iter(), [].into_iter(), 100);
         liveness.note(1, [].into_iter(), [node(1), node(2)].into_iter(), 200);
         let signs = liveness.take(200);
-        assert_eq!((signs.heard, signs.ended), ([node(2)].into(), [(node(1), 200)].into()));
+        assert_eq!(
+            (signs.heard, signs.ended),
+            ([node(2)].into(), [(node(1), Ended { at_ms: 200, deaf_ms: 0 })].into())
+        );
         assert_eq!((liveness.holder(node(1)), liveness.holder(node(2))), (None, Some(2)));
     }
 
     #[test]
     fn a_silent_server_ends_the_connections_that_it_held() {
-        let liveness = Liveness::default();
+        let liveness = Liveness::new(0);
         liveness.note(1, [node(1)].into_iter(), [].into_iter(), 0);
         liveness.note(2, [node(2)].into_iter(), [].into_iter(), 500);
-        assert!(liveness.take(999).ended.is_empty());
-        assert_eq!(liveness.take(1_000).ended, [(node(1), 0)].into());
-        assert!(liveness.take(1_400).ended.is_empty());
+        assert!(liveness.take(4_999).ended.is_empty());
+        assert_eq!(liveness.take(5_000).ended, [(node(1), Ended { at_ms: 5_000, deaf_ms: 4_500 })].into());
+        assert!(liveness.take(5_400).ended.is_empty());
+    }
+
+    #[test]
+    fn a_node_is_excused_once_for_each_late_report_of_its_server() {
+        let liveness = Liveness::new(0);
+        liveness.note(1, [node(1)].into_iter(), [].into_iter(), 0);
+        liveness.note(1, [].into_iter(), [].into_iter(), 250);
+        assert_eq!(liveness.excuse(node(1), 700), 0);
+        assert_eq!(liveness.excuse(node(1), 2_750), 2_000);
+        liveness.note(1, [].into_iter(), [].into_iter(), 3_750);
+        assert_eq!(liveness.excuse(node(1), 4_000), 1_000);
     }
 }

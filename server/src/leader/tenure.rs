@@ -8,15 +8,14 @@ use controllers::blocked_evals::BlockedEvals;
 use controllers::deployment::Deployments;
 use controllers::eval_broker::{Delivery, EvalBroker};
 use controllers::evaluations;
-use controllers::heartbeat::{HeartbeatEffect, Heartbeats};
-use model::node::NodeEvent;
-use model::{Evaluation, Node, NodeStatus};
+use model::{Evaluation, Node};
 use raft::Batch;
 use runtime::Ticks;
 use state::{Command, Event, Outcome, State};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use super::node_status::NodeStatuses;
 use super::worker::{self, Verdict};
 use crate::app::{App, CommandError};
 use crate::metrics::timers;
@@ -28,8 +27,6 @@ const TICK: Duration = Duration::from_millis(100);
 /// Batching window for a burst of evaluations, because each wake-up takes CPU from the next request. One or two
 /// isolated evaluations are handled at once.
 const BATCH_WINDOW: Duration = Duration::from_millis(4);
-/// If the process pauses or lacks a quorum for longer than this, heartbeat deadlines are extended.
-const STALL: Duration = Duration::from_millis(1_500);
 
 /// Follows the leadership until the server stops; runs a tenure whenever this server leads.
 pub(crate) async fn watch_leadership(app: Arc<App>, cancel: CancellationToken) {
@@ -97,7 +94,7 @@ async fn begin(app: &Arc<App>, term: u64) -> Result<u64, CommandError> {
 
 /// Commits a controller's command. Retries while the queue is full, because controllers report an unblocked evaluation
 /// only once.
-async fn commit(app: Arc<App>, command: Command, what: &'static str) {
+pub(super) async fn commit(app: Arc<App>, command: Command, what: &'static str) {
     loop {
         match app.propose(command.clone()).await {
             // The next leader re-examines the whole state.
@@ -116,9 +113,7 @@ struct Tenure<'a> {
     tenure: u64,
     broker: EvalBroker,
     blocked: BlockedEvals,
-    heartbeats: Heartbeats,
-    /// The quorum was lost for a while, and heartbeat deadlines have not yet been extended.
-    cut_off: bool,
+    nodes: NodeStatuses,
     deployments: Deployments,
     /// The state after the last batch that the controllers were fed.
     seen: Arc<State>,
@@ -131,6 +126,12 @@ struct Tenure<'a> {
     work: tokio::task::JoinSet<()>,
 }
 
+impl Drop for Tenure<'_> {
+    fn drop(&mut self) {
+        self.app.backlog.forget();
+    }
+}
+
 impl<'a> Tenure<'a> {
     /// Runs until the subscription has missed a batch.
     async fn run(app: &'a Arc<App>, number: u64) {
@@ -140,8 +141,7 @@ impl<'a> Tenure<'a> {
             return;
         }
         let (done, mut verdicts) = mpsc::unbounded_channel();
-        let start = batches.start().clone();
-        let mut tenure = Tenure::rebuilt(app, number, &start, done);
+        let mut tenure = Tenure::rebuilt(app, number, batches.start(), done);
         tenure.work.spawn(super::gc::run(app.clone(), number));
         tenure.work.spawn(super::feature_level::run(app.clone(), number));
         tenure.work.spawn(super::keys::run(app.clone()));
@@ -151,7 +151,6 @@ impl<'a> Tenure<'a> {
         tenure.work.spawn(super::autopilot::run(app.clone()));
         let mut interval = tokio::time::interval(TICK);
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
-        let mut last_tick = app.clock.ticks();
         loop {
             tokio::select! {
                 batch = batches.next() => match batch {
@@ -164,18 +163,11 @@ impl<'a> Tenure<'a> {
                     Err(_) => return,
                 },
                 verdict = verdicts.recv() => if let Some((delivery, verdict)) = verdict { tenure.on_verdict(&delivery, verdict) },
-                _ = interval.tick() => {
-                    let now = app.clock.ticks();
-                    if now.since(last_tick) > STALL {
-                        // The process was paused, so heartbeats sent in the meantime are still unread.
-                        tenure.heartbeats.postpone(tenure.now_ms());
-                    }
-                    last_tick = now;
-                    tenure.on_tick();
-                }
+                _ = interval.tick() => tenure.on_tick(),
             }
             tenure.settle_evals();
             tenure.deliver();
+            app.backlog.note(tenure.seen.index(), tenure.broker.ready_count());
             while tenure.work.try_join_next().is_some() {}
         }
     }
@@ -187,16 +179,12 @@ impl<'a> Tenure<'a> {
         done: mpsc::UnboundedSender<(Delivery, Verdict)>,
     ) -> Self {
         let _timing = timers::REBUILD.start();
-        app.liveness.clear();
-        let ids =
-            |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
         let mut tenure = Tenure {
             app,
             tenure: number,
             broker: EvalBroker::default(),
             blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
-            heartbeats: Heartbeats::default(),
-            cut_off: false,
+            nodes: NodeStatuses::new(app.clone(), number, state),
             deployments: Deployments::default(),
             seen: state.clone(),
             busy: 0,
@@ -204,7 +192,6 @@ impl<'a> Tenure<'a> {
             done,
             work: tokio::task::JoinSet::new(),
         };
-        tenure.heartbeats = Heartbeats::new(app.options.heartbeats, ids(false), ids(true), tenure.now_ms());
         let now_ns = app.clock.now_ns();
         for eval in state.evals() {
             tenure.broker.note(eval, now_ns);
@@ -239,7 +226,10 @@ impl<'a> Tenure<'a> {
                     };
                     self.deployments.note(deployment, written_ns, self.app.clock.ticks().as_ns());
                 }
-                Event::NodeRemoved(node) => self.blocked.node_removed(node.id),
+                Event::NodeRemoved(node) => {
+                    self.blocked.node_removed(node.id);
+                    self.nodes.forget(node.id);
+                }
                 Event::Alloc { .. }
                 | Event::AllocRemoved(_)
                 | Event::Job { .. }
@@ -265,8 +255,7 @@ impl<'a> Tenure<'a> {
     }
 
     fn on_node(&mut self, node: &Node, index: u64) {
-        let now_ms = self.now_ms();
-        self.heartbeats.note(node.id, node.is_unreachable(), now_ms);
+        self.nodes.note(node);
         if node.ready() {
             self.blocked.freed(&node.computed_class, node.id, index);
         }
@@ -321,59 +310,9 @@ impl<'a> Tenure<'a> {
         let now_ms = self.now_ms();
         self.broker.tick(now_ms, self.app.clock.now_ns());
         self.blocked.tick(now_ms);
-        let signs = self.app.liveness.take(now_ms);
-        for (node, at_ms) in signs.ended {
-            self.heartbeats.ended(node, at_ms);
-        }
-        let back: Vec<_> =
-            signs.heard.iter().filter_map(|node| self.heartbeats.alive(*node, now_ms)).collect();
-        for effect in back.into_iter().chain(self.silent_nodes(now_ms)) {
-            self.set_node_status(effect);
-        }
+        self.nodes.tick(now_ms);
         self.end_deployments();
         self.publish_gauges();
-    }
-
-    /// Returns the nodes that missed their heartbeat. A leader without a quorum returns none, because it gets no
-    /// reports from other servers and agents cannot register. Once the quorum is back, nodes get time to reconnect.
-    fn silent_nodes(&mut self, now_ms: u64) -> Vec<HeartbeatEffect> {
-        let without_majority = self.app.raft.last_contact();
-        if !without_majority.is_zero() {
-            self.cut_off |= without_majority > STALL;
-            return Vec::new();
-        }
-        if std::mem::take(&mut self.cut_off) {
-            self.heartbeats.postpone(now_ms);
-        }
-        self.heartbeats.tick(now_ms)
-    }
-
-    fn set_node_status(&mut self, effect: HeartbeatEffect) {
-        let (node_id, status, message) = match effect {
-            HeartbeatEffect::Down(node) => (node, NodeStatus::Down, "Node heartbeat missed"),
-            HeartbeatEffect::Back(node) => (node, NodeStatus::Ready, "Node reregistered by heartbeat"),
-        };
-        let event = NodeEvent {
-            message: message.to_owned(),
-            subsystem: "Cluster".to_owned(),
-            ..NodeEvent::default()
-        };
-        let seed = self.app.seed();
-        let command = Command::SetNodeStatus { tenure: self.tenure, node_id, status, event, seed };
-        let app = self.app.clone();
-        self.work.spawn(async move {
-            // Without a quorum, the command could wait in the log and commit when it is outdated. The controller
-            // retries.
-            if let Ok(Ok(_)) = tokio::time::timeout(STALL, app.raft.read_barrier()).await {
-                let name = app.state().node(node_id).map(|node| node.name.clone()).unwrap_or_default();
-                match status {
-                    NodeStatus::Ready => tracing::info!(node = %node_id, name, status = "ready", "{message}"),
-                    _ => tracing::warn!(node = %node_id, name, status = status.as_str(), "{message}"),
-                }
-                let _timing = (status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
-                commit(app, command, "write a node's status").await;
-            }
-        });
     }
 
     fn end_deployments(&mut self) {
@@ -396,6 +335,7 @@ impl<'a> Tenure<'a> {
         gauge("nomad.broker.total_waiting", self.broker.later_count());
         gauge("nomad.broker.total_cancelable", self.broker.overtaken_count());
         gauge("nomad.blocked_evals.total_blocked", self.blocked.count());
+        gauge("nomad.heartbeat.mass_silence", self.nodes.doubts_itself().into());
         gauge("nomad.deployments.active", self.deployments.count());
     }
 }

@@ -183,7 +183,7 @@ impl Server for PeerService {
     async fn alive(&self, request: Request<AliveBatch>) -> Result<Response<AliveReply>, Status> {
         let batch = request.into_inner();
         let accepted = self.app.leads();
-        if accepted {
+        if accepted && !batch.probe {
             let ids =
                 |texts: &[String]| -> Vec<NodeId> { texts.iter().filter_map(|id| id.parse().ok()).collect() };
             let (heard, ended) = (ids(&batch.node_ids), ids(&batch.reset_node_ids));

@@ -5,7 +5,7 @@
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -35,6 +35,8 @@ use crate::write_path::waiters::WaitersByEntry;
 
 /// Commands up to this size are applied on raft's thread, which takes a few milliseconds at most.
 const AT_ONCE_BYTES: usize = 256 << 10;
+/// After a range with more events than this, the next is applied elsewhere too. A few bytes can change many objects.
+const AT_ONCE_EVENTS: usize = 1_024;
 
 /// The state machine's parts; shared by openraft's worker, snapshot builders and the handle.
 pub(crate) struct Machine {
@@ -51,6 +53,8 @@ pub(crate) struct Machine {
     /// Local callers that wait for their commands.
     pub(crate) groups: WaitersByEntry,
     speculative: SpeculativeApply,
+    /// The events of the last range.
+    last_events: AtomicUsize,
     /// Signalled after each snapshot install; true if it failed.
     install_failed: watch::Sender<bool>,
 }
@@ -90,6 +94,7 @@ impl Machine {
             interest: Arc::default(),
             groups: WaitersByEntry::default(),
             speculative: SpeculativeApply::default(),
+            last_events: AtomicUsize::new(0),
             install_failed: watch::Sender::new(false),
         }
     }
@@ -98,9 +103,14 @@ impl Machine {
         lock(&self.current).clone()
     }
 
+    /// Whether applying `bytes` of commands could delay heartbeats.
+    fn takes_long(&self, bytes: usize) -> bool {
+        bytes > AT_ONCE_BYTES || self.last_events.load(Ordering::Relaxed) > AT_ONCE_EVENTS
+    }
+
     /// Applies a just proposed entry without publishing the result, if it is the next entry.
     pub(crate) async fn apply_speculatively(self: Arc<Machine>, at: LogId, batch: Batch) {
-        let long = takes_long(batch.size());
+        let long = self.takes_long(batch.size());
         let speculate = move || {
             let current = self.current();
             if current.applied.is_some_and(|applied| applied.index + 1 == at.index) {
@@ -156,6 +166,7 @@ impl Machine {
         if done.poisoned > 0 {
             self.poisoned.fetch_add(done.poisoned, Ordering::Relaxed);
         }
+        self.last_events.store(done.events.len(), Ordering::Relaxed);
         let events = done.state.is_some().then_some(done.events);
         let before = Arc::clone(&current.state);
         if let Some(state) = done.state {
@@ -287,11 +298,6 @@ impl Machine {
     }
 }
 
-/// Whether applying `bytes` of commands would delay heartbeats.
-fn takes_long(bytes: usize) -> bool {
-    bytes > AT_ONCE_BYTES
-}
-
 /// Whether a client agent at any server may wait for this event.
 fn concerns_agents(event: &Event) -> bool {
     matches!(event, Event::Alloc { .. } | Event::AllocRemoved(_))
@@ -310,7 +316,7 @@ impl StateMachine {
             EntryPayload::Normal(batch) => batch.size(),
             EntryPayload::Blank | EntryPayload::Membership(_) => 0,
         };
-        if takes_long(entries.iter().map(size).sum()) {
+        if self.machine.takes_long(entries.iter().map(size).sum()) {
             let machine = Arc::clone(&self.machine);
             let step = move || {
                 let (replies, rest) = machine.apply(entries)?;

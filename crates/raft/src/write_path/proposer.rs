@@ -3,30 +3,25 @@
 //! One entry is in flight at a time, and the commands that arrive meanwhile share the next. Nothing is forwarded or
 //! retried: the caller learns that its command was applied, was not, or has an unknown outcome.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use disk::host;
+use disk::{host, lock};
 use openraft::error::ClientWriteError;
 use openraft::raft::ClientWriteResult;
-use state::Envelope;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use state::{Envelope, Urgency};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::Instant;
 use tracing::Instrument;
 
 use crate::proposal::{Committed, ProposeError};
 use crate::type_config::{RaftCore, TypeConfig, is_leader};
 use crate::write_path::batch::Batch;
+use crate::write_path::lanes::{Lanes, Load};
 use crate::write_path::waiters::{Answer, Waiters, refuse};
 
-/// Commands per entry.
-const ENTRY_COMMANDS: usize = 256;
-/// Bytes per entry, except for a single larger command.
-const ENTRY_BYTES: usize = 1 << 20;
 /// The largest command.
 const COMMAND_BYTES: usize = 8 << 20;
-/// Bytes that may wait.
-const QUEUE_BYTES: usize = 64 << 20;
 /// Entries under way.
 const IN_FLIGHT: usize = 1;
 /// How long a background command waits to share an entry with a client's command.
@@ -37,19 +32,42 @@ struct Proposal {
     /// The encoded envelope.
     bytes: Vec<u8>,
     answer: Answer,
+    queued: Instant,
 }
 
-impl Proposal {
-    /// Whether the command may wait for [`LINGER`].
-    fn is_background(&self) -> bool {
-        self.envelope.command.is_background()
+/// What the callers share with the task that gathers.
+struct Queue {
+    /// `None` once that task has ended.
+    lanes: Mutex<Option<Lanes<Proposal>>>,
+    filled: Notify,
+}
+
+impl Queue {
+    fn with<T: Default>(&self, act: impl FnOnce(&mut Lanes<Proposal>) -> T) -> T {
+        lock(&self.lanes).as_mut().map(act).unwrap_or_default()
+    }
+
+    fn push(&self, proposal: Proposal) -> Result<(), ProposeError> {
+        let command = &proposal.envelope.command;
+        let load = Load { commands: 1, bytes: proposal.bytes.len(), weight: command.weight() };
+        let urgency = command.urgency();
+        if !lock(&self.lanes).as_mut().ok_or(ProposeError::Stopped)?.push(urgency, load, proposal) {
+            return Err(ProposeError::Full);
+        }
+        self.filled.notify_one();
+        Ok(())
+    }
+
+    /// Refuses the commands at the front of a lane for as long as they are `unwanted`.
+    fn refuse(&self, urgency: Urgency, error: &ProposeError, unwanted: impl Fn(&Proposal) -> bool) {
+        let next = || self.with(|lanes| lanes.pop_if(urgency, &unwanted));
+        refuse(std::iter::from_fn(next).map(|proposal| proposal.answer), error);
     }
 }
 
 /// The queue of commands to propose.
 pub(crate) struct Proposer {
-    queue: mpsc::Sender<Proposal>,
-    waiting_bytes: Arc<AtomicUsize>,
+    queue: Arc<Queue>,
     timeout: Duration,
 }
 
@@ -60,23 +78,16 @@ impl Proposer {
         queue_commands: usize,
         timeout: Duration,
     ) -> (Proposer, tokio::task::JoinHandle<()>) {
-        let (queue, proposals) = mpsc::channel(queue_commands.max(1));
-        let waiting_bytes = Arc::new(AtomicUsize::new(0));
-        let gatherer = Gatherer {
-            core,
-            proposals,
-            waiting_bytes: Arc::clone(&waiting_bytes),
-            in_flight: Arc::new(Semaphore::new(IN_FLIGHT)),
-            timeout,
-            carried: None,
-        };
-        let task = host::spawn(gatherer.run());
-        (Proposer { queue, waiting_bytes, timeout }, task)
+        let lanes = Mutex::new(Some(Lanes::new(queue_commands.max(1))));
+        let queue = Arc::new(Queue { lanes, filled: Notify::new() });
+        let in_flight = Arc::new(Semaphore::new(IN_FLIGHT));
+        let task = host::spawn(Gatherer { core, queue: Arc::clone(&queue), in_flight, timeout }.run());
+        (Proposer { queue, timeout }, task)
     }
 
     /// How many commands wait.
     pub(crate) fn waiting(&self) -> usize {
-        self.queue.max_capacity() - self.queue.capacity()
+        self.queue.with(|lanes| lanes.len())
     }
 
     /// Proposes a command and waits until it is applied here.
@@ -85,24 +96,11 @@ impl Proposer {
         let recorded = span.clone();
         async move {
             let bytes = envelope.encode();
-            let size = bytes.len();
-            if size > COMMAND_BYTES {
-                return Err(ProposeError::TooLarge { bytes: size });
+            if bytes.len() > COMMAND_BYTES {
+                return Err(ProposeError::TooLarge { bytes: bytes.len() });
             }
-            let waiting = self.waiting_bytes.fetch_add(size, Ordering::AcqRel) + size;
             let (answer, outcome) = oneshot::channel();
-            let sent = if waiting > QUEUE_BYTES {
-                Err(ProposeError::Full)
-            } else {
-                self.queue.try_send(Proposal { envelope, bytes, answer }).map_err(|error| match error {
-                    mpsc::error::TrySendError::Full(_) => ProposeError::Full,
-                    mpsc::error::TrySendError::Closed(_) => ProposeError::Stopped,
-                })
-            };
-            if let Err(error) = sent {
-                self.waiting_bytes.fetch_sub(size, Ordering::AcqRel);
-                return Err(error);
-            }
+            self.queue.push(Proposal { envelope, bytes, answer, queued: Instant::now() })?;
             let answered = tokio::time::timeout(self.timeout, outcome).await;
             let committed = match answered {
                 Ok(Ok(result)) => result?,
@@ -119,19 +117,22 @@ impl Proposer {
 
 struct Gatherer {
     core: RaftCore,
-    proposals: mpsc::Receiver<Proposal>,
-    waiting_bytes: Arc<AtomicUsize>,
+    queue: Arc<Queue>,
     in_flight: Arc<Semaphore>,
     timeout: Duration,
-    /// Taken from the queue, but too large for the entry before.
-    carried: Option<Proposal>,
+}
+
+impl Drop for Gatherer {
+    fn drop(&mut self) {
+        lock(&self.queue.lanes).take();
+    }
 }
 
 impl Gatherer {
-    async fn run(mut self) {
+    async fn run(self) {
         loop {
             let Some(permit) = self.permit().await else { return };
-            let Some(group) = self.gather().await else { return };
+            let group = self.gather().await;
             if !is_leader(&self.core) {
                 refuse(group.into_iter().map(|proposal| proposal.answer), &ProposeError::NotLeader);
                 continue;
@@ -156,7 +157,7 @@ impl Gatherer {
     }
 
     /// Waits until another entry may be in flight. Refuses the queued commands if the leadership is lost meanwhile.
-    async fn permit(&mut self) -> Option<OwnedSemaphorePermit> {
+    async fn permit(&self) -> Option<OwnedSemaphorePermit> {
         let mut server = self.core.server_metrics();
         loop {
             tokio::select! {
@@ -165,78 +166,43 @@ impl Gatherer {
                 changed = server.changed() => {
                     changed.ok()?;
                     if !is_leader(&self.core) {
-                        let mut group: Vec<Proposal> = self.carried.take().into_iter().collect();
-                        while let Some(proposal) = self.next_waiting() {
-                            group.push(proposal);
+                        for urgency in Urgency::ALL {
+                            self.queue.refuse(urgency, &ProposeError::NotLeader, |_| true);
                         }
-                        refuse(group.into_iter().map(|proposal| proposal.answer), &ProposeError::NotLeader);
                     }
                 }
             }
         }
     }
 
-    /// Waits for a command and adds the others that are queued. Returns `None` when the server stops.
-    async fn gather(&mut self) -> Option<Vec<Proposal>> {
-        let first = match self.carried.take() {
-            Some(carried) => carried,
-            None => {
-                let first = self.proposals.recv().await?;
-                self.waiting_bytes.fetch_sub(first.bytes.len(), Ordering::AcqRel);
-                first
+    /// Waits for a command and returns the commands of the next entry.
+    async fn gather(&self) -> Vec<Proposal> {
+        loop {
+            while self.queue.with(|lanes| lanes.len()) == 0 {
+                self.queue.filled.notified().await;
             }
-        };
-        let mut bytes = first.bytes.len();
-        let background = first.is_background();
-        let mut group = vec![first];
-        if background {
-            self.linger(&mut group, &mut bytes).await;
+            self.linger().await;
+            // A user learns that nothing happened, before the timeout would leave that open.
+            let (now, patience) = (Instant::now(), self.timeout * 2 / 3);
+            for urgency in [Urgency::Requests, Urgency::NewWork] {
+                self.queue.refuse(urgency, &ProposeError::Full, |own| now >= own.queued + patience);
+            }
+            let mut group = self.queue.with(Lanes::take_entry);
+            // A caller that has gone was not told that its command happened, so the command may be dropped.
+            group.retain(|proposal| !proposal.answer.is_closed());
+            if !group.is_empty() {
+                return group;
+            }
         }
-        // A command that did not fit goes first in the next entry, which keeps the order.
-        while self.carried.is_none() && group.len() < ENTRY_COMMANDS {
-            let Some(proposal) = self.next_waiting() else {
-                break;
-            };
-            // The caller timed out with "outcome unknown", so the command may be dropped.
-            if proposal.answer.is_closed() {
-                continue;
-            }
-            if bytes + proposal.bytes.len() > ENTRY_BYTES {
-                self.carried = Some(proposal);
-                break;
-            }
-            bytes += proposal.bytes.len();
-            group.push(proposal);
-        }
-        Some(group)
     }
 
     /// Waits briefly for a client's command. A separate entry for background commands would make the next client wait
     /// for two syncs.
-    async fn linger(&mut self, group: &mut Vec<Proposal>, bytes: &mut usize) {
-        let deadline = tokio::time::Instant::now() + LINGER;
-        while group.len() < ENTRY_COMMANDS {
-            let Ok(Some(proposal)) = tokio::time::timeout_at(deadline, self.proposals.recv()).await else {
-                return;
-            };
-            self.waiting_bytes.fetch_sub(proposal.bytes.len(), Ordering::AcqRel);
-            if *bytes + proposal.bytes.len() > ENTRY_BYTES {
-                self.carried = Some(proposal);
-                return;
-            }
-            *bytes += proposal.bytes.len();
-            let background = proposal.is_background();
-            group.push(proposal);
-            if !background {
-                return;
-            }
-        }
-    }
-
-    fn next_waiting(&mut self) -> Option<Proposal> {
-        let proposal = self.proposals.try_recv().ok()?;
-        self.waiting_bytes.fetch_sub(proposal.bytes.len(), Ordering::AcqRel);
-        Some(proposal)
+    async fn linger(&self) {
+        let deadline = Instant::now() + LINGER;
+        while self.queue.with(|lanes| lanes.may_linger(|own| own.envelope.command.is_background()))
+            && tokio::time::timeout_at(deadline, self.queue.filled.notified()).await.is_ok()
+        {}
     }
 }
 

@@ -88,7 +88,10 @@ pub struct Server {
     pub job_max_count: u32,
     /// Largest job source kept for display, bytes or a text such as `"1M"`.
     pub job_max_source_size: String,
-    /// Scheduling workers. Default: one for each core.
+    /// Evaluations that may wait for the scheduler before new jobs wait too, and then get 429. 0 means the default.
+    /// Default: 100000.
+    pub eval_backlog_limit: u32,
+    /// Scheduling workers. Default: 32.
     pub num_schedulers: Option<u32>,
     /// Kinds of job scheduled here. Empty (the default) means all: service, batch, system, sysbatch.
     pub enabled_schedulers: Vec<String>,
@@ -186,6 +189,7 @@ impl Default for Server {
             job_max_priority: 100,
             job_default_priority: 50,
             job_max_count: 0,
+            eval_backlog_limit: 0,
             job_max_source_size: "1M".to_owned(),
             num_schedulers: None,
             enabled_schedulers: Vec::new(),

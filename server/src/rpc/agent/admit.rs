@@ -1,0 +1,83 @@
+//! Checks who opens a session, and registers its node if that changes anything.
+
+use std::sync::Arc;
+
+use model::Node;
+use model::codec::decode;
+use model::id::NodeId;
+use proto::v1::{Hello, Refused};
+use state::Refusal;
+
+use crate::app::nodes::secret_hash;
+use crate::app::{App, CommandError};
+use crate::metrics::timers;
+
+/// The agent of a session, once its secret has been checked.
+pub(super) struct Agent {
+    pub(super) node_id: NodeId,
+    pub(super) secret_hash: String,
+    /// The name and pool that the node was admitted with. It cannot change them during the session.
+    pub(super) name: String,
+    pub(super) node_pool: String,
+}
+
+pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
+    let refuse = |reason: String, fatal: bool| Refused { reason, fatal };
+    let node_id: NodeId = hello.node_id.parse().map_err(|error| refuse(format!("node id: {error}"), true))?;
+    if hello.secret.len() < 16 {
+        return Err(refuse("the node secret must have at least 16 characters".to_owned(), true));
+    }
+    let secret_hash = secret_hash(&hello.secret);
+    // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
+    check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
+    let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
+    let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
+    // Not fatal: the agent finds a token that is placed in its directory later.
+    app.check_introduction(&node, &hello.tokens).await.map_err(|reason| refuse(reason, false))?;
+    let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
+    let _timing = timers::REGISTER_NODE.start();
+    match app.register_node(node).await {
+        Ok(()) => Ok(Agent { node_id, secret_hash, name, node_pool }),
+        Err(error) => Err(not_registered(&error)),
+    }
+}
+
+/// Only a wrong secret is fatal. After a fatal refusal the agent backs off for as long as its node may be absent, and
+/// other errors (a full disk, an unknown outcome) clear up sooner.
+fn not_registered(error: &CommandError) -> Refused {
+    let reason = error.to_string();
+    Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason }
+}
+
+/// Rejects an agent of another cluster, because this cluster would stop all its tasks.
+fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Result<(), String> {
+    if theirs.is_empty() {
+        return Ok(());
+    }
+    let mine = app.raft.cluster_id().ok_or("this server has no cluster yet")?;
+    let state = app.state();
+    // A restored backup may lack a cluster id, so a known node is accepted too.
+    let known = state.node(node).is_some_and(|node| node.secret_hash == secret_hash);
+    if theirs == mine || known || state.descends_from(theirs) {
+        return Ok(());
+    }
+    Err(format!(
+        "this is cluster {mine}, the agent's state is of cluster {theirs}. Its tasks go on. Restore a backup of its \
+         cluster with `drover operator snapshot restore`, or stop the agent, run it once with -end-tasks and \
+         remove its data directory"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::app::nodes::{from_reply, reply};
+
+    #[test]
+    fn only_a_wrong_secret_is_a_fatal_refusal() {
+        let fatal_at_a_follower = |error| not_registered(&from_reply(reply(Err(error))).unwrap_err()).fatal;
+        assert!(!fatal_at_a_follower(CommandError::Unknown("not committed in time".into())));
+        assert!(!fatal_at_a_follower(CommandError::Busy));
+        assert!(fatal_at_a_follower(CommandError::Refused(Refusal::WrongNodeSecret.to_string())));
+    }
+}

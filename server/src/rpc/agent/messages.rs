@@ -1,0 +1,142 @@
+//! Reads an agent's messages. Reading never waits for their handling, so heartbeats pass a slow commit.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::channel::mpsc::{Receiver, Sender, channel};
+use futures::{SinkExt, StreamExt};
+use model::codec::decode;
+use model::{AllocUpdate, Node};
+use proto::v1::agent_message::Body as FromAgent;
+use proto::v1::server_message::Body as ToAgent;
+use proto::v1::{AgentMessage, ServerMessage, StatusAck, StatusBatch};
+use tokio::sync::mpsc;
+use tonic::{Status, Streaming};
+use tracing::Instrument;
+
+use super::admit::Agent;
+use super::desired::send_bodies;
+use super::send;
+use crate::app::App;
+use crate::metrics::timers;
+use crate::rpc::peer::malformed;
+use crate::rpc::template_data::Subscriptions;
+
+/// A session is closed after this many heartbeat TTLs without a message.
+const SILENCE_TTLS: u32 = 10;
+/// Messages that may wait in each of a session's two queues.
+const WAITING: usize = 4;
+
+/// Handles the agent's messages until its stream ends. Those that need a commit have a queue of their own.
+pub(super) async fn serve(
+    app: &Arc<App>,
+    agent: &Agent,
+    messages: &mut Streaming<AgentMessage>,
+    to_agent: &mpsc::Sender<ServerMessage>,
+    subscriptions: &Subscriptions,
+) -> Result<(), Status> {
+    let ((writes, queued_writes), (others, queued_others)) = (channel(WAITING), channel(WAITING));
+    let handler = Handler { app, agent, to_agent, subscriptions };
+    tokio::try_join!(
+        handler.read(messages, writes, others),
+        handler.run(queued_writes),
+        handler.run(queued_others)
+    )
+    .map(drop)
+}
+
+struct Handler<'a> {
+    app: &'a Arc<App>,
+    agent: &'a Agent,
+    to_agent: &'a mpsc::Sender<ServerMessage>,
+    subscriptions: &'a Subscriptions,
+}
+
+impl Handler<'_> {
+    async fn read(
+        &self,
+        messages: &mut Streaming<AgentMessage>,
+        mut writes: Sender<AgentMessage>,
+        mut others: Sender<AgentMessage>,
+    ) -> Result<(), Status> {
+        let ttl = Duration::from_millis(self.app.options.heartbeats.ttl_ms);
+        let silent = |_| Status::deadline_exceeded("timed out waiting for a message from the agent");
+        while let Some(message) =
+            tokio::time::timeout(ttl * SILENCE_TTLS, messages.message()).await.map_err(silent)??
+        {
+            self.app.sessions.heard(self.agent.node_id);
+            let queue = match message.body {
+                Some(FromAgent::Heartbeat(_) | FromAgent::Hello(_)) | None => continue,
+                Some(FromAgent::Status(_) | FromAgent::Node(_)) => &mut writes,
+                Some(_) => &mut others,
+            };
+            let mut queued = queue.feed(message);
+            // The time in which this server does not read is not the node's silence.
+            while tokio::time::timeout(ttl / 3, &mut queued).await.is_err() {
+                self.app.sessions.heard(self.agent.node_id);
+            }
+        }
+        Ok(())
+    }
+
+    async fn run(&self, mut queue: Receiver<AgentMessage>) -> Result<(), Status> {
+        let mut signing = None;
+        while let Some(message) = queue.next().await {
+            match message.body {
+                // A new cluster has no key yet, and the node's allocations must not wait for one.
+                Some(FromAgent::Sign(asked)) if asked.alloc_id.is_empty() => {
+                    let (app, node, to_agent) = (self.app.clone(), self.agent.node_id, self.to_agent.clone());
+                    let answer = async move {
+                        send(&to_agent, ToAgent::Signed(app.sign_identities(node, &asked).await)).await
+                    };
+                    signing.replace(tokio_util::task::AbortOnDropHandle::new(tokio::spawn(answer)));
+                }
+                // Boxed, because thousands of idle sessions would each keep room for it twice.
+                Some(body) => Box::pin(self.handle(body, &message.traceparent)).await?,
+                None => {}
+            }
+        }
+        Ok(())
+    }
+
+    async fn handle(&self, body: FromAgent, traceparent: &str) -> Result<(), Status> {
+        let Handler { app, agent, to_agent, subscriptions } = *self;
+        match body {
+            FromAgent::Want(want) => send_bodies(app, agent, &want, to_agent).await?,
+            FromAgent::Status(batch) => {
+                let span = tracing::info_span!("rpc.alloc_status", node = %agent.node_id.short());
+                runtime::trace::set_parent(&span, traceparent);
+                let ack = take_status(app, agent, batch).instrument(span).await?;
+                send(to_agent, ToAgent::StatusAck(ack)).await?;
+            }
+            FromAgent::InputAck(ack) => app.sessions.acknowledged(agent.node_id, &ack),
+            FromAgent::Node(update) => re_register(app, agent, &update.node).await?,
+            FromAgent::Ask(ask) => subscriptions.take(ask)?,
+            FromAgent::Sign(asked) => {
+                send(to_agent, ToAgent::Signed(app.sign_identities(agent.node_id, &asked).await)).await?;
+            }
+            FromAgent::Http(frame) => app.sessions.frame(agent.node_id, frame).await,
+            FromAgent::Heartbeat(_) | FromAgent::Hello(_) => {}
+        }
+        Ok(())
+    }
+}
+
+/// Registers a node again after it changed during its session.
+async fn re_register(app: &Arc<App>, agent: &Agent, node: &[u8]) -> Result<(), Status> {
+    let node: Node = decode(node).map_err(malformed("node"))?;
+    let (name, node_pool) = (agent.name.clone(), agent.node_pool.clone());
+    let node = Node { id: agent.node_id, secret_hash: agent.secret_hash.clone(), name, node_pool, ..node };
+    app.register_node(node).await.map_err(|error| Status::unavailable(error.to_string()))
+}
+
+async fn take_status(app: &Arc<App>, agent: &Agent, batch: StatusBatch) -> Result<StatusAck, Status> {
+    let _timing = timers::UPDATE_ALLOCS.start();
+    let updates: Result<Vec<AllocUpdate>, _> = batch.updates.iter().map(|update| decode(update)).collect();
+    let updates = updates.map_err(malformed("update"))?;
+    let ack = StatusAck { batch: batch.batch, ..StatusAck::default() };
+    Ok(match app.update_allocs(agent.node_id, &agent.secret_hash, updates).await {
+        Ok(index) => StatusAck { index, ..ack },
+        Err(error) => StatusAck { error: error.to_string(), ..ack },
+    })
+}
