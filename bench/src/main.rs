@@ -154,27 +154,8 @@ enum Benchmark {
         #[arg(long, default_value_t = 20_000)]
         jobs: usize,
     },
-    /// Large cluster: placement time, memory, snapshot and restart with simulated client agents.
-    Many {
-        /// The drover binary.
-        #[arg(long)]
-        bin: PathBuf,
-        /// Parent of the temporary directory for the servers' data.
-        #[arg(long, default_value = ".")]
-        dir: PathBuf,
-        /// How many servers.
-        #[arg(long, default_value_t = 3)]
-        servers: usize,
-        /// Number of agents; each fits 500 allocations.
-        #[arg(long, default_value_t = 5_000)]
-        agents: usize,
-        /// How many services.
-        #[arg(long, default_value_t = 1_000)]
-        jobs: usize,
-        /// Allocations per service.
-        #[arg(long, default_value_t = 1_000)]
-        count: usize,
-    },
+    /// Large cluster: placing, memory, snapshot, restart, a drain and lost nodes, with simulated client agents.
+    Many(swarm::Many),
     /// Task overhead: processes and containers on one client agent, compared with plain Docker.
     Tasks {
         /// The drover binary.
@@ -250,9 +231,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Placing { nodes, allocs } => report.add(placing::run(&nodes, allocs)?),
         Benchmark::Parse { dir, bin, addr } => report.add(parse::run(&dir, bin.as_deref(), addr.as_deref())?),
         Benchmark::Packing { jobs } => report.add([placing::pack(jobs)?]),
-        Benchmark::Many { bin, dir, servers, agents, jobs, count } => {
-            report.add(swarm::many(&bin, &dir, servers, &swarm::Load { agents, jobs, count }).await?);
-        }
+        Benchmark::Many(plan) => plan.run(&mut report).await?,
         Benchmark::Tasks { bin, dir, containers } => report.add(tasks::run(&bin, &dir, containers).await?),
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),

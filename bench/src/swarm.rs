@@ -10,7 +10,7 @@ pub(crate) mod ui;
 mod watchers;
 
 pub(crate) use fleet::Fleet;
-pub(crate) use many::Load;
+pub(crate) use many::{Load, Plan as Many};
 pub(crate) use train::run as train;
 
 use std::path::Path;

@@ -343,6 +343,11 @@ impl Cluster {
             .unwrap_or_default()
     }
 
+    /// How often a leader has marked a node down, by the servers' logs.
+    pub fn nodes_marked_down(&self) -> usize {
+        (0..self.agents.len()).map(|number| self.log(number).matches("Node heartbeat missed").count()).sum()
+    }
+
     /// Numbers of the servers that run.
     pub fn running_servers(&self) -> Vec<usize> {
         let agents = self.agents.iter().enumerate();
@@ -358,6 +363,11 @@ impl Cluster {
     pub fn addresses(&self) -> Vec<String> {
         let servers = (0..self.agents.len()).filter(|number| self.agents[*number].server);
         servers.map(|server| self.address(server)).collect()
+    }
+
+    /// The client of the methods below, for requests whose status or headers matter.
+    pub fn client(&self) -> &reqwest::Client {
+        &self.http
     }
 
     /// Sends a GET and returns the JSON response.

@@ -8,10 +8,11 @@ mod memory;
 mod observations;
 mod session;
 
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use model::node::{DriverInfo, NodeNetwork, NodeResources};
-use model::{Node, NodeId};
+use model::{Job, Node, NodeId};
 use runtime::{Clock, Mint};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::transport::Channel;
@@ -35,6 +36,8 @@ pub struct Options {
     /// Sessions that share a connection; 1 is what real agents do.
     pub per_connection: usize,
     pub seed: u64,
+    /// Report the three events that a real agent records for a task's start.
+    pub task_events: bool,
     /// Changes the node with this number before it registers.
     pub adjust: fn(usize, &mut Node),
 }
@@ -50,6 +53,7 @@ impl Default for Options {
             batch_ms: 100,
             per_connection: 1,
             seed: 1,
+            task_events: false,
             adjust: |_, _| (),
         }
     }
@@ -62,7 +66,9 @@ struct Shared {
     clock: Clock,
     observations: Arc<Observations>,
     /// Shared connections, by agent group and server.
-    channels: Mutex<std::collections::BTreeMap<(usize, String), Channel>>,
+    channels: Mutex<BTreeMap<(usize, String), Channel>>,
+    /// Job versions by their encoding, so that the swarm decodes and keeps each once.
+    jobs: Mutex<HashMap<Vec<u8>, Arc<Job>>>,
 }
 
 struct Agent {
@@ -83,7 +89,7 @@ impl Swarm {
         let agent = |number: usize| {
             let mut node = node(&options, &mint, number);
             (options.adjust)(number, &mut node);
-            let memory = Memory::new(node, mint.secret());
+            let memory = Memory::new(node, mint.secret(), options.task_events);
             Agent { memory: Arc::new(Mutex::new(memory)), running: None }
         };
         let agents = (0..options.agents).map(agent).collect();
@@ -92,6 +98,7 @@ impl Swarm {
             clock: Clock::system(),
             observations: Arc::default(),
             channels: Mutex::default(),
+            jobs: Mutex::default(),
             options,
         };
         let mut swarm = Swarm { shared: Arc::new(shared), agents };

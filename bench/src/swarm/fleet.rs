@@ -13,7 +13,7 @@ const PER_CONNECTION: usize = 50;
 /// How long anything may take before the benchmark gives up.
 const TIMEOUT: Duration = Duration::from_secs(600);
 /// The shortest supported heartbeat timeouts, so that they do not dominate the measurement.
-const AWAY: Times = Times { silent_ms: 3_000, away_ms: 2_000 };
+pub(super) const AWAY: Times = Times { silent_ms: 3_000, away_ms: 2_000 };
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Clock ticks of `/proc/PID/stat` in a second: fixed in Linux.
 const TICKS: f64 = 100.0;
@@ -40,13 +40,18 @@ impl Fleet {
 
     /// Adds agents to a cluster.
     pub(crate) async fn on(cluster: Cluster, servers: usize, agents: usize) -> anyhow::Result<Fleet> {
+        Fleet::with(cluster, servers, Options { agents, ..Options::default() }).await
+    }
+
+    /// Like `on`, with further options of the agents.
+    pub(crate) async fn with(cluster: Cluster, servers: usize, options: Options) -> anyhow::Result<Fleet> {
+        let agents = options.agents;
         let options = Options {
             servers: (0..servers).map(|server| cluster.rpc_listens(server).to_string()).collect(),
-            agents,
             cpu: 10_000,
             memory_mb: 20_000,
             per_connection: PER_CONNECTION,
-            ..Options::default()
+            ..options
         };
         let fleet = Fleet { swarm: Swarm::begin(options), cluster, servers };
         until("sessions of all agents", || {

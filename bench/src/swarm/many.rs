@@ -1,27 +1,78 @@
-//! Large cluster: placement time, memory, snapshot and restart with many allocations.
+//! Large cluster: the time to place many allocations, and then that of each other step whose work grows with them.
 
+mod keep;
+mod moves;
+
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::ensure;
+use serde_json::json;
+use tests::cluster::{Cluster, Setup, Times};
 use tests::job::raw_exec;
+use tests::swarm::Options;
 
-use super::fleet::{Fleet, until};
-use crate::report::{Figure, short};
+pub(super) use self::keep::keep;
+use super::fleet::{AWAY, Fleet, until};
+use crate::report::{Figure, Report, short};
 use crate::wire::Wire;
 
 /// Connections that register the jobs.
 const WRITERS: usize = 16;
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct Plan {
+    /// The drover binary.
+    #[arg(long)]
+    bin: PathBuf,
+    /// Parent of the temporary directory for the servers' data.
+    #[arg(long, default_value = ".")]
+    dir: PathBuf,
+    /// How many servers.
+    #[arg(long, default_value_t = 3)]
+    servers: usize,
+    #[command(flatten)]
+    load: Load,
+    /// Mark a node down after three seconds of silence, not after the default of ten.
+    #[arg(long)]
+    short_heartbeats: bool,
+    /// Let the agents report three events for each task, as real ones do.
+    #[arg(long)]
+    task_events: bool,
+}
+
 /// The size of the load.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Load {
-    /// Simulated client agents.
+    /// Simulated client agents; each fits 500 allocations.
+    #[arg(long, default_value_t = 5_000)]
     pub(crate) agents: usize,
     /// Services.
+    #[arg(long, default_value_t = 1_000)]
     pub(crate) jobs: usize,
     /// Allocations per service.
+    #[arg(long, default_value_t = 1_000)]
     pub(crate) count: usize,
+}
+
+impl Plan {
+    /// Runs all steps on one cluster, and reports each when it ends.
+    pub(crate) async fn run(&self, report: &mut Report) -> anyhow::Result<()> {
+        let setup =
+            Setup { times: if self.short_heartbeats { AWAY } else { Times::USUAL }, ..Setup::default() };
+        let cluster = Cluster::start_with(&self.bin, &self.dir, self.servers, 0, &setup).await?;
+        let options =
+            Options { agents: self.load.agents, task_events: self.task_events, ..Options::default() };
+        let mut fleet = Fleet::with(cluster, self.servers, options).await?;
+        report.add(run(&fleet, &self.load).await?);
+        report.add(keep(&mut fleet, &self.load).await?);
+        if self.servers > 1 {
+            report.add([keep::catch_up(&mut fleet, &self.load).await?]);
+        }
+        report.add([moves::drain(&fleet).await?]);
+        report.add([moves::lose(&fleet).await?]);
+        Ok(())
+    }
 }
 
 impl Load {
@@ -50,8 +101,11 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
                 if number >= load.jobs {
                     return anyhow::Ok(());
                 }
-                let body =
+                let mut body =
                     raw_exec(&format!("many-{number}"), "service", load.count as u64, "/bin/true", &[]);
+                // A drain then takes as long as the servers need, and not as long as the job asks for.
+                body["Job"]["TaskGroups"][0]["Migrate"] =
+                    json!({ "MaxParallel": load.count, "MinHealthyTime": "50ms" });
                 wire.put("/v1/jobs", body.to_string().as_bytes()).await?.success()?;
             }
         }
@@ -69,63 +123,13 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
         let what = format!("{}, {} servers: {what}", load.words(), fleet.servers);
         Figure::cost("4", what, time.as_secs_f64(), "s")
     };
-    let like_nomad = load.jobs == 20 && load.count == 250 && load.agents == 100;
-    let compared = |figure: Figure, nomad: f64| if like_nomad { figure.nomad(nomad) } else { figure };
-    let await_caught_up =
-        |figure: Figure| if load.allocs() >= 1_000_000 { figure.must(60.0) } else { figure };
     let rate = load.allocs() as f64 / placed.as_secs_f64();
     Ok(vec![
-        await_caught_up(compared(figure("placed, durable and at the agents", placed), 25.6))
+        figure("placed, durable and at the agents", placed)
             .beside(format!("registered after {} s", short(registered.as_secs_f64())))
             .beside(format!("{} allocations/s", short(rate))),
-        compared(figure("running, and the servers know", running), 28.5)
-            .beside("the agents compute on the same machine"),
-        compared(Figure::cost("4", "processor time of all servers for each allocation", cpu, "ms"), 5.6),
-    ])
-}
-
-/// Measures memory, snapshot time and restart time for this state.
-pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<Figure>> {
-    let memory = fleet.cluster.largest_memory_mib() * 1024.0 / load.allocs() as f64;
-    let leader = fleet.cluster.leader().await?;
-    let client = reqwest::Client::builder().timeout(Duration::from_secs(300)).build()?;
-    let start = Instant::now();
-    let url = format!("{}/v1/operator/snapshot", fleet.cluster.address(leader));
-    let saved = client.get(url).send().await?.error_for_status()?.bytes().await?;
-    let saving = start.elapsed();
-    let follower = (0..fleet.servers).find(|server| *server != leader).unwrap_or(leader);
-    fleet.cluster.kill(follower)?;
-    let start = Instant::now();
-    fleet.cluster.spawn(follower)?;
-    let before = fleet.cluster.address(follower);
-    let mut ready = false;
-    while !ready && start.elapsed() < Duration::from_secs(120) {
-        ready = match client.get(format!("{before}/v1/status/leader")).send().await {
-            Ok(answer) => answer.status().is_success() && answer.text().await?.contains(':'),
-            Err(_) => false,
-        };
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    ensure!(ready, "a restarted server was not ready within two minutes");
-    let restart = start.elapsed().as_secs_f64();
-    let allocs = load.allocs();
-    let must = |figure: Figure, must: f64| if allocs >= 1_000_000 { figure.must(must) } else { figure };
-    Ok(vec![
-        must(
-            Figure::cost("10", format!("memory of a server for each of {allocs} allocations"), memory, "KiB"),
-            1.0,
-        )
-        .beside("everything else in the process included"),
-        must(
-            Figure::cost(
-                "11",
-                format!("snapshot of {allocs} allocations, saved over HTTP"),
-                saving.as_secs_f64(),
-                "s",
-            ),
-            10.0,
-        )
-        .beside(format!("{} MB", short(saved.len() as f64 / 1e6))),
-        must(Figure::cost("12", format!("restart of a server with {allocs} allocations"), restart, "s"), 8.0),
+        figure("running, and the servers know", running)
+            .beside(format!("{} living nodes marked down", fleet.cluster.nodes_marked_down())),
+        Figure::cost("4", "processor time of all servers for each allocation", cpu, "ms"),
     ])
 }

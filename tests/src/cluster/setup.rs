@@ -25,6 +25,11 @@ pub struct Times {
     pub away_ms: u64,
 }
 
+impl Times {
+    /// The program's own defaults.
+    pub const USUAL: Times = Times { silent_ms: 10_000, away_ms: 30_000 };
+}
+
 impl Default for Times {
     fn default() -> Times {
         Times { silent_ms: 3_000, away_ms: 5_000 }

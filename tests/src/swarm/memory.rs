@@ -1,11 +1,10 @@
 //! The state machine of one simulated agent. The session does the I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use model::{
     AllocId, AllocUpdate, Allocation, ClientStatus, DeploymentId, DesiredStatus, Job, JobType, Node, NodeId,
-    TaskRunState, TaskState,
+    TaskEvent, TaskRunState, TaskState,
 };
 use proto::v1::DesiredSet;
 
@@ -21,7 +20,9 @@ pub(super) struct Memory {
     pub(super) silent: bool,
     last_index: u64,
     allocs: BTreeMap<AllocId, Known>,
-    jobs: BTreeMap<(String, u64, u64), Arc<Job>>,
+    /// The versions of batch and sysbatch jobs, whose tasks end by themselves.
+    batch_jobs: BTreeSet<(String, u64, u64)>,
+    task_events: bool,
     /// Reports that no server has acknowledged.
     pub(super) outbox: BTreeMap<AllocId, AllocUpdate>,
 }
@@ -29,7 +30,7 @@ pub(super) struct Memory {
 struct Known {
     alloc_modify_index: u64,
     status: ClientStatus,
-    tasks: BTreeSet<String>,
+    tasks: Vec<String>,
     deployment: DeploymentId,
     started_ns: i64,
 }
@@ -39,8 +40,21 @@ fn job_of(alloc: &Allocation) -> (String, u64, u64) {
     (alloc.job_id.clone(), alloc.job_create_index, alloc.job_version)
 }
 
+fn events_of_start(time_ns: i64) -> Vec<TaskEvent> {
+    let event = |kind: &str, text: &str| TaskEvent {
+        kind: kind.into(),
+        time_ns,
+        display_message: text.into(),
+        ..TaskEvent::default()
+    };
+    let text = "Building Task Directory";
+    let details = [("message".into(), text.into())].into();
+    let setup = TaskEvent { message: text.into(), details, ..event("Task Setup", text) };
+    vec![event("Received", "Task received by client"), setup, event("Started", "Task started by client")]
+}
+
 impl Memory {
-    pub(super) fn new(node: Node, secret: String) -> Memory {
+    pub(super) fn new(node: Node, secret: String, task_events: bool) -> Memory {
         Memory {
             node,
             secret,
@@ -48,7 +62,8 @@ impl Memory {
             silent: false,
             last_index: 0,
             allocs: BTreeMap::new(),
-            jobs: BTreeMap::new(),
+            batch_jobs: BTreeSet::new(),
+            task_events,
             outbox: BTreeMap::new(),
         }
     }
@@ -85,8 +100,10 @@ impl Memory {
         news.map(|(id, _)| id.to_string()).collect()
     }
 
-    pub(super) fn job(&mut self, job: Job) {
-        self.jobs.insert((job.id.clone(), job.create_index, job.version), Arc::new(job));
+    pub(super) fn job(&mut self, job: &Job) {
+        if matches!(job.kind, JobType::Batch | JobType::Sysbatch) {
+            self.batch_jobs.insert((job.id.clone(), job.create_index, job.version));
+        }
     }
 
     /// Applies an allocation's body. Returns whether it started a batch task.
@@ -127,8 +144,7 @@ impl Memory {
         if starts || moved {
             self.report(alloc.id, now_ns);
         }
-        let batch = |job: &Arc<Job>| matches!(job.kind, JobType::Batch | JobType::Sysbatch);
-        starts && self.jobs.get(&job_of(alloc)).is_some_and(batch)
+        starts && self.batch_jobs.contains(&job_of(alloc))
     }
 
     /// Ends an allocation's tasks.
@@ -148,6 +164,7 @@ impl Memory {
             state: if running { TaskRunState::Running } else { TaskRunState::Dead },
             started_at_ns: known.started_ns,
             finished_at_ns: if running { 0 } else { now_ns },
+            events: if self.task_events { events_of_start(known.started_ns) } else { Vec::new() },
             ..TaskState::default()
         };
         let update = AllocUpdate {

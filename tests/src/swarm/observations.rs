@@ -1,6 +1,6 @@
 //! Records every allocation that the agents have seen, with its times and status.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
@@ -45,11 +45,11 @@ pub struct ObservedAlloc {
 #[derive(Debug, Default)]
 pub struct Observations {
     pub counters: Counters,
-    allocs: Mutex<BTreeMap<AllocId, ObservedAlloc>>,
+    allocs: Mutex<HashMap<AllocId, ObservedAlloc>>,
 }
 
 impl Observations {
-    fn allocs(&self) -> MutexGuard<'_, BTreeMap<AllocId, ObservedAlloc>> {
+    fn allocs(&self) -> MutexGuard<'_, HashMap<AllocId, ObservedAlloc>> {
         self.allocs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -77,12 +77,17 @@ impl Observations {
 
     /// A copy of all records, meant for use after a run.
     pub fn observed_allocs(&self) -> BTreeMap<AllocId, ObservedAlloc> {
-        self.allocs().clone()
+        self.allocs().iter().map(|(id, sighting)| (*id, sighting.clone())).collect()
     }
 
     /// How many allocations were ever seen.
     pub fn count(&self) -> usize {
         self.allocs().len()
+    }
+
+    /// How many allocations run on these nodes.
+    pub fn running_on(&self, nodes: &BTreeSet<NodeId>) -> usize {
+        self.allocs().values().filter(|sighting| sighting.running && nodes.contains(&sighting.node)).count()
     }
 
     /// The running allocations by name.
@@ -91,6 +96,7 @@ impl Observations {
         for (id, sighting) in self.allocs().iter().filter(|(_, sighting)| sighting.running) {
             copies.entry(sighting.name.clone()).or_default().push((*id, sighting.node));
         }
+        copies.values_mut().for_each(|own| own.sort_unstable());
         copies
     }
 }

@@ -29,7 +29,9 @@ const PAUSE_MS: u64 = 200;
 /// Batching interval for status updates.
 const GATHER: Duration = Duration::from_millis(20);
 /// Unacknowledged updates are resent after this time.
-const ACK_LIMIT: Duration = Duration::from_secs(5);
+const ACK_LIMIT: Duration = Duration::from_secs(30);
+/// Refused updates are resent within this time.
+const REFUSED_PAUSE_MS: u64 = 2_000;
 const BATCH_MAX: usize = 256;
 const OUTGOING_MAX: usize = 64;
 
@@ -37,7 +39,9 @@ pub(super) async fn run(shared: Arc<Shared>, memory: Arc<Mutex<Memory>>, number:
     let mut known: BTreeSet<String> = shared.options.servers.iter().cloned().collect();
     loop {
         let choice = shared.mint.below(known.len() as u64);
-        if let Some(server) = known.iter().nth(usize::try_from(choice).unwrap_or(0)).cloned()
+        let silent = lock(&memory).silent;
+        if !silent
+            && let Some(server) = known.iter().nth(usize::try_from(choice).unwrap_or(0)).cloned()
             && let Some(session) = Session::open(&shared, &memory, &server, number).await
         {
             known.extend(session.servers.iter().cloned());
@@ -54,7 +58,7 @@ struct Session<'a> {
     ttl: Duration,
     outgoing: mpsc::Sender<v1::AgentMessage>,
     incoming: Streaming<v1::ServerMessage>,
-    /// The updates in flight and when they were sent.
+    /// The updates in flight and when they are sent again.
     under_way: Option<(u64, Vec<AllocUpdate>, Instant)>,
     batches: u64,
 }
@@ -183,10 +187,14 @@ impl<'a> Session<'a> {
                     lock(self.memory).acknowledged(&updates);
                 }
             }
+            FromServer::StatusAck(_) => {
+                if let Some((.., again)) = &mut self.under_way {
+                    *again = Instant::now() + Duration::from_millis(self.shared.mint.below(REFUSED_PAUSE_MS));
+                }
+            }
             FromServer::Refused(_) => return false,
-            // A simulated agent serves no requests, and handles errors by resending.
-            FromServer::StatusAck(_)
-            | FromServer::Welcome(_)
+            // A simulated agent serves no requests.
+            FromServer::Welcome(_)
             | FromServer::Http(_)
             | FromServer::Input(_)
             | FromServer::Told(_)
@@ -197,8 +205,12 @@ impl<'a> Session<'a> {
 
     fn bodies(&self, bodies: &v1::Bodies, now_ns: i64) {
         let mut memory = lock(self.memory);
-        for job in bodies.jobs.iter().filter_map(|bytes| decode::<Job>(bytes).ok()) {
-            memory.job(job);
+        for bytes in &bodies.jobs {
+            let mut jobs = self.shared.jobs.lock().unwrap_or_else(PoisonError::into_inner);
+            if !jobs.contains_key(&bytes[..]) {
+                jobs.extend(decode::<Job>(bytes).ok().map(|job| (bytes.to_vec(), Arc::new(job))));
+            }
+            jobs.get(&bytes[..]).inspect(|job| memory.job(job));
         }
         let node = memory.node.id;
         for alloc in bodies.allocs.iter().filter_map(|bytes| decode::<Allocation>(bytes).ok()) {
@@ -210,7 +222,7 @@ impl<'a> Session<'a> {
     }
 
     fn something_to_report(&self) -> bool {
-        let waiting = self.under_way.as_ref().is_some_and(|(.., sent)| sent.elapsed() < ACK_LIMIT);
+        let waiting = self.under_way.as_ref().is_some_and(|(.., again)| Instant::now() < *again);
         !waiting && !lock(self.memory).outbox.is_empty()
     }
 
@@ -221,7 +233,7 @@ impl<'a> Session<'a> {
             batch: self.batches,
             updates: updates.iter().map(|one| encode(one).into()).collect(),
         };
-        self.under_way = Some((self.batches, updates, Instant::now()));
+        self.under_way = Some((self.batches, updates, Instant::now() + ACK_LIMIT));
         self.say(FromAgent::Status(batch)).await
     }
 }
