@@ -28,7 +28,7 @@ mod volume;
 
 use std::sync::Arc;
 
-use model::id::{DeploymentId, EvalId, JobKey, NodeId};
+use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
 use model::injected_faults::{self, Bug};
 use model::{Allocation, ClientStatus, Deployment, Evaluation, FeatureLevel, Job, JobStatus, Node};
 
@@ -100,6 +100,8 @@ struct Tx<'a> {
     touched: Vec<JobKey>,
     /// Nodes that may have lost the last allocation that waited for their return. May contain duplicates.
     absent: Vec<NodeId>,
+    /// Allocations that have stopped occupying their nodes.
+    freed: Vec<AllocId>,
     /// Deployments whose counters changed in place. May contain duplicates.
     recounted: Vec<DeploymentId>,
     replaced: bool,
@@ -117,6 +119,7 @@ impl<'a> Tx<'a> {
             events: Vec::new(),
             touched: Vec::new(),
             absent: Vec::new(),
+            freed: Vec::new(),
             recounted: Vec::new(),
             replaced: false,
         }
@@ -156,11 +159,11 @@ impl<'a> Tx<'a> {
     }
 
     fn finish(mut self, outcome: Outcome) -> Applied {
+        self.release_withheld();
         let mut touched = std::mem::take(&mut self.touched);
         touched.sort_unstable();
         touched.dedup();
         for key in touched {
-            self.release_withheld(&key);
             self.settle_job_status(&key);
         }
         self.put_recounted();
@@ -277,6 +280,7 @@ impl<'a> Tx<'a> {
             self.absent.push(alloc.node_id);
         }
         let freed = old.is_some_and(|old| old.occupies()) && !alloc.occupies();
+        self.freed.extend(freed.then_some(alloc.id));
         if freed && let Some(class) = self.state.node(alloc.node_id).map(|node| node.computed_class.clone()) {
             self.state.room_freed.insert(class, self.index);
         }

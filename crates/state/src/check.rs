@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use litemap::LiteMap;
-use model::id::JobKey;
+use model::id::{AllocId, JobKey};
 use model::resources::fit;
 use model::{Deployment, Evaluation, FeatureLevel};
 
@@ -79,6 +79,10 @@ impl State {
                 return Err(format!("allocation {} refers to a version of {key} that is gone", alloc.id));
             }
         }
+        let runs = |id: &AllocId| self.alloc(*id).is_some_and(|before| before.occupies());
+        if let Some(alloc) = self.allocs().find(|own| own.is_withheld() && !own.awaits.iter().any(runs)) {
+            return Err(format!("allocation {} waits for others that have all ended", alloc.id));
+        }
         let clocked = |key: &JobKey| self.job(key).is_some_and(|job| job.has_active_schedule());
         if let Some(key) = self.jobs.launches.keys().find(|key| !clocked(key)) {
             return Err(format!("job {key} has a launch record but no active schedule"));
@@ -123,7 +127,6 @@ impl State {
         for alloc in self.allocs() {
             let tally = counted.entry(alloc.job_key()).or_default();
             tally.allocs += 1;
-            tally.allocs_withheld += u64::from(alloc.is_withheld());
             tally.allocs_live += u64::from(!alloc.terminal());
         }
         for eval in self.evals() {

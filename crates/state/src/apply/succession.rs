@@ -3,10 +3,10 @@
 //! The servers do this, not the client agents, because only they know the allocations of other nodes. From
 //! [`FeatureLevel::PROMISES`] on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::id::{AllocId, JobKey};
+use model::id::AllocId;
 use model::injected_faults::{self, Bug};
 use model::{Allocation, FeatureLevel, JobType, Plan};
 
@@ -54,15 +54,15 @@ impl Tx<'_> {
         }
     }
 
-    /// Lets the nodes know of a job's allocations whose predecessors have all ended.
-    pub(super) fn release_withheld(&mut self, job: &JobKey) {
-        if self.state.jobs.tally(job).allocs_withheld == 0 {
-            return;
-        }
+    /// Lets the nodes know of the allocations whose last predecessor has ended in this command.
+    pub(super) fn release_withheld(&mut self) {
+        let freed = std::mem::take(&mut self.freed);
+        let waiting: BTreeSet<_> =
+            freed.into_iter().flat_map(|id| self.state.allocs.waiting_for(id)).collect();
         let ended = |id: &AllocId| self.state.alloc(*id).is_none_or(|before| !before.occupies());
-        let free = self
-            .state
-            .allocs_of_job(job)
+        let free = waiting
+            .into_iter()
+            .filter_map(|id| self.state.alloc(id))
             .filter(|alloc| alloc.is_withheld() && alloc.awaits.iter().all(ended));
         for alloc in free.cloned().collect::<Vec<_>>() {
             let (awaits, client_description) = Default::default();

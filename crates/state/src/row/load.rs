@@ -203,7 +203,6 @@ impl State {
             own.resources.tasks.share_with(first);
             tallies[number].allocs += 1;
             tallies[number].allocs_live += u64::from(!alloc.terminal());
-            tallies[number].allocs_withheld += u64::from(alloc.is_withheld());
             of_jobs.push((number, alloc.id));
             allocs.push(alloc);
         }
@@ -214,6 +213,8 @@ impl State {
         );
         extend_sorted(&mut self.allocs.by_node, allocs.iter().map(|alloc| (alloc.node_id, alloc.id)));
         extend_sorted(&mut self.allocs.by_eval, allocs.iter().map(|alloc| (alloc.eval_id, alloc.id)));
+        let awaited = allocs.iter().flat_map(|alloc| alloc.awaits.iter().map(|before| (*before, alloc.id)));
+        extend_sorted(&mut self.allocs.by_awaited, awaited);
         allocs.sort_by_cached_key(|alloc| alloc.id);
         self.allocs.by_id.extend(allocs.into_iter().map(|alloc| (alloc.id, alloc)));
         Ok(())

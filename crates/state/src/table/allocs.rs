@@ -1,4 +1,4 @@
-//! Allocations, by id, creation, job, node and evaluation.
+//! Allocations, by id, creation, job, node, evaluation and the allocations that they wait for.
 
 use std::sync::Arc;
 
@@ -13,6 +13,8 @@ pub(crate) struct Allocs {
     pub(crate) by_job: OrdSet<(JobKey, AllocId)>,
     pub(crate) by_node: OrdSet<(NodeId, AllocId)>,
     pub(crate) by_eval: OrdSet<(EvalId, AllocId)>,
+    /// Each entry of an allocation's `awaits`, with that allocation.
+    pub(crate) by_awaited: OrdSet<(AllocId, AllocId)>,
 }
 
 const FIRST: AllocId = AllocId::NIL;
@@ -36,6 +38,11 @@ impl Allocs {
             }
             Some(_) => {}
         }
+        let awaited = old.as_ref().map_or(&[][..], |old| &old.awaits);
+        if awaited != alloc.awaits {
+            self.forget_awaited(alloc.id, awaited);
+            self.by_awaited.extend(alloc.awaits.iter().map(|before| (*before, alloc.id)));
+        }
         old
     }
 
@@ -45,7 +52,18 @@ impl Allocs {
         self.by_job.remove(&(old.job_key(), id));
         self.by_node.remove(&(old.node_id, id));
         self.by_eval.remove(&(old.eval_id, id));
+        self.forget_awaited(id, &old.awaits);
         Some(old)
+    }
+
+    fn forget_awaited(&mut self, id: AllocId, awaited: &[AllocId]) {
+        for before in awaited {
+            self.by_awaited.remove(&(*before, id));
+        }
+    }
+
+    pub(crate) fn waiting_for(&self, before: AllocId) -> impl Iterator<Item = AllocId> {
+        self.by_awaited.range((before, FIRST)..=(before, LAST)).map(|(_, id)| *id)
     }
 
     pub(crate) fn of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Allocation>> + use<'_> {

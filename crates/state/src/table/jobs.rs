@@ -30,7 +30,6 @@ pub(crate) struct JobEntry {
 pub(crate) struct Tally {
     pub(crate) allocs: u64,
     pub(crate) allocs_live: u64,
-    pub(crate) allocs_withheld: u64,
     pub(crate) evals: u64,
     pub(crate) evals_live: u64,
     pub(crate) deployments_active: u64,
@@ -279,9 +278,7 @@ impl Jobs {
 
     pub(crate) fn count_alloc(&mut self, key: &JobKey, old: Option<&Allocation>, new: Option<&Allocation>) {
         let live = |alloc: Option<&Allocation>| u64::from(alloc.is_some_and(|alloc| !alloc.terminal()));
-        let withheld = |alloc: Option<&Allocation>| u64::from(alloc.is_some_and(Allocation::is_withheld));
         self.change(key, |Record { tally, .. }| {
-            tally.allocs_withheld = tally.allocs_withheld + withheld(new) - withheld(old);
             tally.allocs = tally.allocs + u64::from(new.is_some()) - u64::from(old.is_some());
             tally.allocs_live = tally.allocs_live + live(new) - live(old);
         });
