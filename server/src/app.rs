@@ -72,6 +72,8 @@ pub struct App {
     pub(crate) pages: OpenPages,
     /// The last raft term in which this server, as the leader, has tried to raise the feature level.
     pub(crate) level_tried_in: watch::Sender<u64>,
+    /// Held by a worker from reading the state until its plan is applied; exclusively after a conflict.
+    pub(crate) planning: tokio::sync::RwLock<()>,
     /// Held while a snapshot is being restored.
     pub(crate) restoring: tokio::sync::Mutex<()>,
 }
@@ -132,6 +134,7 @@ impl App {
             json_cache: JsonCache::default(),
             pages: OpenPages::default(),
             level_tried_in: watch::Sender::new(0),
+            planning: tokio::sync::RwLock::default(),
             restoring: tokio::sync::Mutex::default(),
             options,
             raft,

@@ -44,6 +44,7 @@ pub(crate) async fn process(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -
 }
 
 async fn attempt_all(app: &App, tenure: u64, eval: &Evaluation) -> Result<(), CommandError> {
+    let (mut _beside_others, mut alone) = (Some(app.planning.read().await), None);
     for _ in 0..evaluations::attempts(&eval.kind) {
         let state = app.state();
         // The evaluation may have ended since it was delivered.
@@ -52,6 +53,11 @@ async fn attempt_all(app: &App, tenure: u64, eval: &Evaluation) -> Result<(), Co
         };
         if attempt(app, tenure, &state, &newest).await? {
             return Ok(());
+        }
+        // Workers that plan on one snapshot choose the same nodes, and would do so again. So the loser plans alone.
+        _beside_others = None;
+        if alone.is_none() {
+            alone = Some(app.planning.write().await);
         }
     }
     let evals = evaluations::given_up(eval, app.seed().eval_id(0), app.state().index());

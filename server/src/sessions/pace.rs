@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The time that one allocation in a set is charged on one processor. It is about twenty times the real cost.
+/// The time that one allocation in a set is charged on one processor. It is many times the real cost.
 const PER_ALLOC: Duration = Duration::from_micros(40);
 /// The messages that follow from a set cost as much as this many allocations.
-const PER_SET: u32 = 50;
+const PER_SET: u32 = 300;
 /// No session waits until the charges are this far ahead of the clock.
-const BURST: Duration = Duration::from_millis(1_000);
+const BURST: Duration = Duration::from_secs(2);
+/// A node whose last set is this old gets the next at once, because no changes add up for it.
+const QUIET: Duration = Duration::from_secs(1);
 
 pub(crate) struct Pace {
     per_alloc: Duration,
@@ -31,7 +33,10 @@ impl Default for Pace {
 
 impl Pace {
     /// Waits until a set of about this many allocations may be sent. Sessions get their turns in the order of asking.
-    pub(crate) async fn turn(&self, allocs: usize) {
+    pub(crate) async fn turn(&self, allocs: usize, last_set: Instant) {
+        if last_set.elapsed() >= QUIET {
+            return;
+        }
         let units = u32::try_from(allocs).unwrap_or(u32::MAX).saturating_add(PER_SET);
         let wait = {
             let mut until = self.charged_until.lock().unwrap_or_else(PoisonError::into_inner);
@@ -55,8 +60,11 @@ mod tests {
         let start = Instant::now();
         let pace = Pace { per_alloc: Duration::from_millis(1), charged_until: Mutex::new(start) };
         for sets in 0..30_u64 {
-            pace.turn(50).await;
-            assert_eq!(start.elapsed(), Duration::from_millis(100 * sets.saturating_sub(10)));
+            pace.turn(100, Instant::now()).await;
+            assert_eq!(start.elapsed(), Duration::from_millis(400 * sets.saturating_sub(5)));
         }
+        let busy = Instant::now();
+        pace.turn(100, busy - QUIET).await;
+        assert_eq!(busy.elapsed(), Duration::ZERO, "a quiet node does not wait");
     }
 }

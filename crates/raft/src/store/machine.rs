@@ -35,6 +35,8 @@ use crate::write_path::waiters::WaitersByEntry;
 
 /// Commands up to this size are applied on raft's thread, which takes a few milliseconds at most.
 const AT_ONCE_BYTES: usize = 256 << 10;
+/// A longer range is applied and published in steps of this size.
+const STEP_BYTES: usize = 4 << 20;
 /// After a range with more events than this, the next is applied elsewhere too. A few bytes can change many objects.
 const AT_ONCE_EVENTS: usize = 1_024;
 
@@ -298,6 +300,14 @@ impl Machine {
     }
 }
 
+/// The uncompressed bytes of an entry's commands.
+fn size(entry: &Entry) -> usize {
+    match &entry.payload {
+        EntryPayload::Normal(batch) => batch.size(),
+        EntryPayload::Blank | EntryPayload::Membership(_) => 0,
+    }
+}
+
 /// Whether a client agent at any server may wait for this event.
 fn concerns_agents(event: &Event) -> bool {
     matches!(event, Event::Alloc { .. } | Event::AllocRemoved(_))
@@ -312,10 +322,6 @@ pub(crate) struct StateMachine {
 impl StateMachine {
     /// Applies entries. For this leader's `own` entries, callers run before subscribers are notified.
     async fn step(&self, entries: Vec<Entry>, own: bool) -> Result<Vec<Reply>, StorageError> {
-        let size = |entry: &Entry| match &entry.payload {
-            EntryPayload::Normal(batch) => batch.size(),
-            EntryPayload::Blank | EntryPayload::Membership(_) => 0,
-        };
         if self.machine.takes_long(entries.iter().map(size).sum()) {
             let machine = Arc::clone(&self.machine);
             let step = move || {
@@ -373,7 +379,17 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             }
             return Ok(replies);
         }
-        self.step(entries, own).await
+        // A follower that catches up gets the whole log at once. Its events would keep every old object in memory.
+        let (mut replies, mut entries) = (Vec::with_capacity(entries.len()), entries.into_iter().peekable());
+        while entries.peek().is_some() {
+            let (mut step, mut bytes) = (Vec::new(), 0);
+            while let Some(entry) = entries.next_if(|_| bytes < STEP_BYTES) {
+                bytes += size(&entry);
+                step.push(entry);
+            }
+            replies.extend(self.step(step, own).await?);
+        }
+        Ok(replies)
     }
 
     async fn get_snapshot_builder(&mut self) -> StateMachine {

@@ -41,8 +41,9 @@ pub(super) async fn push_desired(
             runtime::trace::set_parent(&span, &traceparent);
             send(to_agent, ToAgent::Desired(set)).instrument(span).await?;
         }
+        let sent = tokio::time::Instant::now();
         woken.await;
-        app.sessions.pace.turn(allocs).await;
+        app.sessions.pace.turn(allocs, sent).await;
         // The next set holds the changes that came meanwhile.
         session_guard.wake.notified().now_or_never();
     }
