@@ -1,4 +1,4 @@
-//! Tracks node liveness with one deadline per node and reports only changes. See `docs/design/scheduling.md`.
+//! Tracks node liveness with one deadline per node and reports only changes. See `docs/design/overload.md`.
 
 mod mass_silence;
 #[cfg(test)]

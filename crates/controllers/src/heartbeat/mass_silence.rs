@@ -11,7 +11,7 @@ use super::Heartbeats;
 const LEAST_NODES: usize = 10;
 /// The pause before each step.
 const STEP_MS: u64 = 10_000;
-/// A step marks one of this many nodes of the cluster, and at least one.
+/// A step marks one of this many nodes of the cluster, rounded up.
 const ONE_IN: usize = 100;
 
 #[derive(Debug)]
@@ -51,7 +51,7 @@ impl Heartbeats {
             return Vec::new();
         }
         silence.next_step_ms = now_ms + STEP_MS;
-        let step: Vec<_> = overdue.into_iter().take((all / ONE_IN).max(1)).collect();
+        let step: Vec<_> = overdue.into_iter().take(all.div_ceil(ONE_IN)).collect();
         silence.marked.extend(&step);
         step
     }

@@ -1,3 +1,5 @@
+//! Tests of deadlines, excused time and mass silence.
+
 use super::*;
 
 fn node(number: u64) -> NodeId {
