@@ -22,7 +22,7 @@ pub use alloc_dir::AllocDir;
 pub use dir::Dir;
 pub use found::Found;
 pub use pins::{PinOptions, Pins};
-pub use resolve::clean;
+pub use resolve::{clean, flatten};
 pub use secrets::HELD;
 pub use task_dirs::{TaskDirs, valid_task_name};
 pub use write::{Owner, SET_ID_BITS};

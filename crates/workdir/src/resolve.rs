@@ -79,6 +79,19 @@ pub fn clean(path: &Path) -> Option<PathBuf> {
     Some(clean)
 }
 
+/// The path without `.` and `..`. Unlike [`clean`], it keeps a leading `/`, and ignores a `..` that would escape.
+pub fn flatten(path: &Path) -> PathBuf {
+    let mut flat = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::CurDir => {}
+            Component::ParentDir => drop(flat.pop()),
+            other => flat.push(other),
+        }
+    }
+    flat
+}
+
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::{MetadataExt, symlink};
@@ -135,5 +148,11 @@ mod tests {
         let cleaned = |path: &str| clean(Path::new(path)).map(|path| path.display().to_string());
         assert_eq!(cleaned("/a/./b//../c").as_deref(), Some("a/c"));
         assert_eq!(cleaned("a/../../b"), None);
+    }
+
+    #[test]
+    fn a_flattened_path_stays_below_its_start() {
+        assert_eq!(flatten(Path::new("/a/./../../b//c")), Path::new("/b/c"));
+        assert_eq!(flatten(Path::new("a/../../b")), Path::new("b"));
     }
 }

@@ -1,11 +1,12 @@
 //! A container's mounts: the task directories, group volumes and the job's own mounts.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
 
 use bollard::models::{
     HostConfig, Mount, MountBindOptions, MountBindOptionsPropagationEnum, MountTmpfsOptions, MountType,
     MountVolumeOptions, MountVolumeOptionsDriverConfig,
 };
+use workdir::flatten;
 
 use super::create_request::{ContainerError, refused};
 use super::plugin_config::Settings;
@@ -46,7 +47,7 @@ pub(super) fn binds(
 pub(super) fn add_file(host: &mut HostConfig, file: &crate::Mount, settings: &Settings) {
     let binds = host.binds.iter().flatten().filter_map(|bind| bind.split(':').nth(1));
     let mut targets = binds.chain(host.mounts.iter().flatten().filter_map(|mount| mount.target.as_deref()));
-    if !targets.any(|target| flat(Path::new(target)) == Path::new(&file.target)) {
+    if !targets.any(|target| flatten(Path::new(target)) == Path::new(&file.target)) {
         // The file is writable, as the engine's own is.
         let bind = format!("{}:{}:{}", file.source.display(), file.target, settings.selinux_label);
         host.binds.get_or_insert_default().push(bind.trim_end_matches(':').to_owned());
@@ -63,25 +64,12 @@ fn allowed_name(name: &str, settings: &Settings) -> Result<String, ContainerErro
 /// Resolves a path relative to the task directory. Paths outside the allocation directory need the operator's
 /// permission. `pinned_mounts.rs` deals with links.
 fn path_on_machine(task: &TaskConfig, path: &str, settings: &Settings) -> Result<String, ContainerError> {
-    let full = flat(&task.dirs.task.join(path));
+    let full = flatten(&task.dirs.task.join(path));
     let allocation = task.dirs.alloc.path();
     if !settings.volumes && !full.starts_with(allocation) {
         return refused(format!("volumes are not enabled; cannot mount host paths: {path:?}"));
     }
     Ok(full.display().to_string())
-}
-
-/// The path without `.` and `..`.
-fn flat(path: &Path) -> PathBuf {
-    let mut flat = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::CurDir => {}
-            Component::ParentDir => drop(flat.pop()),
-            part => flat.push(part),
-        }
-    }
-    flat
 }
 
 /// Volumes of the group, and `mount` blocks.
@@ -94,7 +82,7 @@ pub(super) fn mounts(
         Ok(Mount {
             typ: Some(MountType::BIND),
             source: Some(mount.source.display().to_string()),
-            target: Some(flat(&Path::new("/").join(&mount.target)).display().to_string()),
+            target: Some(flatten(&Path::new("/").join(&mount.target)).display().to_string()),
             read_only: Some(mount.read_only),
             bind_options: Some(bind_options(&mount.propagation)?),
             ..Mount::default()

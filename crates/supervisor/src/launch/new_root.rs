@@ -1,14 +1,13 @@
 //! A directory that will become a task's root. Paths resolve as they would inside it, so symlinks cannot escape.
 
-use std::ffi::OsStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use nix::fcntl::{OFlag, openat, readlinkat};
 use nix::sys::stat::{Mode, mkdirat};
-use workdir::Dir;
+use workdir::{Dir, flatten};
 
 use super::mounts::Staged;
 
@@ -38,7 +37,7 @@ impl NewRoot {
     /// Opens a directory, creating missing components.
     pub(super) fn dir(&self, path: &Path) -> io::Result<OwnedFd> {
         let (mut at, mut found) = (PathBuf::from("/"), self.find(Path::new("/"))?);
-        for name in names(path) {
+        for name in flatten(&at.join(path)).iter().skip(1) {
             at.push(name);
             found = match self.find(&at) {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -72,7 +71,7 @@ impl NewRoot {
     fn leads_to(&self, path: &Path) -> Option<PathBuf> {
         let (above, name) = (path.parent()?, path.file_name()?);
         let link = PathBuf::from(readlinkat(self.find(above).ok()?.as_fd(), name).ok()?);
-        let target = Path::new("/").join(PathBuf::from_iter(names(&above.join(link))));
+        let target = flatten(&Path::new("/").join(above).join(link));
         let (above, name) = (target.parent()?, target.file_name()?);
         let again = self.find(above).is_ok_and(|above| readlinkat(above.as_fd(), name).is_ok());
         (!again).then_some(target)
@@ -91,18 +90,6 @@ impl NewRoot {
 
 pub(super) fn cannot_make(target: &Path, error: &dyn std::fmt::Display) -> String {
     format!("cannot make {} in the task's root directory: {error}", target.display())
-}
-
-/// The names of a path, after `..` has taken back the one before it.
-fn names(path: &Path) -> Vec<&OsStr> {
-    path.components().fold(Vec::new(), |mut names, part| {
-        match part {
-            Component::Normal(name) => names.push(name),
-            Component::ParentDir => drop(names.pop()),
-            _ => {}
-        }
-        names
-    })
 }
 
 #[cfg(test)]
