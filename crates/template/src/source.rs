@@ -7,24 +7,38 @@ use jiff::Timestamp;
 use crate::remote::{Backends, Remote};
 
 /// Provides template data. For a [`Query`], `None` means that the result has not arrived; the template is rendered
-/// again when it does.
+/// again when it does. The provided methods describe an empty machine in an empty cluster.
 pub trait Source {
     /// A variable of the task's environment.
-    fn environment(&self, name: &str) -> Option<String>;
-    fn now(&self) -> Timestamp;
-    fn file(&self, path: &str) -> Result<Vec<u8>, String>;
+    fn environment(&self, _name: &str) -> Option<String> {
+        None
+    }
+    fn now(&self) -> Timestamp {
+        Timestamp::UNIX_EPOCH
+    }
+    fn file(&self, _path: &str) -> Result<Vec<u8>, String> {
+        Err("there is no file".to_owned())
+    }
     /// What a pipeline in the language of go-sockaddr selects of this machine's addresses.
     fn addresses(&self, _pipeline: &str) -> Result<String, String> {
         Ok(String::new())
     }
     /// The answer to a [`Query::Variable`]; within it, `None` stands for a variable that does not exist.
-    fn variable(&self, namespace: &str, path: &str) -> Option<Option<Variable>>;
+    fn variable(&self, _namespace: &str, _path: &str) -> Option<Option<Variable>> {
+        Some(None)
+    }
     /// The answer to a [`Query::Variables`], without items.
-    fn variables(&self, namespace: &str, prefix: &str) -> Option<Vec<Variable>>;
+    fn variables(&self, _namespace: &str, _prefix: &str) -> Option<Vec<Variable>> {
+        Some(Vec::new())
+    }
     /// The answer to a [`Query::Service`].
-    fn service(&self, namespace: &str, name: &str) -> Option<Vec<Instance>>;
+    fn service(&self, _namespace: &str, _name: &str) -> Option<Vec<Instance>> {
+        Some(Vec::new())
+    }
     /// The answer to a [`Query::Services`]: names with the tags of all instances.
-    fn services(&self, namespace: &str) -> Option<BTreeMap<String, Vec<String>>>;
+    fn services(&self, _namespace: &str) -> Option<BTreeMap<String, Vec<String>>> {
+        Some(BTreeMap::new())
+    }
     fn backends(&self) -> Backends {
         Backends::default()
     }

@@ -1,23 +1,11 @@
 //! Functions and fields that need a cluster, Consul or Vault, with the answers that these give.
 
-use std::collections::BTreeMap;
-
-use jiff::Timestamp;
 use serde_json::{Value, json};
 use template::{Backends, Instance, Options, Remote, Rendered, Secrets, Source, Template, Variable};
 
 struct Cluster;
 
 impl Source for Cluster {
-    fn environment(&self, _: &str) -> Option<String> {
-        None
-    }
-    fn now(&self) -> Timestamp {
-        Timestamp::UNIX_EPOCH
-    }
-    fn file(&self, _: &str) -> Result<Vec<u8>, String> {
-        Err("there is no file".to_owned())
-    }
     fn variable(&self, _: &str, path: &str) -> Option<Option<Variable>> {
         let items = [("a".to_owned(), "1".to_owned())].into();
         Some(Some(Variable {
@@ -27,15 +15,9 @@ impl Source for Cluster {
             ..Variable::default()
         }))
     }
-    fn variables(&self, _: &str, _: &str) -> Option<Vec<Variable>> {
-        None
-    }
     fn service(&self, _: &str, name: &str) -> Option<Vec<Instance>> {
         let tagged = |tag: &str| Instance { id: tag.into(), tags: vec![tag.into()], ..Instance::default() };
         (name == "db").then(|| ["blue", "green", "v1.2"].map(tagged).into())
-    }
-    fn services(&self, _: &str) -> Option<BTreeMap<String, Vec<String>>> {
-        None
     }
     fn backends(&self) -> Backends {
         Backends { consul: true, secrets: Secrets::Vault }

@@ -1,9 +1,8 @@
 //! Job files, templates and policies, each in a process that gets no more memory than `docs/limits.md` promises.
 
-use std::collections::BTreeMap;
 use std::process::Command;
 
-use template::{Instance, Source, Template, Variable};
+use template::{Source, Template};
 
 use crate::harness::{Target, fuzz};
 use crate::text;
@@ -96,27 +95,7 @@ impl Source for EmptyCluster {
         Some(name.to_owned())
     }
 
-    fn now(&self) -> jiff::Timestamp {
-        jiff::Timestamp::UNIX_EPOCH
-    }
-
     fn file(&self, path: &str) -> Result<Vec<u8>, String> {
         Ok(path.into())
-    }
-
-    fn variable(&self, _: &str, _: &str) -> Option<Option<Variable>> {
-        Some(None)
-    }
-
-    fn variables(&self, _: &str, _: &str) -> Option<Vec<Variable>> {
-        Some(Vec::new())
-    }
-
-    fn service(&self, _: &str, _: &str) -> Option<Vec<Instance>> {
-        Some(Vec::new())
-    }
-
-    fn services(&self, _: &str) -> Option<BTreeMap<String, Vec<String>>> {
-        Some(BTreeMap::new())
     }
 }

@@ -3,12 +3,14 @@
 use serde_json::{Value, json};
 use template::{Template, render};
 
-mod nothing;
-use nothing::Nothing;
-
 const CASES: &str = include_str!("../../../../tests/vectors/template.json");
 
 const MEMORY: &str = "the template needs more than the limit of 128 MiB of memory";
+
+/// A source without any data.
+struct Nothing;
+
+impl template::Source for Nothing {}
 
 fn rendered(template: &str) -> template::Rendered {
     let template = Template::for_task(template, "", "").expect("it is a template");
