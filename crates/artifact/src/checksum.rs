@@ -7,7 +7,7 @@ use std::path::Path;
 
 use sha2::Digest;
 
-use crate::request::Request;
+use crate::request::{Mode, Request};
 use crate::source::{self, Source};
 use crate::{FetchError, http};
 
@@ -59,7 +59,7 @@ fn digest<D: Digest + io::Write>(path: &Path) -> io::Result<String> {
 
 /// Finds the file's entry in a checksum list. A list with a single entry always matches.
 fn from_list(address: &str, source: &Source, request: &Request) -> Result<String, FetchError> {
-    let list = source::read(address, &Default::default())?;
+    let list = source::read(address, &Default::default(), Mode::Any)?;
     let path = request.scratch.join("checksums");
     http::save(request, list.url, &path, LIST_MAX.min(request.limits.download_bytes))?;
     let text = std::fs::read_to_string(&path)?;

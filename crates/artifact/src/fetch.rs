@@ -18,7 +18,7 @@ use crate::source::{self, Kind, Source};
 
 pub(crate) fn fetch(order: &Order) -> Result<(), FetchError> {
     let request = &order.request;
-    let source = source::read(&request.source, &request.options)?;
+    let source = source::read(&request.source, &request.options, request.mode)?;
     if source.kind == Kind::File && order.isolation.disable_file_sources {
         return Err(Refusal::FileSourcesOff.into());
     }

@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::FetchError;
+use crate::request::Mode;
+use crate::unpack::Packing;
 
 /// How the source is fetched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,8 +36,12 @@ const GIT_OPTIONS: &[&str] = &["ref", "depth"];
 /// Hosts whose repositories may be named without a scheme.
 const FORGES: &[&str] = &["github.com/", "gitlab.com/", "bitbucket.org/"];
 
-/// Parses a source. `job_options` is the job's `options` block.
-pub(crate) fn read(text: &str, job_options: &BTreeMap<String, String>) -> Result<Source, FetchError> {
+/// Parses a source. `job_options` is the job's `options` block, and `mode` its `mode`.
+pub(crate) fn read(
+    text: &str,
+    job_options: &BTreeMap<String, String>,
+    mode: Mode,
+) -> Result<Source, FetchError> {
     let text = text.trim();
     let (forced, rest) = match text.split_once("::") {
         Some((kind, rest)) if kind.chars().all(|c| c.is_ascii_alphanumeric()) => (Some(kind), rest),
@@ -64,7 +70,13 @@ pub(crate) fn read(text: &str, job_options: &BTreeMap<String, String>) -> Result
     if !query.is_empty() {
         url.query_pairs_mut().extend_pairs(query);
     }
-    Ok(Source { kind, url, folder, options })
+    let mut source = Source { kind, url, folder, options };
+    let name = source.option("filename").to_owned();
+    // Where no file gets that name, the option can only be meant for the server.
+    if kind == Kind::Http && !name.is_empty() && (mode == Mode::File || source.packing()?.is_some()) {
+        source.url.query_pairs_mut().append_pair("filename", &name);
+    }
+    Ok(source)
 }
 
 impl Kind {
@@ -126,6 +138,11 @@ impl Source {
         self.options.get(name).map_or("", String::as_str)
     }
 
+    /// How the source is packed, by its name or the option `archive`.
+    pub(crate) fn packing(&self) -> Result<Option<Packing>, FetchError> {
+        Packing::of(&self.last_segment(), self.option("archive"))
+    }
+
     /// The `filename` option, or else the last path segment.
     pub(crate) fn file_name(&self) -> String {
         let asked = self.option("filename");
@@ -145,7 +162,7 @@ mod tests {
     use super::*;
 
     fn show(text: &str) -> String {
-        match read(text, &BTreeMap::new()) {
+        match read(text, &BTreeMap::new(), Mode::Any) {
             Ok(source) => {
                 let options: Vec<String> =
                     source.options.iter().map(|(name, value)| format!("{name}={value}")).collect();

@@ -4,11 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::{Assignment, Form, Product, subfolder};
+use crate::error::Refusal;
 use crate::hidden::Hidden;
 use crate::request::{Mode, Request};
 use crate::source::{self, Kind, Source};
 use crate::unpack::{Budget, Packing, decompress, unpack};
-use crate::{FetchError, Isolation, checksum, copy, git, http, s3, staging};
+use crate::{FetchError, Isolation, checksum, copy, git, http, s3};
 
 /// The result of a download, in the workspace.
 pub(crate) enum Fetched {
@@ -18,28 +19,10 @@ pub(crate) enum Fetched {
 
 pub(super) fn produce(assignment: &Assignment, hidden: &Hidden) -> Result<Product, FetchError> {
     let request = &Request { scratch: assignment.site.seen().to_owned(), ..assignment.order.request.clone() };
-    let mut source = source::read(&request.source, &request.options)?;
-    let (name, is_plain) = (source.option("filename").to_owned(), packing(&source)?.is_none());
-    // Where no file gets that name, the option can only be meant for the server.
-    if source.kind == Kind::Http && !name.is_empty() && (request.mode == Mode::File || !is_plain) {
-        source.url.query_pairs_mut().append_pair("filename", &name);
-    }
-    if source.kind == Kind::Http
-        && request.mode == Mode::Dir
-        && is_plain
-        && !source.option("checksum").is_empty()
-    {
-        return Err(FetchError::new("checksum cannot be specified for directory download"));
-    }
-    let source = &source;
+    let source = &source::read(&request.source, &request.options, request.mode)?;
     let (path, form) = match download(request, source, &assignment.order.isolation, hidden)? {
-        None => {
-            let empty = request.scratch.join("tree");
-            staging::make_dir(&empty)?;
-            (empty, Form::Tree)
-        }
-        Some(Fetched::Tree(tree)) => from_tree(&tree, source)?,
-        Some(Fetched::File(file)) => {
+        Fetched::Tree(tree) => from_tree(&tree, source)?,
+        Fetched::File(file) => {
             checksum::check(&file, source, request)?;
             from_file(
                 file,
@@ -52,24 +35,21 @@ pub(super) fn produce(assignment: &Assignment, hidden: &Hidden) -> Result<Produc
     Ok(Product { path: path.strip_prefix(&request.scratch).unwrap_or(&path).to_owned(), form })
 }
 
-/// Returns nothing for a directory over HTTP. As in Nomad, that is no error.
 fn download(
     request: &Request,
     source: &Source,
     isolation: &Isolation,
     hidden: &Hidden,
-) -> Result<Option<Fetched>, FetchError> {
-    Ok(Some(match source.kind {
-        Kind::Http if request.mode == Mode::Dir && packing(source)?.is_none() => return Ok(None),
-        Kind::Http => http::download(request, source)?,
-        Kind::Git => git::clone(request, source)?,
-        Kind::S3 => s3::download(request, source, &isolation.instance_metadata_url)?,
-        Kind::File => copy::from_machine(request, source, hidden)?,
-    }))
-}
-
-fn packing(source: &Source) -> Result<Option<Packing>, FetchError> {
-    Packing::of(&source.last_segment(), source.option("archive"))
+) -> Result<Fetched, FetchError> {
+    match source.kind {
+        Kind::Http if request.mode == Mode::Dir && source.packing()?.is_none() => {
+            Err(Refusal::DirectoryOverHttp.into())
+        }
+        Kind::Http => http::download(request, source),
+        Kind::Git => git::clone(request, source),
+        Kind::S3 => s3::download(request, source, &isolation.instance_metadata_url),
+        Kind::File => copy::from_machine(request, source, hidden),
+    }
 }
 
 fn from_tree(tree: &Path, source: &Source) -> Result<(PathBuf, Form), FetchError> {
@@ -88,7 +68,7 @@ fn from_file(
     budget: &mut Budget,
 ) -> Result<(PathBuf, Form), FetchError> {
     let (name, unpacked) = (source.file_name(), file.with_extension("unpacked"));
-    match (packing(source)?, mode) {
+    match (source.packing()?, mode) {
         (Some(Packing::Single(compression)), Mode::File) => {
             decompress(compression, &file, &unpacked, budget)?;
             Ok((unpacked, Form::File))

@@ -85,7 +85,10 @@ mod tests {
     #[test]
     fn only_amazons_hosts_name_a_region() {
         let read = |text: &str| {
-            let found = ObjectLocation::of(&crate::source::read(text, &Default::default()).unwrap()).unwrap();
+            let found = ObjectLocation::of(
+                &crate::source::read(text, &Default::default(), crate::Mode::Any).unwrap(),
+            )
+            .unwrap();
             format!("{} {} {}", found.bucket.region(), found.bucket.name(), found.key)
         };
         assert_eq!(read("b.s3-eu-west-1.amazonaws.com/a b"), "eu-west-1 b a b");
