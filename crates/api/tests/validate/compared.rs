@@ -17,6 +17,8 @@ fn job(place: &str, key: &str, value: &Value) -> Value {
 #[test]
 fn errors_and_warnings_are_reported() {
     let check = json!({ "Type": "tcp", "Interval": "5s", "Timeout": "1s", "SuccessBeforePassing": 2 });
+    let mut over_ipv6 = check.clone();
+    over_ipv6["AddressMode"] = json!("alloc_ipv6");
     #[rustfmt::skip]
     let cases = [
         (JOB, "Affinities", json!([{ "Operand": "=", "RTarget": "a" }]), "No LTarget provided"),
@@ -26,6 +28,8 @@ fn errors_and_warnings_are_reported() {
         (GROUP, "ReschedulePolicy", json!({ "Interval": "20s", "Delay": "30s" }), "30s and delay function"),
         (GROUP, "Services", json!([{ "Provider": "nomad" }, { "Name": "b" }]), "Multiple service providers"),
         (GROUP, "Services", json!([{ "Provider": "nomad", "PortLabel": "80", "Checks": [check] }]), "only be set for Consul"),
+        (GROUP, "Services", json!([{ "AddressMode": "alloc_ipv6" }]), "no IPv6 address of a group's network"),
+        (GROUP, "Services", json!([{ "PortLabel": "p", "Checks": [over_ipv6] }]), "no IPv6 address of a group's network"),
         (TASK, "Name", json!("alloc"), "Task cannot be named"),
         (TASK, "Name", json!(".drover"), "Task cannot be named"),
         (TASK, "DispatchPayload", json!({ "File": "../../../in" }), "escapes allocation directory"),

@@ -10,6 +10,9 @@ use crate::job::{CheckRestart, Service, ServiceCheck, TaskGroup, limits};
 
 /// Maximum length of a service name.
 const NAME_MAX: usize = 63;
+/// Nomad has this mode, so it is not called invalid.
+const NO_ALLOC_IPV6: &str =
+    "address_mode \"alloc_ipv6\" is not supported: Drover knows no IPv6 address of a group's network";
 const NOTES_MAX: usize = 255;
 const ON_UPDATE: [&str; 3] = ["require_healthy", "ignore_warnings", "ignore"];
 const METHODS: [&str; 9] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "CONNECT", "OPTIONS", "TRACE"];
@@ -91,7 +94,9 @@ impl Service {
                 self.name
             ));
         }
-        if !["auto", "host", "driver", "alloc"].contains(&self.address_mode.as_str()) {
+        if self.address_mode == "alloc_ipv6" {
+            faults.add(format!("Service {NO_ALLOC_IPV6}; use \"auto\", \"host\", \"driver\" or \"alloc\""));
+        } else if !["auto", "host", "driver", "alloc"].contains(&self.address_mode.as_str()) {
             faults.add(format!(
                 "Service address_mode must be \"auto\", \"host\", or \"driver\"; not \"{}\"",
                 self.address_mode
@@ -223,6 +228,7 @@ impl ServiceCheck {
             "driver" => {
                 return Some("address_mode = driver may only be set for Consul service checks".to_owned());
             }
+            "alloc_ipv6" => return Some(format!("{NO_ALLOC_IPV6}; use \"host\" or \"alloc\"")),
             mode => return Some(format!("invalid address_mode \"{mode}\"")),
         }
         if !ON_UPDATE.contains(&self.on_update.as_str()) {
