@@ -9,6 +9,7 @@
 
 mod body;
 mod canonical;
+mod claims;
 mod decode;
 mod diagnostic;
 mod eval;
@@ -28,6 +29,7 @@ mod value;
 mod variables;
 
 pub use canonical::canonicalize;
+pub use claims::{OwnClaims, refuse_claims};
 pub use diagnostic::{Diagnostic, Diagnostics, Severity, Subject};
 pub use gotext::budget::Cancel;
 pub use layout::layout;

@@ -89,6 +89,19 @@ fn a_job_cannot_set_the_claims_of_its_identity() {
 }
 
 #[test]
+fn extra_claims_in_a_job_file_are_refused_by_name() {
+    let agent = Agent::start(&["-dev", "-client=false"], "");
+    let identity = |name: &str| format!("identity {{\n{name}\nextra_claims = [\"a\"]\n}}\n");
+    let service = format!("service {{\n{}}}\n", identity(""));
+    let task = |body: &str| format!("task \"t\" {{\n{body}}}\n");
+    for body in [task(&identity("")), task(&identity("name = \"a\"")), task(&service), service] {
+        agent.file("a.hcl", &format!("job \"a\" {{\ngroup \"g\" {{\n{body}}}\n}}\n"));
+        let errors = agent.run(&["job", "run", "a.hcl"]).failed(1);
+        assert!(errors.contains("group \"g\": extra_claims is not supported"), "{body}{errors}");
+    }
+}
+
+#[test]
 fn rules_of_a_namespace_that_are_not_built_are_refused() {
     let agent = Agent::start(&["-dev", "-client=false"], "");
     for (key, rule, why) in [
