@@ -13,7 +13,7 @@ mod table;
 mod time;
 
 pub use ::template::{TemplateError, render};
-pub use json::pretty;
+pub use json::{escape_controls, pretty};
 pub use monitor::monitor_line;
 pub use omitted_fields::complete;
 pub use paint::{Color, Paint};

@@ -10,7 +10,20 @@ pub fn pretty<T: Serialize>(value: &T) -> Result<String, serde_json::Error> {
     let indent = PrettyFormatter::with_indent(b"    ");
     value.serialize(&mut Serializer::with_formatter(&mut out, Numbers::printed(indent)))?;
     // The serializer writes UTF-8 only.
-    Ok(String::from_utf8_lossy(&out).into_owned())
+    Ok(escape_controls(&String::from_utf8_lossy(&out)))
+}
+
+/// Escapes the control characters that JSON allows as they are, because a terminal takes U+009B for the start of a
+/// command. They can only be within a string, whose value stays the same.
+pub fn escape_controls(json: &str) -> String {
+    let mut escaped = String::with_capacity(json.len());
+    for letter in json.chars() {
+        match letter {
+            '\u{7f}'..='\u{9f}' => escaped.push_str(&format!("\\u{:04x}", u32::from(letter))),
+            _ => escaped.push(letter),
+        }
+    }
+    escaped
 }
 
 #[cfg(test)]

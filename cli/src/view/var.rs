@@ -58,7 +58,7 @@ pub fn json(variable: &VariableDecrypted) -> String {
         lock: &variable.lock,
     };
     // Serializing a variable cannot fail.
-    serde_json::to_string_pretty(&written).unwrap_or_default()
+    output::escape_controls(&serde_json::to_string_pretty(&written).unwrap_or_default())
 }
 
 /// A variable as the HCL that `var put` reads, with empty lines around it.

@@ -74,6 +74,7 @@ fn commands_and_the_log_show_control_characters_escaped() {
     let commands = format!(
         "job run blocked.json;job plan -verbose changed.json;job plan blocked.json;job status;job status -verbose JOB;\
          job status blocked;job explain blocked;job explain failing;job wait failing;job allocs JOB;\
+         job inspect JOB;var get -out=json a;\
          job deployments JOB;job stop -detach JOB;job history -p JOB;status JOB;eval list;deployment list;\
          deployment status -verbose {deployment};alloc status -verbose {running};alloc status {failed};\
          alloc why {running};alloc fs {running};node status -verbose -self;node meta read;var get -out=table a;\
@@ -90,6 +91,9 @@ fn commands_and_the_log_show_control_characters_escaped() {
         };
         assert_is_text(command, &shown);
     }
+    let inspected: serde_json::Value =
+        serde_json::from_str(&agent.run(&["job", "inspect", HOSTILE]).ok()).unwrap();
+    assert_eq!(inspected["Job"]["ID"], HOSTILE);
     assert_eq!(agent.run(&["var", "get", "-item", "item", "a"]).ok(), HOSTILE);
     assert_eq!(
         agent.run(&["namespace", "status", "-t", "{{.Description}}", "a"]).ok(),
