@@ -66,6 +66,8 @@ pub struct ClientAgent {
 struct Inner {
     /// Development mode: tasks end with the agent.
     kill_tasks: bool,
+    /// Where a reload looks for CNI networks and plugins.
+    cni: drivers::cni::Settings,
     allocs: Arc<AllocContext>,
     responder: Arc<Responder>,
     /// Keeps the metrics collector registered.
@@ -89,12 +91,17 @@ pub fn start(
 }
 
 impl ClientAgent {
-    /// Takes over the settings that can change while the agent runs. Running tasks keep the volumes that they have, and
-    /// the session with a server goes on.
+    /// Takes over the settings that can change while the agent runs, and looks for CNI networks again. Running tasks
+    /// keep the volumes and networks that they have, and the session with a server goes on.
     pub fn reload(&self, Reloaded { tls_enabled, meta, host_volumes, servers }: Reloaded) {
         self.inner.servers.send_replace(servers);
         self.inner.responder.node.change(|node| {
             (node.tls_enabled, node.meta) = (tls_enabled, meta);
+            crate::node::fingerprint::cni::fingerprint(
+                &self.inner.cni,
+                &mut node.attributes,
+                &mut node.resources,
+            );
             node.host_volumes.retain(|name, _| node.dynamic_volumes.contains_key(name));
             for (name, volume) in host_volumes {
                 if node.dynamic_volumes.contains_key(&name) {

@@ -36,3 +36,25 @@ fn a_client_agent_takes_new_servers_metadata_and_volumes() {
     let waiting: Vec<&str> = log.lines().filter(|line| line.contains("at the next start")).collect();
     assert!(!waiting.is_empty() && waiting.iter().all(|line| line.contains("client.node_class")), "{log}");
 }
+
+#[test]
+fn a_client_agent_finds_new_cni_networks_and_forgets_removed_ones() {
+    if !crate::hosts::can("[ $(id -u) = 0 ]") {
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let agent =
+        Agent::with_node(&["-dev"], &format!("client {{ cni_config_dir = \"{}\" }}", dir.path().display()));
+    let node = format!("/v1/node/{}", agent.get("/v1/nodes")[0]["ID"].as_str().unwrap());
+    for name in ["first", "second"] {
+        let network = serde_json::json!({ "name": name, "plugins": [{ "type": "loopback" }] });
+        std::fs::write(dir.path().join("a.conflist"), network.to_string()).unwrap();
+        agent.signal(Signal::SIGHUP);
+        eventually("the node with only the new network", || {
+            let networks = agent.get(&node)["NodeResources"]["Networks"].take();
+            let modes =
+                networks.as_array()?.iter().filter_map(|one| one["Mode"].as_str()?.strip_prefix("cni/"));
+            modes.eq([name]).then_some(())
+        });
+    }
+}

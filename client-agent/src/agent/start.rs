@@ -75,6 +75,7 @@ pub(super) async fn begin(
 
     let inner = Arc::new(Inner {
         kill_tasks: options.dev,
+        cni: options.cni.clone(),
         _metrics: ClientMetrics::register(
             &responder,
             &allocs.tasks.http_address,

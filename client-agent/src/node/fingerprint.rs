@@ -1,11 +1,11 @@
-//! Detects the host's attributes and resources, once at startup.
+//! Detects the host's attributes and resources, at startup. A reload looks for CNI networks again.
 //!
 //! Attribute keys are those of `${attr.KEY}` in job files.
 
 #![expect(clippy::disallowed_methods, reason = "these are the machine's own files")]
 
 mod cgroup;
-mod cni;
+pub(crate) mod cni;
 mod cpu;
 pub(crate) mod driver;
 mod kernel;
@@ -53,7 +53,7 @@ pub(crate) fn node(options: &Options, id: NodeId) -> Node {
     memory::fingerprint(options, attributes, &mut node.resources);
     storage::fingerprint(options, attributes, &mut node.resources);
     network::fingerprint(options, attributes, &mut node.resources);
-    cni::fingerprint(options, attributes, &mut node.resources);
+    cni::fingerprint(&options.cni, attributes, &mut node.resources);
     cgroup::fingerprint(attributes);
     node.cgroup_parent = options.cgroup_parent.clone();
     put(attributes, "nomad.version", &options.compat_version);
