@@ -4,6 +4,7 @@ mod admission;
 mod limits;
 mod nomads_directories;
 mod own_files;
+mod task_socket;
 mod text;
 
 use serde_json::Value;

@@ -8,19 +8,22 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use model::AllocId;
 use tokio::net::UnixListener;
-use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
 use tokio_util::task::AbortOnDropHandle;
 use workdir::TaskDirs;
 
 use crate::peers::api_client::ApiAddress;
+use identity::Tokens;
 
 const SOCKET: &str = "api.sock";
 /// Connections of one task at a time; more wait.
 const CONNECTIONS_MAX: usize = 64;
 
-/// Proxies the socket to the agent's HTTP `address` until the handle is dropped.
+/// Proxies the socket to the agent's HTTP `address` until the handle is dropped, which also closes its connections.
 pub(super) fn serve(
+    alloc: AllocId,
     dirs: &TaskDirs,
     address: &ApiAddress,
     acls_enabled: impl Fn() -> bool + Clone + Send + 'static,
@@ -29,7 +32,7 @@ pub(super) fn serve(
     listener.set_nonblocking(true)?;
     let listener = UnixListener::from_std(listener)?;
     let address = ApiAddress { source: Some(next_source()), ..address.clone() };
-    Ok(AbortOnDropHandle::new(tokio::spawn(listen(listener, address, acls_enabled))))
+    Ok(AbortOnDropHandle::new(tokio::spawn(listen(listener, alloc, address, acls_enabled))))
 }
 
 /// An address of 127.128.0.0/10 for one task, so that its connections do not count against the machine's own.
@@ -42,22 +45,22 @@ fn next_source() -> Ipv4Addr {
 
 async fn listen(
     listener: UnixListener,
+    alloc: AllocId,
     address: ApiAddress,
     acls_enabled: impl Fn() -> bool + Clone + Send + 'static,
 ) {
-    let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let (tokens, mut connections) = (Arc::new(Tokens::new(address.clone(), alloc)), JoinSet::new());
     loop {
-        let Ok(place) = Arc::clone(&room).acquire_owned().await else { return };
+        // A connection that has ended counts until it is joined, and is then joined at once.
+        if connections.len() >= CONNECTIONS_MAX {
+            connections.join_next().await;
+        }
         // Out of descriptors, most likely: the next attempt may have one.
         let Ok((task, _)) = listener.accept().await else {
             tokio::task::yield_now().await;
             continue;
         };
-        let (address, acls_enabled) = (address.clone(), acls_enabled.clone());
-        tokio::spawn(async move {
-            guarded::serve(task, address, acls_enabled).await;
-            drop(place);
-        });
+        connections.spawn(guarded::serve(task, address.clone(), Arc::clone(&tokens), acls_enabled.clone()));
     }
 }
 
@@ -78,8 +81,8 @@ mod tests {
             transport: Default::default(),
             source: None,
         };
-        drop(serve(&dirs, &address, || true).unwrap());
-        let _serving = serve(&dirs, &address, || true).unwrap();
+        drop(serve(AllocId::default(), &dirs, &address, || true).unwrap());
+        let _serving = serve(AllocId::default(), &dirs, &address, || true).unwrap();
         let mut task = UnixStream::connect(dirs.secrets.join(SOCKET)).await.unwrap();
         task.write_all(format!("GET /v1/jobs HTTP/1.0\r\nX-Nomad-Token: {:036}\r\n\r\n", 0).as_bytes())
             .await

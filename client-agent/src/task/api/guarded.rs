@@ -1,6 +1,8 @@
 //! A task's socket passes on only requests with a valid token, also for routes that need none. That is the identity of a
 //! workload or, with ACLs on, an ACL token.
 
+use std::sync::Arc;
+
 use http::{HeaderMap, Request, Response, StatusCode};
 use http_body_util::Either;
 use hyper::body::Incoming;
@@ -8,17 +10,21 @@ use hyper::{client, server, upgrade};
 use hyper_util::rt::TokioIo;
 use tokio::net::UnixStream;
 
-use super::identity;
+use super::identity::Tokens;
+use crate::clock::now_ns;
 use crate::peers::api_client::ApiAddress;
-
-/// The secret of an ACL token is a UUID, and an identity is much longer.
-const SECRET_LENGTH: usize = 36;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-pub(super) async fn serve(task: UnixStream, address: ApiAddress, acls_enabled: impl Fn() -> bool) {
-    let service =
-        hyper::service::service_fn(move |request| pass_on(request, address.clone(), acls_enabled()));
+pub(super) async fn serve(
+    task: UnixStream,
+    address: ApiAddress,
+    tokens: Arc<Tokens>,
+    acls_enabled: impl Fn() -> bool,
+) {
+    let service = hyper::service::service_fn(move |request| {
+        pass_on(request, address.clone(), Arc::clone(&tokens), acls_enabled())
+    });
     // Either side may go away at any time.
     let _ = server::conn::http1::Builder::new()
         .serve_connection(TokioIo::new(task), service)
@@ -29,16 +35,11 @@ pub(super) async fn serve(task: UnixStream, address: ApiAddress, acls_enabled: i
 async fn pass_on(
     mut request: Request<Incoming>,
     address: ApiAddress,
+    tokens: Arc<Tokens>,
     acls_enabled: bool,
 ) -> Result<Response<Either<String, Incoming>>, Error> {
     let token = token(request.headers()).to_owned();
-    let admitted = match token.as_str() {
-        "" => Ok(false),
-        token if acls_enabled && token.len() == SECRET_LENGTH => {
-            identity::is_acl_token(token, &address).await
-        }
-        token => identity::is_valid(token, &address).await,
-    };
+    let admitted = tokens.admit(&token, acls_enabled, now_ns()).await;
     let refusal = |status, text| Ok(Response::builder().status(status).body(Either::Left(text))?);
     match admitted {
         Ok(true) => {}

@@ -84,8 +84,8 @@ impl TaskRunner {
     /// Gives the task its socket for the agent's API, unless it has one.
     pub(super) fn serve_api(&mut self) {
         if self.api.is_none() {
-            let access = Arc::clone(&self.context.access);
-            match api::serve(&self.dirs, &self.context.http_address, move || access.acls_enabled()) {
+            let (alloc, access) = (self.alloc.borrow().id, Arc::clone(&self.context.access));
+            match api::serve(alloc, &self.dirs, &self.context.http_address, move || access.acls_enabled()) {
                 Ok(serving) => self.api = Some(serving),
                 Err(error) => {
                     log!(warn, self, %error, "cannot create the task's API socket")

@@ -1,0 +1,42 @@
+//! Which identities a task's `api.sock` takes.
+
+use std::io::{Read, Write};
+use std::os::fd::AsRawFd;
+use std::os::unix::net::UnixStream;
+
+use serde_json::json;
+
+use super::{accepted, job};
+use crate::agent::{Agent, eventually};
+
+/// Starts a job, and returns its task's identity and `secrets` directory.
+fn start(agent: &Agent, id: &str) -> (String, std::fs::File) {
+    let mut job = job(id, "service", "echo $NOMAD_TOKEN $NOMAD_SECRETS_DIR; exec sleep 600");
+    job["Job"]["TaskGroups"][0]["Tasks"][0]["Identity"] = json!({ "Env": true });
+    accepted(agent, "/v1/jobs", &job);
+    let output = agent.output(id, 1);
+    let (token, secrets) = output.trim().split_once(' ').unwrap();
+    (token.to_owned(), std::fs::File::open(secrets).unwrap())
+}
+
+fn status(secrets: &std::fs::File, token: &str) -> u16 {
+    // The full path is too long for the address of a socket.
+    let mut socket = UnixStream::connect(format!("/proc/self/fd/{}/api.sock", secrets.as_raw_fd())).unwrap();
+    let request = format!("GET /v1/status/peers HTTP/1.0\r\nHost: a\r\nX-Nomad-Token: {token}\r\n\r\n");
+    socket.write_all(request.as_bytes()).unwrap();
+    let mut answer = String::new();
+    socket.read_to_string(&mut answer).unwrap();
+    answer.split(' ').nth(1).unwrap().parse().unwrap()
+}
+
+#[test]
+fn the_socket_refuses_the_identity_of_an_ended_allocation() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let ((own, secrets), (other, _)) = (start(&agent, "stays"), start(&agent, "ends"));
+    assert_eq!([&own, &own, &other, ""].map(|token| status(&secrets, token)), [200, 200, 200, 401]);
+    agent.run(&["job", "stop", "-detach", "ends"]).ok();
+    eventually("the end of the allocation", || {
+        (agent.get("/v1/job/ends/allocations")[0]["ClientStatus"] == "complete").then_some(())
+    });
+    assert_eq!([&other, &own].map(|token| status(&secrets, token)), [401, 200]);
+}
