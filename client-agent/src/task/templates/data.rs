@@ -57,7 +57,7 @@ impl Data<'_> {
             std::io::ErrorKind::NotFound => {
                 format!("failed to resolve target path: lstat {path}: no such file or directory")
             }
-            _ => format!("{path}: {error}"),
+            _ => format!("{path}: {}", super::files::explain(&error)),
         })
     }
 }

@@ -12,6 +12,8 @@ use super::render::Fault;
 use super::site::Site;
 
 const MODE_DEFAULT: u32 = 0o644;
+const LINK_LEADS_OUT: &str = "a symbolic link on the path is absolute or leads out of the allocation's directory; \
+                              only relative links within it are followed";
 
 pub(super) struct Writer<'a> {
     pub(super) site: &'a Site,
@@ -64,7 +66,15 @@ impl Writer<'_> {
 
     fn unwritten(&self, place: &Path, error: &io::Error) -> Fault {
         let (name, seen) = (self.template, self.site.root.path().join(place).display().to_string());
-        Fault::Unwritten(format!("Template failed: error rendering {name:?} => {seen:?}: {error}"))
+        Fault::Unwritten(format!("Template failed: error rendering {name:?} => {seen:?}: {}", explain(error)))
+    }
+}
+
+/// Says why a file of the allocation cannot be used. The system's text for `EXDEV` speaks of devices.
+pub(super) fn explain(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::CrossesDevices => LINK_LEADS_OUT.to_owned(),
+        _ => error.to_string(),
     }
 }
 

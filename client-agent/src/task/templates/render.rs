@@ -171,7 +171,7 @@ fn text(template: &Template, site: &Site, tree: &Dir) -> Result<(String, String)
     let bytes = tree.read(&place).map_err(|error| {
         let why = match error.kind() {
             std::io::ErrorKind::NotFound => "no such file or directory".to_owned(),
-            _ => error.to_string(),
+            _ => files::explain(&error),
         };
         // The path is that within the allocation's directory, as Nomad shows it.
         let place = format!("/{}", place.display());
