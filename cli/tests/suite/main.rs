@@ -20,3 +20,4 @@ mod metrics;
 mod operators;
 mod quotas;
 mod reload;
+mod task_start;

@@ -99,7 +99,12 @@ impl Cgroups {
 
     /// Moves the calling process into the cgroups.
     pub fn join(&self) -> io::Result<()> {
-        self.0.iter().try_for_each(|dir| fs::write(dir.join("cgroup.procs"), "0"))
+        self.add(Pid::from_raw(0))
+    }
+
+    /// Moves a process into the cgroups.
+    pub(crate) fn add(&self, pid: Pid) -> io::Result<()> {
+        self.0.iter().try_for_each(|dir| fs::write(dir.join("cgroup.procs"), pid.to_string()))
     }
 
     /// True if the OOM killer has killed a process in the cgroups.

@@ -88,11 +88,8 @@ pub fn supervisor_main(args: Vec<OsString>) -> i32 {
 }
 
 /// Closes descriptors inherited through the agent, which would otherwise leak into every task.
-#[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
 fn close_inherited() {
-    let open = std::fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
-    let open: Vec<i32> = open.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
-    for descriptor in open.into_iter().filter(|descriptor| *descriptor > 2) {
+    for descriptor in process::descriptors_beyond_standard() {
         // The descriptor used for this listing is already closed.
         let _ = nix::unistd::close(descriptor);
     }
@@ -165,7 +162,7 @@ fn run(dir: &Path, spec: &Spec, spec_path: &Path, record: &mut StartRecord) -> R
     // Bind before starting the task, which could otherwise never be stopped.
     let listener = serve::bind().map_err(|_| EXIT_SYSTEM)?;
     let started = start::start(spec, spec_path);
-    // The launcher has read the file, and it contains secrets.
+    // The file contains secrets, and nothing reads it any more.
     let _ = std::fs::remove_file(spec_path);
     let groups = &spec.groups;
     let exit = match started {

@@ -77,6 +77,13 @@ pub fn find(matches: impl Fn(&Stat) -> bool) -> Vec<ProcessName> {
     .collect()
 }
 
+/// This process's descriptors above 2. One of them was used for the listing, and is closed again.
+pub(crate) fn descriptors_beyond_standard() -> Vec<i32> {
+    let open = fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
+    let open = open.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    open.filter(|descriptor| *descriptor > 2).collect()
+}
+
 pub fn boot_id() -> io::Result<String> {
     Ok(fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
 }

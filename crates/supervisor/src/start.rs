@@ -1,11 +1,15 @@
-//! Spawns the launcher for a task, with its output pipes and PID namespace.
+//! Spawns a task or its launcher, with its output pipes and PID namespace.
+
+mod direct;
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io::Read;
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::thread;
 
 use nix::sched::{CloneFlags, unshare};
@@ -21,24 +25,44 @@ const REPORT_MAX: u64 = 16 << 10;
 
 /// Starts the task, or says why it cannot be started. The specification's file is read by the launcher.
 pub(super) fn start(spec: &Spec, spec_path: &Path) -> Result<Child, String> {
+    let mut pumps = Vec::new();
+    #[expect(clippy::disallowed_methods, reason = "the path is in /dev")]
+    let mut output = |stream: &str| {
+        let Some(logs) = &spec.logs else {
+            return File::options().write(true).open("/dev/null").map(OwnedFd::from);
+        };
+        let stem = format!("{}.{stream}", spec.task);
+        let pipe = output::make(logs, &stem)?;
+        pumps.push((pipe.our_end, stem, logs));
+        Ok(pipe.task_end)
+    };
+    let outputs = [output("stdout").map_err(no_pipes)?, output("stderr").map_err(no_pipes)?];
+    let control = spec_path.parent().filter(|_| direct::suffices(&spec.launch));
+    // After a failure the launcher tries. It runs a script without `#!` in a shell, and says what else is wrong.
+    let pid = match control.and_then(|control| direct::start(spec, control, &outputs).ok()) {
+        Some(pid) => pid.as_raw(),
+        None => through_launcher(spec, spec_path, outputs)?,
+    };
+    if spec.oom_score_adj != 0 {
+        #[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
+        // The task may already have exited.
+        let _ = std::fs::write(format!("/proc/{pid}/oom_score_adj"), spec.oom_score_adj.to_string());
+    }
+    let pumps = pumps.into_iter().map(|(source, stem, logs)| LogWriter::begin(source, logs, &stem)).collect();
+    Ok(Child { pid, pumps })
+}
+
+fn no_pipes(error: std::io::Error) -> String {
+    format!("cannot create the task's output pipes: {error}")
+}
+
+/// Returns the task's pid once the launcher has become the task.
+fn through_launcher(spec: &Spec, spec_path: &Path, [stdout, stderr]: [OwnedFd; 2]) -> Result<i32, String> {
     // This program, even where its file has been replaced by a newer one.
     let mut command = Command::new("/proc/self/exe");
     command.arg("supervisor").arg(launch::TASK).arg(spec_path).env_clear().process_group(0);
-    let cannot = |error: std::io::Error| format!("cannot create the task's output pipes: {error}");
-    let mut pumps = Vec::new();
-    match &spec.logs {
-        Some(logs) => {
-            let stdout = output::make(logs, &format!("{}.stdout", spec.task)).map_err(cannot)?;
-            let stderr = output::make(logs, &format!("{}.stderr", spec.task)).map_err(cannot)?;
-            command.stdout(stdout.task_end).stderr(stderr.task_end);
-            pumps.push((stdout.our_end, format!("{}.stdout", spec.task), logs));
-            pumps.push((stderr.our_end, format!("{}.stderr", spec.task), logs));
-        }
-        None => {
-            command.stdout(Stdio::null()).stderr(Stdio::null());
-        }
-    }
-    let (report, reporting) = std::io::pipe().map_err(cannot)?;
+    command.stdout(stdout).stderr(stderr);
+    let (report, reporting) = std::io::pipe().map_err(no_pipes)?;
     command.stdin(reporting);
     let own_pids = matches!(&spec.launch.root, RootSpec::Own(root) if root.own_pids);
     let mut child = spawn(command, spec.cores.clone(), own_pids)
@@ -53,14 +77,7 @@ pub(super) fn start(spec: &Spec, spec_path: &Path) -> Result<Child, String> {
         let _ = child.kill().and_then(|()| child.wait());
         return Err(message);
     }
-    let pid = i32::try_from(child.id()).map_err(|_| "the task has no valid process id".to_owned())?;
-    if spec.oom_score_adj != 0 {
-        #[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
-        // The task may already have exited.
-        let _ = std::fs::write(format!("/proc/{pid}/oom_score_adj"), spec.oom_score_adj.to_string());
-    }
-    let pumps = pumps.into_iter().map(|(source, stem, logs)| LogWriter::begin(source, logs, &stem)).collect();
-    Ok(Child { pid, pumps })
+    i32::try_from(child.id()).map_err(|_| "the task has no valid process id".to_owned())
 }
 
 /// Spawns from a throwaway thread. The child inherits that thread's signal mask, affinity and PID namespace, and a

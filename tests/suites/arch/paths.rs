@@ -55,6 +55,7 @@ const BY_PATH: &[&str] = &[
     "crates/supervisor/src/process.rs",
     "crates/supervisor/src/serve.rs",
     "crates/supervisor/src/start.rs",
+    "crates/supervisor/src/start/direct.rs",
     "crates/supervisor/src/wire.rs",
 ];
 
