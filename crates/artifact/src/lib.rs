@@ -24,9 +24,12 @@ use std::io::{Read, Write};
 use error::FetchError;
 pub use isolation::{ExtraPath, InvalidExtraPath, Isolation};
 pub use request::{Limits, Mode, Order, Request};
+use rustix::process::umask;
 
 /// Longest order, bytes.
 const ORDER_MAX: u64 = 16 << 20;
+/// Replaces the agent's umask, so that a task can read its artifacts on every node. The downloader and git inherit it.
+const UMASK: u32 = 0o022;
 
 /// The whole process: reads an [`Order`] as JSON from standard input and carries it out. The exit status is 0, or 1 with
 /// the reason on standard output.
@@ -37,6 +40,7 @@ pub fn main() -> i32 {
     if std::env::var_os(download::MARK).is_some() {
         return download::main();
     }
+    umask(rustix::fs::Mode::from_raw_mode(UMASK));
     let mut text = String::new();
     let read = std::io::stdin().take(ORDER_MAX).read_to_string(&mut text);
     let order = match read {

@@ -15,3 +15,4 @@ mod repository;
 mod s3;
 mod server;
 mod ssh;
+mod umask;
