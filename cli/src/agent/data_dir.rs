@@ -28,11 +28,15 @@ impl DataDir {
     pub(super) fn open(config: &Config) -> Result<DataDir, AgentError> {
         if config.dev_mode && config.data_dir.is_empty() {
             let made = tempfile::Builder::new().prefix(leftovers::PREFIX).tempdir();
+            let made = made.and_then(|dir| add_permissions(dir.path(), PASSABLE).map(|()| dir));
             let temporary =
                 made.map_err(|source| AgentError::DataDir { path: std::env::temp_dir(), source })?;
             let below = |name: &str, set: &str| {
                 if set.is_empty() { temporary.path().join(name) } else { PathBuf::from(set) }
             };
+            if config.client.enabled {
+                make(&below("alloc", &config.client.alloc_dir), PASSABLE)?;
+            }
             // A later agent can find the tasks only if both their state and their files are in this directory.
             let all_here = config.client.state_dir.is_empty() && config.client.alloc_dir.is_empty();
             return Ok(DataDir {
@@ -112,12 +116,17 @@ fn open_the_way(root: Option<&Path>, alloc_dir: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Makes what is missing of a path with this mode, whatever the umask is.
 fn make(path: &Path, mode: u32) -> Result<(), AgentError> {
-    std::fs::DirBuilder::new()
-        .recursive(true)
-        .mode(mode)
-        .create(path)
+    let missing: Vec<&Path> =
+        path.ancestors().take_while(|dir| !dir.as_os_str().is_empty() && !dir.exists()).collect();
+    let made = std::fs::DirBuilder::new().recursive(true).mode(mode).create(path);
+    made.and_then(|()| missing.iter().try_for_each(|dir| add_permissions(dir, mode)))
         .map_err(|source| AgentError::DataDir { path: path.to_owned(), source })
+}
+
+fn add_permissions(path: &Path, bits: u32) -> std::io::Result<()> {
+    std::fs::set_permissions(path, Permissions::from_mode(path.metadata()?.mode() | bits))
 }
 
 #[cfg(test)]

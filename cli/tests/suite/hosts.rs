@@ -42,6 +42,26 @@ fn tasks_get_their_user_and_the_limit_that_the_agent_was_given() {
 }
 
 #[test]
+fn the_agents_umask_keeps_no_file_from_a_task() {
+    if !can("[ $(id -u) = 0 ] && id daemon") {
+        return;
+    }
+    let data = tempfile::tempdir().unwrap();
+    let stored = format!("data_dir = \"{}/above/data\"", data.path().display());
+    for (umask, config) in [("077", ""), ("027", stored.as_str())] {
+        let wrapper = format!("umask {umask}; exec \"$@\"");
+        let agent = Agent::start_under(&["sh", "-c", &wrapper, "sh"], &["-dev"], config);
+        let script = "stat -c %a $NOMAD_ALLOC_DIR/logs/t.stdout.0; umask";
+        let of_user =
+            |id| job(id, "batch", script, "").replace(r#""Driver""#, r#""User": "daemon", "Driver""#);
+        agent.submit(&of_user("raw"));
+        agent.submit(&of_user("isolated").replace("raw_exec", "exec"));
+        assert_eq!(agent.output("raw", 2), format!("644\n0{umask}\n"));
+        assert_eq!(agent.output("isolated", 2), "644\n0022\n");
+    }
+}
+
+#[test]
 fn an_unusable_trace_collector_does_not_stop_the_agent() {
     let collector = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("OTEL_EXPORTER_OTLP_ENDPOINT=https://{}", collector.local_addr().unwrap());

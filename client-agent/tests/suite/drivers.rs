@@ -17,6 +17,7 @@ mod reach;
 mod registry;
 mod remains;
 mod steps;
+mod streams;
 
 use futures::StreamExt;
 use model::job::{Dns, NetworkAsk};

@@ -26,6 +26,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use nix::sched::{CloneFlags, setns, unshare};
+use nix::sys::stat::{Mode, umask};
 use workdir::Dir;
 
 use super::files;
@@ -43,6 +44,8 @@ pub(super) const TASK: &str = "launch";
 pub const BESIDE: &str = "beside";
 /// Exit status of a command that could not be started, as shells have it.
 const NOT_STARTED: i32 = 127;
+/// The umask of an isolated task, as in a container. The agent's own could close the task's root to its user.
+const ISOLATED_UMASK: Mode = Mode::S_IWGRP.union(Mode::S_IWOTH);
 
 /// Execs the program in the specification. Returns only on failure.
 pub(super) fn launch(word: &str, spec: &Path) -> i32 {
@@ -85,6 +88,10 @@ fn prepare(path: &Path) -> Result<Command, String> {
         named.map_err(|error| format!("cannot set the hostname {:?}: {error}", launch.hostname))?;
     }
     let account = Account::find(&launch.user, &launch.root)?;
+    account.take_streams();
+    if !matches!(launch.root, RootSpec::Host) {
+        umask(ISOLATED_UMASK);
+    }
     let program = match std::mem::take(&mut launch.root) {
         RootSpec::Host => {
             let program = find_program(&launch, &launch.work_dir)?;

@@ -155,7 +155,10 @@ impl Dir {
             Some(_) => self.remove_file(name)?,
             None => {}
         }
-        self.create(name, flags, mode)
+        let file = self.create(name, flags, mode)?;
+        // Set the mode regardless of the agent's umask.
+        file.set_permissions(Permissions::from_mode(mode))?;
+        Ok(file)
     }
 
     fn create(&self, name: &Path, flags: OFlag, mode: u32) -> io::Result<File> {

@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::ffi::CString;
+use std::io::{IsTerminal, stderr, stdin, stdout};
+use std::os::fd::AsFd;
 
-use nix::unistd::{Gid, User, getgrouplist, setgid, setgroups, setuid};
+use nix::sys::stat::{SFlag, fstat};
+use nix::unistd::{Gid, User, fchown, getgrouplist, setgid, setgroups, setuid};
 
 use super::{DEFAULT_USER, ISOLATED_GID, capabilities};
 use crate::wire::RootSpec;
@@ -40,6 +43,20 @@ impl Account {
             env.insert("HOME".to_owned(), user.dir.display().to_string());
             env.insert("USER".to_owned(), user.name.clone());
             env.insert("LOGNAME".to_owned(), user.name.clone());
+        }
+    }
+
+    /// Gives the user the pipes or the terminal behind the standard streams. Opening `/dev/stdout` opens the pipe anew,
+    /// and the kernel then checks its owner.
+    pub(super) fn take_streams(&self) {
+        let Some(user) = self.user() else { return };
+        let is_pipe = |mode| SFlag::from_bits_truncate(mode) & SFlag::S_IFMT == SFlag::S_IFIFO;
+        for stream in [stdin().as_fd(), stdout().as_fd(), stderr().as_fd()] {
+            // Any other stream is the machine's `/dev/null`.
+            if fstat(stream).is_ok_and(|found| is_pipe(found.st_mode)) || stream.is_terminal() {
+                // Where the file system refuses, the task can still use the open descriptor.
+                let _ = fchown(stream, Some(user.uid), None);
+            }
         }
     }
 
