@@ -62,6 +62,14 @@ fn the_agents_umask_keeps_no_file_from_a_task() {
 }
 
 #[test]
+fn a_subnet_without_a_bridges_name_is_warned_about() {
+    if can("docker info") {
+        let agent = Agent::start(&["-dev"], "client { bridge_network_subnet = \"198.51.100.0/24\" }");
+        agent.wait_for_log("client.bridge_network_subnet has no effect without client.bridge_network_name");
+    }
+}
+
+#[test]
 fn an_unusable_trace_collector_does_not_stop_the_agent() {
     let collector = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let endpoint = format!("OTEL_EXPORTER_OTLP_ENDPOINT=https://{}", collector.local_addr().unwrap());

@@ -66,6 +66,18 @@ fn of_networks(group: &TaskGroup, site: &TaskSite) -> Vec<Key> {
     let unnamed = first.is_some_and(|ask| !ask.hostname.is_empty() && !is_own(ask));
     let unread = first.is_some_and(|ask| has_args(ask) && !by_plugins(ask));
     let all = || first.into_iter().chain(others());
+    // A plain dynamic port is only a number, on which a task may listen at the network's own address.
+    let expects_mapping = |ask: &NetworkAsk| {
+        !ask.reserved_ports.is_empty()
+            || ask.dynamic_ports.iter().any(|port| port.to != 0 || ask.mode == "none")
+    };
+    let unmapped = site.network.lacks_port_mapping && first.is_some_and(expects_mapping);
+    let no_mapping = match first.is_some_and(by_plugins) {
+        true => {
+            "no plugin of the CNI network has the capability portMappings, so the node's port leads nowhere"
+        }
+        false => "the node forwards no port into a network of mode none",
+    };
     let by_port = "the host_network of a port chooses its address";
     let only_first = "only the group's first network block can set it";
     vec![
@@ -73,6 +85,7 @@ fn of_networks(group: &TaskGroup, site: &TaskSite) -> Vec<Key> {
         (all().any(|ask| !ask.cidr.is_empty()), "network.cidr", by_port),
         (all().any(|ask| !ask.ip.is_empty()), "network.ip", by_port),
         (unnamed, "network.hostname", "the group is in the machine's network"),
+        (unmapped, "network.port", no_mapping),
         (unread, "network.cni", "no CNI plugin makes this network"),
         (others().any(other_mode), "network.mode", only_first),
         (others().any(|ask| !ask.hostname.is_empty()), "network.hostname", only_first),

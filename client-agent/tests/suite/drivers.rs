@@ -3,6 +3,7 @@
 //! A driver that cannot run on this host (no root, no Docker engine) is skipped with a message.
 
 mod cni;
+mod cni_calls;
 mod container_options;
 mod container_output;
 mod disk;
@@ -16,6 +17,7 @@ mod own_root;
 mod reach;
 mod registry;
 mod remains;
+mod resolvers;
 mod steps;
 mod streams;
 
@@ -84,6 +86,12 @@ async fn until_says(home: &Home, id: AllocId, stream: &str, text: &str) {
 fn exits(server: &FakeServer, id: AllocId) -> Vec<i64> {
     let state = server.task(id, "t").unwrap_or_default();
     state.events.iter().filter(|event| event.kind == "Terminated").map(|event| event.exit_code).collect()
+}
+
+/// The messages of the task's events that contain a text.
+fn told(server: &FakeServer, id: AllocId, text: &str) -> Vec<String> {
+    let events = server.task(id, "t").unwrap_or_default().events.into_iter();
+    events.map(|event| event.display_message).filter(|message| message.contains(text)).collect()
 }
 
 /// The cases that do not kill the agent.

@@ -3,7 +3,9 @@
 //! Plugins must be called once to attach and once to release, so the attachment is saved in the allocation directory,
 //! where it survives agent restarts.
 
+mod arguments;
 pub mod configuration;
+pub(crate) mod forwarding;
 pub mod namespace;
 mod plugin;
 
@@ -116,7 +118,7 @@ impl Settings {
             network,
             namespace: place.namespace.clone(),
             holder: place.container.clone(),
-            args: args(alloc, own_args),
+            args: arguments::text(alloc, &own_args).map_err(|error| error.to_string())?,
             ports: ports.iter().flat_map(mappings).collect(),
             result: Value::Null,
         };
@@ -181,10 +183,11 @@ impl Settings {
         let mut config = own.clone();
         config.insert("name".to_owned(), attachment.network.name.clone().into());
         config.insert("cniVersion".to_owned(), attachment.network.version.clone().into());
-        if !attachment.result.is_null() {
+        if !attachment.result.is_null() && (command == Command::Add || attachment.network.deletes_by_result())
+        {
             config.insert("prevResult".to_owned(), attachment.result.clone());
         }
-        if own.get("capabilities").is_some_and(|known| known["portMappings"] == true) {
+        if configuration::maps_ports(own) {
             config.insert("runtimeConfig".to_owned(), json!({"portMappings": attachment.ports}));
         }
         Call {
@@ -198,20 +201,6 @@ impl Settings {
             config: config.into(),
         }
     }
-}
-
-/// `CNI_ARGS`: the allocation's identity plus the job's own arguments.
-fn args(alloc: &Allocation, own: Vec<(String, String)>) -> String {
-    let mut args = vec![
-        ("IgnoreUnknown".to_owned(), "true".to_owned()),
-        ("NOMAD_NAMESPACE".to_owned(), alloc.namespace.clone()),
-        ("NOMAD_JOB_ID".to_owned(), alloc.job_id.clone()),
-        ("NOMAD_GROUP_NAME".to_owned(), alloc.task_group.clone()),
-        ("NOMAD_ALLOC_ID".to_owned(), alloc.id.to_string()),
-        ("NOMAD_REGION".to_owned(), alloc.job.region.clone()),
-    ];
-    args.extend(own);
-    args.into_iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(";")
 }
 
 /// The entries of `portMappings` for one port. Without `hostIP`, it is open on every address.
@@ -273,12 +262,5 @@ mod tests {
         ] {
             assert_eq!(assigned(&result).0, address, "{result}");
         }
-    }
-
-    #[test]
-    fn plugins_are_told_the_region() {
-        let job = model::Job { region: "north".into(), ..model::Job::default() };
-        let alloc = Allocation { job: job.into(), ..Allocation::default() };
-        assert!(args(&alloc, Vec::new()).split(';').any(|arg| arg == "NOMAD_REGION=north"));
     }
 }

@@ -1,6 +1,6 @@
 //! The DNS settings that a driver gives a task, and the `resolv.conf` that holds them.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 
 use crate::{TaskConfig, TaskNetwork};
 
@@ -16,7 +16,26 @@ pub struct Dns {
     pub options: Vec<String>,
 }
 
+/// A setting that a resolver would skip in silence.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum InvalidDns {
+    #[error("the DNS server {0:?} is not an IP address")]
+    Server(String),
+    #[error("the DNS search domain or option {0:?} has an unknown variable or a line break")]
+    Word(String),
+}
+
 impl Dns {
+    /// Checks that `resolv.conf` can hold the settings.
+    pub(crate) fn check(&self) -> Result<(), InvalidDns> {
+        if let Some(server) = self.servers.iter().find(|server| !is_address(server)) {
+            return Err(InvalidDns::Server(server.clone()));
+        }
+        let mut words = self.searches.iter().chain(&self.options);
+        let broken = words.find(|word| word.contains("${") || word.contains(['\n', '\r']));
+        broken.map_or(Ok(()), |word| Err(InvalidDns::Word(word.clone())))
+    }
+
     /// The group's settings. What they leave out comes from the plugins of its network.
     pub(crate) fn of_task(task: &TaskConfig) -> Self {
         match &task.network {
@@ -70,6 +89,16 @@ impl Dns {
             text.push_str(&format!("options {}\n", self.options.join(" ")));
         }
         text
+    }
+}
+
+/// An IPv6 address may name its interface, as in `fe80::1%eth0`.
+fn is_address(text: &str) -> bool {
+    match text.split_once('%') {
+        Some((address, zone)) => {
+            address.parse::<Ipv6Addr>().is_ok() && !zone.is_empty() && !zone.contains(char::is_whitespace)
+        }
+        None => text.parse::<IpAddr>().is_ok(),
     }
 }
 

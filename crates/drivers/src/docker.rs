@@ -60,6 +60,7 @@ use engine::{Engine, ListedContainer, explain};
 use handle::ContainerPolicy;
 use image_gc::ImageGc;
 use image_pull::{Images, PullTimeouts};
+use log_driver::LineEnds;
 use plugin_config::Settings;
 use removal::Removal;
 
@@ -71,6 +72,8 @@ pub struct Docker {
     engine: Engine,
     settings: Settings,
     images: Images,
+    /// Held while the pause image is looked for and imported. A second import would leave the first without a name.
+    pause_import: tokio::sync::Mutex<()>,
     collection: ImageGc,
     /// CPU of the whole node, MHz.
     node_mhz: i64,
@@ -103,6 +106,7 @@ impl Docker {
             engine,
             settings,
             images: Images::default(),
+            pause_import: tokio::sync::Mutex::default(),
             collection,
             node_mhz,
             node_id,
@@ -135,8 +139,13 @@ impl Docker {
         labels.is_some_and(|labels| labels::are_own(labels, &self.node_id.to_string()))
     }
 
-    fn policy(&self) -> ContainerPolicy {
-        ContainerPolicy { collect_logs: self.settings.collect_logs, keep: !self.settings.container_gc }
+    fn policy(&self, task: &TaskConfig) -> ContainerPolicy {
+        ContainerPolicy {
+            collect_logs: self.settings.collect_logs,
+            keep: !self.settings.container_gc,
+            line_ends: task_options::read(&task.config)
+                .map_or(LineEnds::Kept, |options| log_driver::line_ends(&options, &self.settings)),
+        }
     }
 
     /// Ensures that the engine has the task's image.

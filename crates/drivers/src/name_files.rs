@@ -1,4 +1,5 @@
-//! A task's own `/etc/resolv.conf` and `/etc/hosts`. They lie in the control directory, which no task can reach by path.
+//! A task's own `/etc/resolv.conf`, `/etc/hosts` and `/etc/hostname`. They lie in the control directory, which no task
+//! can reach by path.
 
 use std::io;
 use std::net::IpAddr;
@@ -50,6 +51,7 @@ impl NameFile {
             && !network.hostname.is_empty()
         {
             files.push(NameFile::hosts(network, &[]));
+            files.push(NameFile { name: "hostname", text: format!("{}\n", network.hostname) });
         }
         files
     }

@@ -13,7 +13,7 @@ use model::resources::AllocatedPort;
 use model::{AllocId, Allocation};
 use workdir::AllocDir;
 
-use crate::cni::{Settings, configuration, namespace};
+use crate::cni::{Settings, configuration, forwarding, namespace};
 use crate::docker::Docker;
 use crate::{Dns, SharedNetwork, TaskNetwork};
 
@@ -27,6 +27,8 @@ pub struct AllocNetwork {
     pub ip: String,
     /// The namespace was made, not found. Tasks that already run are not in it.
     pub is_new: bool,
+    /// Nothing forwards the node's ports into the namespace.
+    pub lacks_port_mapping: bool,
 }
 
 /// A network of the Docker engine.
@@ -98,6 +100,13 @@ pub async fn stands(docker: Option<&Docker>, network: &SharedNetwork) -> bool {
 
 impl Networks {
     pub fn new(docker: Option<Arc<Docker>>, bridge: BridgeNetwork, cni: &Settings) -> Self {
+        let by_engine = docker.as_ref().is_some_and(|docker| docker.is_installed());
+        if by_engine && bridge.name.is_empty() && !bridge.subnet.is_empty() {
+            tracing::warn!(
+                "client.bridge_network_subnet has no effect without client.bridge_network_name: \
+                 bridge groups join the Docker engine's default network"
+            );
+        }
         Networks { docker, bridge, cni: cni.clone() }
     }
 
@@ -136,11 +145,25 @@ impl Networks {
         } else {
             self.bind(alloc.id, root, &plan).await?
         };
+        let lacks_port_mapping = furnished.as_ref().map_or(isolated, |plugins| !plugins.maps_ports());
         if let Some(plugins) = furnished {
+            if !isolated {
+                match forwarding::accept(&self.cni).await {
+                    Err(error) if is_new => return Err(error.to_string()),
+                    // Tasks that already run in the network must get it back all the same.
+                    Err(error) => log_alloc!(warn, alloc, %error, "cannot open the firewall for the bridge"),
+                    Ok(()) => {}
+                }
+            }
             (network.ip, network.dns) =
                 self.cni.attach(plugins, alloc, &plan.ports, root, &network, cni_args).await?;
         }
-        Ok(AllocNetwork { ip: network.ip.clone(), task: TaskNetwork::Shared(network), is_new })
+        Ok(AllocNetwork {
+            ip: network.ip.clone(),
+            task: TaskNetwork::Shared(network),
+            is_new,
+            lacks_port_mapping,
+        })
     }
 
     fn published(&self, alloc: &Allocation) -> Vec<AllocatedPort> {

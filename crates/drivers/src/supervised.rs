@@ -113,6 +113,8 @@ impl<P: Program> SupervisedDriver<P> {
 /// Gives a task with a root directory of its own the files with its resolvers and its host name.
 fn mount_name_files(task: &TaskConfig, launch: &mut Launch) -> Result<(), StartFailure> {
     let RootSpec::Own(root) = &mut launch.root else { return Ok(()) };
+    // The node may still get an attribute that the settings name.
+    Dns::of_task(task).check().map_err(|error| StartFailure::recoverable(error.to_string()))?;
     for file in NameFile::of_process(task) {
         let failed = |error| StartFailure::recoverable(format!("cannot write a file of /etc: {error}"));
         root.mounts.push(file.write(task).map_err(failed)?);

@@ -16,7 +16,7 @@ use require::require;
 use serde_json::json;
 use tokio_util::sync::CancellationToken;
 
-use super::{DOCKER, EXEC, image, isolates, output, until_says};
+use super::{DOCKER, EXEC, image, isolates, output, told, until_says};
 use crate::agent::Home;
 use crate::fake_server::FakeServer;
 use crate::jobs::batch;
@@ -27,7 +27,7 @@ const NODE: &str = "192.0.2.1";
 const PORT: u16 = 22_080;
 /// Serves a page, shows the names that the task has, and fetches the page through the node's port.
 const SCRIPT: &str = "trap 'exit 0' INT TERM; echo page > /local/index.html; busybox httpd -p 80 -h /local; \
-                      busybox hostname; cat /etc/resolv.conf /etc/hosts; \
+                      busybox hostname; cat /etc/hostname /etc/resolv.conf /etc/hosts; \
                       echo hairpin $(busybox wget -Y off -q -O - http://$NOMAD_HOST_ADDR_web); sleep 600 & wait";
 
 /// Runs a test in a thread with a new network namespace. Its threads and processes inherit that.
@@ -73,6 +73,22 @@ fn serves(address: &str) -> bool {
     fetch().is_ok_and(|answer| answer.ends_with("page\n"))
 }
 
+/// Asks from a second namespace, while the firewall of the test's own drops what no rule forwards.
+fn serves_another_machine() -> bool {
+    let inside = format!(
+        "ip link add far0 type veth peer name near0 netns $0 && ip address add 203.0.113.2/24 dev far0 && \
+         ip link set far0 up && ip route add default via 203.0.113.1 && \
+         nsenter -t $0 -n sh -c \"ip address add 203.0.113.1/24 dev near0 && ip link set near0 up\" && \
+         timeout {} busybox wget -Y off -q -O - http://{NODE}:{PORT}",
+        TIMEOUT.as_secs()
+    );
+    shell(&format!("iptables -P FORWARD DROP && unshare --net sh -c '{inside}' $$; true")) == "page\n"
+}
+
+fn shell(script: &str) -> String {
+    String::from_utf8(Command::new("sh").args(["-c", script]).output().unwrap().stdout).unwrap()
+}
+
 /// Stops the allocation, and waits until the plugins have released its network.
 async fn end(home: &Home, server: &FakeServer, id: AllocId) {
     server.stop(id);
@@ -98,8 +114,10 @@ fn a_bridge_without_docker_has_ports_and_is_made_again() {
         let id = place(&server, "bridge", EXEC.task(SCRIPT)).await;
         until_says(&home, id, "stdout", "hairpin").await;
         let said = output(&home, id, "stdout");
-        assert!(said.starts_with("box-0\n") && said.ends_with("\tbox-0\nhairpin page\n"), "{said}");
+        assert!(said.starts_with("box-0\nbox-0\n") && said.ends_with("\tbox-0\nhairpin page\n"), "{said}");
         assert!(serves(NODE) && serves("127.0.0.1"));
+        assert_eq!(told(&server, id, "no effect"), [""; 0]);
+        assert!(serves_another_machine());
 
         // This is what `ip netns delete` does.
         let file = format!("/run/netns/{id}");
@@ -108,6 +126,7 @@ fn a_bridge_without_docker_has_ports_and_is_made_again() {
         let again = || (output(&home, id, "stdout").matches("hairpin page").count() == 2).then_some(());
         eventually("it runs in a new network", again).await;
         assert!(serves(NODE));
+        assert_eq!(shell("iptables -S NOMAD-ADMIN").matches("ACCEPT").count(), 1);
         end(&home, &server, id).await;
         let file = Path::new("/run/netns").join(id.to_string());
         eventually("the namespace is removed", || (!file.exists()).then_some(())).await;
@@ -140,7 +159,7 @@ fn a_container_gets_the_ports_and_resolvers_of_a_cni_network() {
         let id = place(&server, "cni/own", task).await;
         until_says(&home, id, "stdout", "hairpin").await;
         let said = output(&home, id, "stdout");
-        assert!(said.starts_with("box-0\nsearch own.test\nnameserver 198.51.100.53\n"), "{said}");
+        assert!(said.starts_with("box-0\nbox-0\nsearch own.test\nnameserver 198.51.100.53\n"), "{said}");
         assert!(said.ends_with("198.51.100.2\tbox-0\n198.51.100.7 db.test\nhairpin page\n"), "{said}");
         assert!(serves(NODE) && !serves("127.0.0.1"));
         end(&home, &server, id).await;

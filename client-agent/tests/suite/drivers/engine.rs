@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use client_agent::{ClientAgent, DockerSettings, Options, start};
+use model::job::NetworkAsk;
 use model::{ClientStatus, Task, TaskRunState};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -16,6 +17,7 @@ use super::{DOCKER, image, isolates, output, until_ready};
 use crate::agent::Home;
 use crate::eventually;
 use crate::fake_server::FakeServer;
+use crate::jobs::{batch, shell};
 
 /// Keeps its containers in a directory of its own.
 struct Engine {
@@ -167,5 +169,24 @@ async fn containers_that_die_with_the_engine_restart() {
     let told = events.iter().find(|event| event.kind == "Terminated").unwrap();
     assert!(told.display_message.contains("live-restore"), "{told:?}");
     server.change(|inner| inner.allocs.clear());
+    agent.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn allocations_that_start_together_import_one_pause_image() {
+    if !installed() {
+        return;
+    }
+    let (home, server) = (Home::new(), FakeServer::start().await);
+    let engine = Engine::start(false).await;
+    let agent = agent_with(&engine, &home, &server).await;
+    let mut job = (*batch("together", vec![shell("t", "true")])).clone();
+    job.task_groups[0].networks = vec![NetworkAsk { mode: "none".into(), ..NetworkAsk::default() }];
+    let job = job.into();
+    for id in futures::future::join_all((0..4).map(|_| server.place(&job))).await {
+        server.until(id, ClientStatus::Complete).await;
+    }
+    let images = Command::new("docker").env("DOCKER_HOST", engine.socket()).args(["images", "-aq"]).output();
+    assert_eq!(String::from_utf8(images.unwrap().stdout).unwrap().lines().count(), 1);
     agent.shutdown().await;
 }

@@ -7,10 +7,14 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::Settings;
+use super::{Settings, forwarding};
 
 /// The default `cniVersion`.
 const VERSION: &str = "0.4.0";
+/// The versions before DEL had a `prevResult`, oldest first.
+const EARLY_VERSIONS: [&str; 4] = ["0.1.0", "0.2.0", "0.3.0", "0.3.1"];
+/// The later versions whose every command the agent knows, oldest first.
+const LATER_VERSIONS: [&str; 2] = [VERSION, "1.0.0"];
 
 /// A network: plugins that are run one after the other.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -19,6 +23,23 @@ pub struct Network {
     #[serde(rename = "cniVersion", default = "version")]
     pub version: String,
     pub plugins: Vec<Map<String, Value>>,
+}
+
+impl Network {
+    /// True if a plugin forwards the node's ports into the network.
+    pub(crate) fn maps_ports(&self) -> bool {
+        self.plugins.iter().any(maps_ports)
+    }
+
+    /// True if the plugins get the result of ADD when they release the network.
+    pub(super) fn deletes_by_result(&self) -> bool {
+        !EARLY_VERSIONS.contains(&self.version.as_str())
+    }
+}
+
+/// True if the plugin asks for the allocation's ports.
+pub(super) fn maps_ports(plugin: &Map<String, Value>) -> bool {
+    plugin.get("capabilities").is_some_and(|known| known["portMappings"] == true)
 }
 
 fn version() -> String {
@@ -47,13 +68,23 @@ pub fn read(directory: &Path) -> Vec<Network> {
 
 fn network(file: &Path, list: bool) -> Result<Network, String> {
     let bytes = std::fs::read(file).map_err(|error| error.to_string())?;
+    let content: Map<String, Value> = serde_json::from_slice(&bytes).map_err(|error| error.to_string())?;
+    let version = chosen_version(&content).to_owned();
     if list {
-        return serde_json::from_slice(&bytes).map_err(|error| error.to_string());
+        let network = serde_json::from_value(content.into()).map_err(|error| error.to_string())?;
+        return Ok(Network { version, ..network });
     }
-    let plugin: Map<String, Value> = serde_json::from_slice(&bytes).map_err(|error| error.to_string())?;
-    let text = |key: &str| plugin.get(key).and_then(Value::as_str).map(str::to_owned);
-    let name = text("name").ok_or("it has no name")?;
-    Ok(Network { name, version: text("cniVersion").unwrap_or_else(version), plugins: vec![plugin] })
+    let name = content.get("name").and_then(Value::as_str).ok_or("it has no name")?.to_owned();
+    Ok(Network { name, version, plugins: vec![content] })
+}
+
+/// The newest known version of `cniVersion` and `cniVersions`. If the agent knows none, the plugins judge the first.
+fn chosen_version(content: &Map<String, Value>) -> &str {
+    let listed = content.get("cniVersions").and_then(Value::as_array).into_iter().flatten();
+    let offered: Vec<&str> =
+        content.get("cniVersion").into_iter().chain(listed).filter_map(Value::as_str).collect();
+    let newest = EARLY_VERSIONS.iter().chain(&LATER_VERSIONS).rfind(|known| offered.contains(known));
+    newest.or(offered.first()).copied().unwrap_or(VERSION)
 }
 
 /// The bridge for `mode = "bridge"`, as Nomad makes it.
@@ -62,7 +93,7 @@ pub fn bridge(settings: &Settings) -> Network {
         {"type": "bridge", "bridge": settings.bridge, "ipMasq": true, "isGateway": true, "forceAddress": true,
          "hairpinMode": settings.hairpin,
          "ipam": {"type": "host-local", "ranges": [[{"subnet": settings.subnet}]], "routes": [{"dst": "0.0.0.0/0"}]}},
-        {"type": "firewall", "backend": "iptables", "iptablesAdminChainName": "NOMAD-ADMIN"},
+        {"type": "firewall", "backend": "iptables", "iptablesAdminChainName": forwarding::CHAIN},
         {"type": "portmap", "capabilities": {"portMappings": true}, "snat": true},
     ]);
     let plugins = plugins.as_array().into_iter().flatten().filter_map(Value::as_object).cloned();

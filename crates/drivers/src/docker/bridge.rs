@@ -20,7 +20,18 @@ pub(super) async fn provide(client: &bollard::Docker, asked: &BridgeNetwork) -> 
         return Ok(DEFAULT_NETWORK.to_owned());
     }
     match client.inspect_network(name, None::<InspectNetworkOptions>).await {
-        Ok(_) => return Ok(name.clone()),
+        Ok(found) => {
+            let ranges = found.ipam.and_then(|ipam| ipam.config).unwrap_or_default();
+            if !asked.subnet.is_empty()
+                && ranges.iter().all(|range| range.subnet.as_ref() != Some(&asked.subnet))
+            {
+                tracing::warn!(
+                    network = name,
+                    "client.bridge_network_subnet has no effect: the Docker network exists with another subnet"
+                );
+            }
+            return Ok(name.clone());
+        }
         Err(error) if status(&error) == Some(404) => {}
         Err(error) => return Err(error),
     }

@@ -12,6 +12,7 @@ use super::plugin_config::Settings;
 use super::task_options::Options;
 use super::{capabilities, labels, log_driver, mounts, names, ports, seccomp};
 use crate::config_reader::{ConfigError, ConfigReader};
+use crate::dns::InvalidDns;
 use crate::{TaskConfig, TaskNetwork, port_map};
 
 const MIB: i64 = 1 << 20;
@@ -23,6 +24,8 @@ const CPU_PERIOD_US: i64 = 100_000;
 pub(super) enum ContainerError {
     #[error(transparent)]
     Option(#[from] ConfigError),
+    #[error(transparent)]
+    Dns(#[from] InvalidDns),
     #[error("{0}")]
     Refused(String),
 }
@@ -100,6 +103,7 @@ fn host_config(
     }
     let capabilities = capabilities::of_task(reader, settings)?;
     let dns = names::dns(task, reader)?;
+    dns.check()?;
     let own = |texts: Vec<String>| some(texts).filter(|_| !names::joins(task, reader));
     let security = seccomp::resolve_all(reader.texts("security_opt")?, &task.dirs)?;
     let mut host = HostConfig {
@@ -189,10 +193,7 @@ fn limits(
     node_mhz: i64,
 ) -> Result<(), ContainerError> {
     let (reader, given) = (&options.reader, &task.resources);
-    let hard_mb = match reader.number("memory_hard_limit")? {
-        0 => given.memory_max_mb,
-        asked => asked,
-    };
+    let hard_mb = reader.number("memory_hard_limit")?.max(given.memory_max_mb);
     let (limit_mb, reserved_mb) =
         if hard_mb > given.memory_mb { (hard_mb, given.memory_mb) } else { (given.memory_mb, 0) };
     if limit_mb > 0 {

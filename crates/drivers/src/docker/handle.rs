@@ -15,6 +15,7 @@ use workdir::TaskDirs;
 
 use super::engine::{End, Engine, explain, status, with_retry};
 use super::log_copy::{self, Output};
+use super::log_driver::LineEnds;
 use crate::{HandleError, Owner, TaskAddress, TaskConfig, TaskHandle};
 
 /// Pause before a failed signal is retried.
@@ -47,6 +48,7 @@ struct LogLabels {
 pub(super) struct ContainerPolicy {
     pub(super) collect_logs: bool,
     pub(super) keep: bool,
+    pub(super) line_ends: LineEnds,
 }
 
 /// Files that a task's output goes to; `None` when the job wants none.
@@ -72,6 +74,7 @@ impl Container {
             owner: task.owner.clone(),
             task: task.task.clone(),
             logs,
+            line_ends: policy.line_ends,
             dirs: task.dirs.clone(),
             ended,
         });

@@ -28,6 +28,12 @@ impl Docker {
         alloc: &Allocation,
         plan: &NetworkPlan,
     ) -> Result<(SharedNetwork, bool), String> {
+        // A holder keeps its resolvers for good, but one that runs already has tasks that need it.
+        if let Err(error) = plan.dns.check()
+            && !self.holder_runs(&name(alloc.id)).await
+        {
+            return Err(error.to_string());
+        }
         self.fetch_infra_image(alloc.id).await?;
         // Retry, because a restarting engine may still hold the network.
         with_retry(|| self.try_network(alloc, plan)).await.map_err(|error| explain(&error))
@@ -140,6 +146,7 @@ impl Docker {
             return Ok(self.settings.infra_image.clone());
         }
         let client = self.engine.long_poll_client()?;
+        let _importing = self.pause_import.lock().await;
         match client.inspect_image(pause_image::IMAGE).await {
             Ok(_) => return Ok(pause_image::IMAGE.to_owned()),
             Err(error) if status(&error) == Some(404) => {}

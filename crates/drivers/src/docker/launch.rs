@@ -57,7 +57,7 @@ impl Docker {
         log_task!(trace, task, container = id, "container started");
         let found = with_retry(|| self.engine.inspect(&id)).await.ok();
         let address = found.and_then(|found| address::of(&found, &options));
-        Ok(Container::attach(&self.engine, task, &id, None, address, self.policy()))
+        Ok(Container::attach(&self.engine, task, &id, None, address, self.policy(task)))
     }
 
     /// The whole request, with the files and mounts that it names in place.
@@ -161,7 +161,7 @@ impl Docker {
     ) -> Recovered {
         let address = found.and_then(|found| address::of(found, &task_options::read(&task.config).ok()?));
         let handle =
-            Container::attach(&self.engine, task, id, found.and_then(pid_of), address, self.policy());
+            Container::attach(&self.engine, task, id, found.and_then(pid_of), address, self.policy(task));
         Recovered::Attached { handle, generation, started_at_ns }
     }
 }

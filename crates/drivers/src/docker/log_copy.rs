@@ -16,6 +16,7 @@ use tokio::time::sleep;
 use workdir::TaskDirs;
 
 use super::engine::{Engine, explain, status};
+use super::log_driver::LineEnds;
 use crate::Owner;
 use files::Files;
 pub(super) use files::{forget, touch};
@@ -36,6 +37,7 @@ pub(super) struct Output {
     pub(super) owner: Owner,
     pub(super) task: String,
     pub(super) logs: LogSpec,
+    pub(super) line_ends: LineEnds,
     pub(super) dirs: TaskDirs,
     /// True once the container has ended.
     pub(super) ended: watch::Receiver<bool>,
@@ -45,7 +47,7 @@ impl Output {
     /// Copies output until the container has ended and all of it is written.
     pub(super) async fn copy(self) {
         let copied = match Files::open(&self.dirs, &self.logs, &self.task, &self.container) {
-            Ok(files) => self.copy_to(files).await.map_err(|error| error.to_string()),
+            Ok(files) => self.copy_to(files.with(self.line_ends)).await.map_err(|error| error.to_string()),
             Err(error) => Err(error.to_string()),
         };
         if let Err(error) = copied {

@@ -12,6 +12,21 @@ const FILE_MIN_MB: u64 = 40;
 /// The size of the engine's files if the agent does not copy them, MB.
 const UNREAD_FILE_MB: u64 = 2;
 
+/// What becomes of the line feed after a line that the engine has split into parts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum LineEnds {
+    Kept,
+    /// Engine 20.10 drops it with the driver `local`, whose format also caches the output of remote drivers.
+    MayBeDropped,
+}
+
+pub(super) fn line_ends(options: &Options, settings: &Settings) -> LineEnds {
+    match options.logging.as_ref().map_or(&settings.log_driver, |logging| &logging.driver).as_str() {
+        "" | "json-file" | "journald" => LineEnds::Kept,
+        _ => LineEnds::MayBeDropped,
+    }
+}
+
 pub(super) fn of_task(task: &TaskConfig, options: &Options, settings: &Settings) -> HostConfigLogConfig {
     let (driver, mut config) = match &options.logging {
         Some(logging) => (logging.driver.clone(), logging.options.clone()),

@@ -79,12 +79,14 @@ pub(super) fn mounts(
     settings: &Settings,
 ) -> Result<Vec<Mount>, ContainerError> {
     let volumes = task.mounts.iter().map(|mount| {
+        // Every `volume_mount` that names no mode has this one, which also covers the mounts below the volume.
+        let propagation = if mount.propagation == "private" { "" } else { &mount.propagation };
         Ok(Mount {
             typ: Some(MountType::BIND),
             source: Some(mount.source.display().to_string()),
             target: Some(flatten(&Path::new("/").join(&mount.target)).display().to_string()),
             read_only: Some(mount.read_only),
-            bind_options: Some(bind_options(&mount.propagation)?),
+            bind_options: Some(bind_options(propagation)?),
             ..Mount::default()
         })
     });
@@ -94,7 +96,8 @@ pub(super) fn mounts(
 fn bind_options(propagation: &str) -> Result<MountBindOptions, ContainerError> {
     let propagation = match propagation {
         // Leave the default to the engine, which needs another mode for paths in its own data directory.
-        "" | "private" => return Ok(MountBindOptions::default()),
+        "" => return Ok(MountBindOptions::default()),
+        "private" => MountBindOptionsPropagationEnum::PRIVATE,
         "rprivate" => MountBindOptionsPropagationEnum::RPRIVATE,
         "host-to-task" | "rslave" => MountBindOptionsPropagationEnum::RSLAVE,
         "bidirectional" | "rshared" => MountBindOptionsPropagationEnum::RSHARED,

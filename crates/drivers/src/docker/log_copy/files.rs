@@ -13,6 +13,7 @@ use supervisor::log_writer::{LogPosition, Rotation};
 use supervisor::wire::LogSpec;
 use workdir::TaskDirs;
 
+use super::LineEnds;
 use super::message::Message;
 
 /// The checkpoint file in the task's control directory.
@@ -53,6 +54,7 @@ pub(super) struct Files {
     stamp: String,
     streams: [Stream; 2],
     note: File,
+    line_ends: LineEnds,
 }
 
 impl Files {
@@ -70,9 +72,15 @@ impl Files {
             Stream { file, last: last.unwrap_or_default(), skip: None }
         });
         let (stamp, note) = (known.unwrap_or_default().stamp, control.edit(PROGRESS_FILE)?);
-        let files = Files { container: container.to_owned(), stamp, streams, note };
+        let files =
+            Files { container: container.to_owned(), stamp, streams, note, line_ends: LineEnds::Kept };
         files.save();
         Ok(files)
+    }
+
+    /// Restores the line feeds that the container's log driver may drop.
+    pub(super) fn with(self, line_ends: LineEnds) -> Self {
+        Files { line_ends, ..self }
     }
 
     /// The time of the last message; `None` before the first.
@@ -94,6 +102,11 @@ impl Files {
             let index = usize::from(message.is_stderr);
             if self.streams[index].takes(message) {
                 texts[index].extend_from_slice(&message.text);
+                // The parts of a long line have one stamp, and only the last part is short.
+                let is_later_part = self.streams[index].last.count > 1;
+                if self.line_ends == LineEnds::MayBeDropped && is_later_part && message.is_short_and_open() {
+                    texts[index].push(b'\n');
+                }
                 if !message.stamp.is_empty() {
                     self.stamp.clone_from(&self.streams[index].last.stamp);
                 }

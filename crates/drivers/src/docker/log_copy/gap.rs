@@ -34,7 +34,7 @@ impl Output {
     async fn oldest(&self) -> Option<Timestamp> {
         let mut log = self.engine.client().ok()?.logs(&self.container, Some(read::options(read::WHOLE)));
         let mut messages = Vec::new();
-        message::split(log.next().await?.ok()?, &mut messages);
+        message::split(log.next().await?.ok()?, self.line_ends, &mut messages);
         messages.first()?.time()
     }
 

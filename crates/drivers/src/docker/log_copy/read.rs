@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use super::files::Files;
 use super::message::{self, Message};
-use super::{Output, REST_TIMEOUT, gap};
+use super::{LineEnds, Output, REST_TIMEOUT, gap};
 
 /// The `tail` for all that the engine has.
 pub(super) const WHOLE: &str = "all";
@@ -61,7 +61,7 @@ impl Output {
                 () = silence => return Ok((files, Read::Silent)),
             };
             let Some(next) = next else { return Ok((files, Read::Complete)) };
-            let (mut messages, mut end) = batch(next, &mut log).await;
+            let (mut messages, mut end) = batch(next, &mut log, self.line_ends).await;
             if let Some(oldest) = messages.iter().filter(|_| first).find_map(Message::time) {
                 first = false;
                 files.rewind();
@@ -99,12 +99,13 @@ pub(super) fn options(tail: &str) -> LogsOptions {
 async fn batch(
     first: Result<LogOutput, Error>,
     log: &mut (impl FusedStream<Item = Result<LogOutput, Error>> + Unpin),
+    line_ends: LineEnds,
 ) -> (Vec<Message>, Option<Read>) {
     let more: Vec<_> = log.take(BATCH_LINES).take_until(sleep(BATCH_TIME)).collect().await;
     let mut messages = Vec::with_capacity(more.len() + 1);
     for output in std::iter::once(first).chain(more) {
         match output {
-            Ok(output) => message::split(output, &mut messages),
+            Ok(output) => message::split(output, line_ends, &mut messages),
             Err(error) => return (messages, Some(Read::Failed(error))),
         }
     }
