@@ -274,7 +274,7 @@ impl State {
                 found.map(|deployment| encode(&**deployment))
             }
             NODE => self.node(NodeId(key.id()?)).map(|node| encode(&**node)),
-            ALLOC => self.alloc(AllocId(key.id()?)).map(|alloc| encode(&**alloc)),
+            ALLOC => self.allocs.rows.at(key.created()?, AllocId(key.id()?)).map(|alloc| encode(&**alloc)),
             ROOT_KEY => {
                 let id = std::str::from_utf8(&key.bytes[1..]).ok()?;
                 self.root_keys.by_id.get(id).map(|key| encode(&**key))

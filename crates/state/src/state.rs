@@ -226,12 +226,12 @@ impl State {
     // ----- allocations -----
 
     pub fn alloc(&self, id: AllocId) -> Option<&Arc<Allocation>> {
-        self.allocs.by_id.get(&id)
+        self.allocs.rows.get(id)
     }
 
-    /// All allocations, by id.
+    /// All allocations, oldest first.
     pub fn allocs(&self) -> impl Iterator<Item = &Arc<Allocation>> {
-        self.allocs.by_id.values()
+        self.allocs.rows.all()
     }
 
     /// Allocations of a job, by id.

@@ -8,7 +8,6 @@ mod jobs;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use imbl::OrdSet;
 use litemap::LiteMap;
 use model::id::JobKey;
 use model::{Allocation, Deployment, Evaluation, Job, Node, RootKey};
@@ -20,6 +19,7 @@ use super::{
 };
 use crate::state::State;
 use crate::table::Table;
+use crate::table::allocs::Allocs;
 use crate::table::capacity::Capacity;
 use crate::table::jobs::{JobSummary, Tally, VersionKey};
 
@@ -179,23 +179,21 @@ impl State {
 
     fn load_allocs(
         &mut self,
-        all: Vec<Arc<Allocation>>,
+        mut all: Vec<Arc<Allocation>>,
         names: &Names,
         tallies: &mut [Tally],
     ) -> Result<(), RowError> {
-        let mut of_jobs = Vec::with_capacity(all.len());
-        let mut allocs: Vec<Arc<Allocation>> = Vec::with_capacity(all.len());
         let mut resources = BTreeMap::new();
-        for mut alloc in all {
+        for alloc in &mut all {
             // Every job with a version is in `names`.
             let number = names.number(&alloc.namespace, &alloc.job_id);
             let version = |number: usize| {
                 self.jobs.version(names.key(number), alloc.job_create_index, alloc.job_version)
             };
             let Some((number, job)) = number.and_then(|number| Some((number, version(number)?))) else {
-                return Err(RowError::Dangling(RowKey::alloc(&alloc)));
+                return Err(RowError::Dangling(RowKey::alloc(alloc)));
             };
-            let own = Arc::make_mut(&mut alloc);
+            let own = Arc::make_mut(alloc);
             own.job = job.clone();
             let group = job.task_groups.iter().position(|group| group.name == own.task_group);
             let first = resources.entry((number, own.job_version, group));
@@ -203,20 +201,8 @@ impl State {
             own.resources.tasks.share_with(first);
             tallies[number].allocs += 1;
             tallies[number].allocs_live += u64::from(!alloc.terminal());
-            of_jobs.push((number, alloc.id));
-            allocs.push(alloc);
         }
-        names.share(&mut self.allocs.by_job, of_jobs);
-        extend_sorted(
-            &mut self.allocs.by_creation,
-            allocs.iter().map(|alloc| (alloc.create_index, alloc.id)),
-        );
-        extend_sorted(&mut self.allocs.by_node, allocs.iter().map(|alloc| (alloc.node_id, alloc.id)));
-        extend_sorted(&mut self.allocs.by_eval, allocs.iter().map(|alloc| (alloc.eval_id, alloc.id)));
-        let awaited = allocs.iter().flat_map(|alloc| alloc.awaits.iter().map(|before| (*before, alloc.id)));
-        extend_sorted(&mut self.allocs.by_awaited, awaited);
-        allocs.sort_by_cached_key(|alloc| alloc.id);
-        self.allocs.by_id.extend(allocs.into_iter().map(|alloc| (alloc.id, alloc)));
+        self.allocs = Allocs::load(all);
         Ok(())
     }
 }
@@ -227,11 +213,4 @@ fn by_job<I: Ord + Copy>(mut rows: Vec<(usize, I, u64)>, mut take: impl FnMut(us
     for mine in rows.chunk_by(|(one, ..), (other, ..)| one == other) {
         take(mine[0].0, mine.iter().map(|(_, id, create_index)| (*id, *create_index)).collect());
     }
-}
-
-/// Sorts entries, then inserts them.
-fn extend_sorted<T: Ord + Clone>(set: &mut OrdSet<T>, entries: impl Iterator<Item = T>) {
-    let mut entries: Vec<T> = entries.collect();
-    entries.sort_unstable();
-    set.extend(entries);
 }

@@ -42,14 +42,7 @@ impl State {
     }
 
     pub fn seek_allocs(&self, seek: &Seek) -> Rows<'_, Allocation> {
-        match seek {
-            Seek::Ids(range) => {
-                Box::new(self.allocs.by_id.range(ids(range, AllocId)).map(|(_, alloc)| alloc))
-            }
-            Seek::Created(range) => Box::new(
-                self.allocs.by_creation.range(created(range, AllocId)).filter_map(|(_, id)| self.alloc(*id)),
-            ),
-        }
+        self.allocs.rows.seek(seek, AllocId)
     }
 
     pub fn seek_nodes(&self, range: &RangeInclusive<Uuid>) -> Rows<'_, Node> {

@@ -1,65 +1,85 @@
 //! Allocations, by id, creation, job, node, evaluation and the allocations that they wait for.
+//!
+//! Only the rows point to allocations; an index holds ids with their create indexes. Every write copies a path of each
+//! tree that it changes, and copying a pointer costs a visit to what it points to.
 
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
+use litemap::LiteMap;
 use model::Allocation;
 use model::id::{AllocId, EvalId, JobKey, NodeId};
 
+use super::by_creation::ByCreation;
+
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Allocs {
-    pub(crate) by_id: OrdMap<AllocId, Arc<Allocation>>,
-    pub(crate) by_creation: OrdSet<(u64, AllocId)>,
-    pub(crate) by_job: OrdSet<(JobKey, AllocId)>,
-    pub(crate) by_node: OrdSet<(NodeId, AllocId)>,
-    pub(crate) by_eval: OrdSet<(EvalId, AllocId)>,
+    pub(crate) rows: ByCreation<Allocation>,
+    by_job: OrdMap<JobKey, OrdMap<AllocId, u64>>,
+    /// A plan adds one allocation to each of many nodes. Copying one short list is cheaper than a path for each.
+    by_node: OrdMap<NodeId, Arc<LiteMap<AllocId, u64>>>,
+    by_eval: OrdSet<(EvalId, AllocId)>,
     /// Each entry of an allocation's `awaits`, with that allocation.
-    pub(crate) by_awaited: OrdSet<(AllocId, AllocId)>,
+    by_awaited: OrdSet<(AllocId, AllocId)>,
 }
 
 const FIRST: AllocId = AllocId::NIL;
 const LAST: AllocId = AllocId(uuid::Uuid::max());
 
 impl Allocs {
-    /// Returns the previous value.
-    pub(crate) fn put(&mut self, alloc: Arc<Allocation>) -> Option<Arc<Allocation>> {
-        let old = self.by_id.insert(alloc.id, alloc.clone());
-        match &old {
-            None => {
-                self.by_creation.insert((alloc.create_index, alloc.id));
-                self.by_job.insert((alloc.job_key(), alloc.id));
-                self.by_node.insert((alloc.node_id, alloc.id));
-                self.by_eval.insert((alloc.eval_id, alloc.id));
-            }
-            // An in-place update moves an allocation to another evaluation.
-            Some(old) if old.eval_id != alloc.eval_id => {
-                self.by_eval.remove(&(old.eval_id, alloc.id));
-                self.by_eval.insert((alloc.eval_id, alloc.id));
-            }
-            Some(_) => {}
-        }
-        let awaited = old.as_ref().map_or(&[][..], |old| &old.awaits);
-        if awaited != alloc.awaits {
-            self.forget_awaited(alloc.id, awaited);
-            self.by_awaited.extend(alloc.awaits.iter().map(|before| (*before, alloc.id)));
-        }
-        old
+    /// Builds the table from allocations in any order.
+    pub(crate) fn load(mut all: Vec<Arc<Allocation>>) -> Allocs {
+        all.sort_by_cached_key(|alloc| (alloc.create_index, alloc.id));
+        let mut allocs = Allocs::default();
+        all.iter().for_each(|alloc| allocs.index(alloc));
+        allocs.rows.load(all);
+        allocs
     }
 
-    pub(crate) fn remove(&mut self, id: AllocId) -> Option<Arc<Allocation>> {
-        let old = self.by_id.remove(&id)?;
-        self.by_creation.remove(&(old.create_index, id));
-        self.by_job.remove(&(old.job_key(), id));
-        self.by_node.remove(&(old.node_id, id));
-        self.by_eval.remove(&(old.eval_id, id));
-        self.forget_awaited(id, &old.awaits);
+    /// Returns the previous value.
+    pub(crate) fn put(&mut self, alloc: Arc<Allocation>) -> Option<Arc<Allocation>> {
+        let Some(old) = self.rows.put(alloc.clone()) else {
+            self.index(&alloc);
+            return None;
+        };
+        // An in-place update moves an allocation to another evaluation.
+        if (old.eval_id, &old.awaits) != (alloc.eval_id, &alloc.awaits) {
+            self.forget_changing(&old);
+            self.index_changing(&alloc);
+        }
         Some(old)
     }
 
-    fn forget_awaited(&mut self, id: AllocId, awaited: &[AllocId]) {
-        for before in awaited {
-            self.by_awaited.remove(&(*before, id));
+    fn index(&mut self, alloc: &Allocation) {
+        self.by_job.entry(alloc.job_key()).or_default().insert(alloc.id, alloc.create_index);
+        Arc::make_mut(self.by_node.entry(alloc.node_id).or_default()).insert(alloc.id, alloc.create_index);
+        self.index_changing(alloc);
+    }
+
+    fn index_changing(&mut self, alloc: &Allocation) {
+        self.by_eval.insert((alloc.eval_id, alloc.id));
+        self.by_awaited.extend(alloc.awaits.iter().map(|before| (*before, alloc.id)));
+    }
+
+    fn forget_changing(&mut self, alloc: &Allocation) {
+        self.by_eval.remove(&(alloc.eval_id, alloc.id));
+        for before in &alloc.awaits {
+            self.by_awaited.remove(&(*before, alloc.id));
         }
+    }
+
+    pub(crate) fn remove(&mut self, id: AllocId) -> Option<Arc<Allocation>> {
+        let old = self.rows.remove(id)?;
+        let key = old.job_key();
+        if self.by_job.get_mut(&key).is_some_and(|own| own.remove(&id).is_some() && own.is_empty()) {
+            self.by_job.remove(&key);
+        }
+        let of_node = self.by_node.get_mut(&old.node_id).map(Arc::make_mut);
+        if of_node.is_some_and(|own| own.remove(&id).is_some() && own.is_empty()) {
+            self.by_node.remove(&old.node_id);
+        }
+        self.forget_changing(&old);
+        Some(old)
     }
 
     pub(crate) fn waiting_for(&self, before: AllocId) -> impl Iterator<Item = AllocId> {
@@ -67,24 +87,28 @@ impl Allocs {
     }
 
     pub(crate) fn of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Allocation>> + use<'_> {
-        let range = (key.clone(), FIRST)..=(key.clone(), LAST);
-        self.by_job.range(range).filter_map(|(_, id)| self.by_id.get(id))
+        self.rows.named(self.by_job.get(key).into_iter().flatten())
     }
 
     pub(crate) fn of_namespace<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Arc<Allocation>> {
-        let keys = self.by_job.range((JobKey::new(name, ""), FIRST)..);
-        keys.take_while(move |(job, _)| job.namespace() == name).filter_map(|(_, id)| self.by_id.get(id))
+        let jobs =
+            self.by_job.range(JobKey::new(name, "")..).take_while(move |(job, _)| job.namespace() == name);
+        self.rows.named(jobs.flat_map(|(_, own)| own))
+    }
+
+    fn names_of_node(&self, node: NodeId) -> impl Iterator<Item = (&AllocId, &u64)> {
+        self.by_node.get(&node).into_iter().flat_map(|own| own.iter())
     }
 
     pub(crate) fn of_node(&self, node: NodeId) -> impl Iterator<Item = &Arc<Allocation>> {
-        self.by_node.range((node, FIRST)..=(node, LAST)).filter_map(|(_, id)| self.by_id.get(id))
+        self.rows.named(self.names_of_node(node))
     }
 
     pub(crate) fn ids_of_node(&self, node: NodeId) -> impl Iterator<Item = AllocId> {
-        self.by_node.range((node, FIRST)..=(node, LAST)).map(|(_, id)| *id)
+        self.names_of_node(node).map(|(id, _)| *id)
     }
 
     pub(crate) fn of_eval(&self, eval: EvalId) -> impl Iterator<Item = &Arc<Allocation>> {
-        self.by_eval.range((eval, FIRST)..=(eval, LAST)).filter_map(|(_, id)| self.by_id.get(id))
+        self.by_eval.range((eval, FIRST)..=(eval, LAST)).filter_map(|(_, id)| self.rows.get(*id))
     }
 }

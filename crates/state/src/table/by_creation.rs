@@ -1,5 +1,4 @@
-//! The table type for evaluations and deployments, which are created often and changed soon after. A job's record lists
-//! its own.
+//! The table type for evaluations, deployments and allocations, which are created often and changed soon after.
 //!
 //! Rows are ordered by creation, not by their random ids. Rows that change together are then adjacent, so one copied
 //! path of the persistent tree serves many writes.
@@ -7,8 +6,8 @@
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use model::id::{DeploymentId, EvalId};
-use model::{Deployment, Evaluation};
+use model::id::{AllocId, DeploymentId, EvalId};
+use model::{Allocation, Deployment, Evaluation};
 use uuid::Uuid;
 
 use crate::state::seek::{self, Rows, Seek};
@@ -33,6 +32,16 @@ impl Created for Evaluation {
 impl Created for Deployment {
     type Id = DeploymentId;
     fn id(&self) -> DeploymentId {
+        self.id
+    }
+    fn create_index(&self) -> u64 {
+        self.create_index
+    }
+}
+
+impl Created for Allocation {
+    type Id = AllocId;
+    fn id(&self) -> AllocId {
         self.id
     }
     fn create_index(&self) -> u64 {

@@ -82,13 +82,12 @@ impl Capacity {
         let Some(node_id) = old.or(new).map(|alloc| alloc.node_id).filter(|_| !same) else {
             return;
         };
-        let mut used = self.used.get(&node_id).cloned().unwrap_or_default();
-        let taken = Arc::make_mut(&mut used);
+        let used = Arc::make_mut(self.used.entry(node_id).or_default());
         if let Some(old) = old {
-            taken.remove(&old.resources);
+            used.remove(&old.resources);
         }
         if let Some(new) = new {
-            taken.add(&new.resources);
+            used.add(&new.resources);
         }
         let class = node.filter(|node| node.ready()).map(|node| node.computed_class.as_str());
         if let Some(slot) = class
@@ -97,10 +96,9 @@ impl Capacity {
         {
             slot.used = used.room;
         }
-        match *used == Used::default() {
-            true => self.used.remove(&node_id),
-            false => self.used.insert(node_id, used),
-        };
+        if *used == Used::default() {
+            self.used.remove(&node_id);
+        }
     }
 
     /// Updates the index after a node was written or removed.

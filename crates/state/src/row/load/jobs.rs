@@ -53,7 +53,7 @@ impl State {
         self.jobs.on_every_node = on_every_node.map(|(key, _)| key.clone()).collect();
         let scaled = entries.iter().filter(|(_, entry)| entry.job.scaling_policies().next().is_some());
         self.jobs.scaled = scaled.map(|(key, _)| key.clone()).collect();
-        super::extend_sorted(
+        extend_sorted(
             &mut self.jobs.by_change,
             entries.iter().map(|(key, entry)| (entry.job.modify_index, key.clone())),
         );
@@ -111,12 +111,13 @@ impl Names {
         same.map(|(_, number)| *number as usize)
             .find(|number| self.keys[*number].namespace() == namespace && self.keys[*number].id() == id)
     }
+}
 
-    /// Fills an index by job.
-    pub(super) fn share<T: Ord + Clone>(&self, index: &mut OrdSet<(JobKey, T)>, mut rows: Vec<(usize, T)>) {
-        rows.sort_unstable();
-        index.extend(rows.into_iter().map(|(number, id)| (self.keys[number].clone(), id)));
-    }
+/// Sorts entries, then inserts them.
+fn extend_sorted<T: Ord + Clone>(set: &mut OrdSet<T>, entries: impl Iterator<Item = T>) {
+    let mut entries: Vec<T> = entries.collect();
+    entries.sort_unstable();
+    set.extend(entries);
 }
 
 /// FNV-1a.
