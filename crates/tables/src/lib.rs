@@ -56,6 +56,8 @@ struct Waiting<P> {
     newest: Option<Target<P>>,
     /// The newest state is not written yet.
     due: bool,
+    /// How often the state has changed.
+    changes: u64,
     /// The rows on disk are unusable, so the whole state must be written.
     stale: bool,
     rebuilding: bool,
@@ -115,6 +117,7 @@ impl<P: Position> Tables<P> {
         // A writer that has pending work wakes by its timer, or for a full batch.
         let wake = !waiting.due || waiting.dirty.len() >= BATCH_CHANGES;
         waiting.due = true;
+        waiting.changes += 1;
         if waiting.dirty.len() > MAX_WAITING && !waiting.stale && !waiting.rebuilding {
             tracing::warn!(
                 changes = waiting.dirty.len(),

@@ -14,10 +14,14 @@ use super::changes::{Changes, Contents};
 use super::codec::{self, Pieces};
 use super::open::{self, encode_applied};
 use super::pack::Pack;
-use super::{BATCH_CHANGES, Loaded, Position, Rows, Shared, Target};
+use super::{BATCH_CHANGES, Loaded, Position, Rows, Shared, Target, Waiting};
 
 /// Interval between batches. A row that changes twice within it is written once.
 const EVERY: Duration = Duration::from_secs(2);
+/// After a long batch the writer pauses this many times as long, up to [`PAUSE_MAX`] or until the changes stop. Under
+/// lasting load it would otherwise never rest, and would write each allocation once for each of its states.
+const PAUSE_FACTOR: u32 = 8;
+const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Delay of the first batch after an idle period, so that a burst of requests is served first. A start replays that
 /// much more log.
 const BURST: Duration = Duration::from_secs(10);
@@ -59,6 +63,9 @@ pub(crate) fn run<P: Position>(loaded: Loaded<P>, dir: &Path, shared: &Shared<P>
             tracing::error!(why, "cannot write the tables; they will be rebuilt");
             let Some(empty) = renew(database, dir, shared) else { return };
             (database, known) = (empty, Contents::default());
+        } else {
+            // The writer's own rests do not count as work.
+            pause(shared, (last.elapsed().saturating_sub(REST) * PAUSE_FACTOR).min(PAUSE_MAX));
         }
     }
     if let Err(error) = database.flush() {
@@ -82,6 +89,22 @@ fn renew<P: Position>(failed: Db, dir: &Path, shared: &Shared<P>) -> Option<Db> 
     }
 }
 
+/// Waits for `time`, but only while the state keeps changing and nothing has to be written at once.
+fn pause<P: Position>(shared: &Shared<P>, time: Duration) {
+    let (start, mut waiting, mut seen) = (Instant::now(), lock(&shared.waiting), None);
+    while start.elapsed() < time
+        && !is_urgent(&waiting)
+        && seen.replace(waiting.changes) != Some(waiting.changes)
+    {
+        let waited = shared.wake.wait_timeout_while(waiting, EVERY.min(time), |waiting| !is_urgent(waiting));
+        waiting = waited.unwrap_or_else(PoisonError::into_inner).0;
+    }
+}
+
+fn is_urgent<P>(waiting: &Waiting<P>) -> bool {
+    waiting.closing || waiting.stale || waiting.dirty.len() >= BATCH_CHANGES
+}
+
 /// Waits for something to do, and long enough for it to be worth a batch.
 fn next<P: Position>(shared: &Shared<P>, last: Instant) -> Work<P> {
     let mut waiting = lock(&shared.waiting);
@@ -89,9 +112,8 @@ fn next<P: Position>(shared: &Shared<P>, last: Instant) -> Work<P> {
     loop {
         let now = Instant::now();
         let has_work = waiting.newest.is_some() && (waiting.stale || waiting.due);
-        let at_once = waiting.closing || waiting.stale || waiting.dirty.len() >= BATCH_CHANGES;
         match waiting.newest.clone() {
-            Some(target) if has_work && (now >= due || at_once) => {
+            Some(target) if has_work && (now >= due || is_urgent(&waiting)) => {
                 waiting.due = false;
                 let dirty = mem::take(&mut waiting.dirty);
                 if mem::take(&mut waiting.stale) {
