@@ -177,8 +177,10 @@ impl Running {
         if let (Some(server), false) = (&server, seeds.is_empty()) {
             front.spawn(seeds::watch(seeds, server.app().clone(), components.child_token()));
         }
-        if server.is_some() {
-            front.spawn(memory::watch(components.child_token()));
+        if let Some(server) = &server {
+            front.spawn(
+                components.child_token().run_until_cancelled_owned(memory::watch(server.app().clone())),
+            );
         }
         if config.dev_mode
             && let Ok(docker) = client::docker(config)

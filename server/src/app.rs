@@ -146,6 +146,11 @@ impl App {
         self.raft.state()
     }
 
+    /// Waits until this server has applied a change of a table after `index`.
+    pub async fn written_after(&self, index: u64) {
+        self.tables.beyond(&state::Table::ALL, index).await;
+    }
+
     /// True if this server knows which server leads.
     pub fn knows_leader(&self) -> bool {
         self.leadership.borrow().leader.is_some()

@@ -25,6 +25,8 @@ const FRAMES: usize = 64;
 pub(crate) struct Sessions {
     inner: Mutex<Inner>,
     next: AtomicU64,
+    /// Notified when a session begins.
+    entered: Notify,
     pub(crate) pace: pace::Pace,
 }
 
@@ -90,6 +92,7 @@ impl Sessions {
         let session = Session { number, wake: wake.clone(), ended: ended.clone(), signer, to_agent };
         inner.by_node.insert(node, session);
         inner.unreported.insert(node, SessionEvent::Heartbeat);
+        app.sessions.entered.notify_one();
         SessionGuard { app: app.clone(), node, number, wake, ended }
     }
 

@@ -38,10 +38,16 @@ impl TableWatch {
 
     /// Waits until one of the tables goes beyond `index`, or until the deadline.
     pub(crate) async fn changed(&self, tables: &[Table], index: u64, deadline: tokio::time::Instant) {
+        // A timeout is normal: the query then returns the current data.
+        let _ = tokio::time::timeout_at(deadline, self.beyond(tables, index)).await;
+    }
+
+    /// Waits until one of the tables goes beyond `index`.
+    pub(crate) async fn beyond(&self, tables: &[Table], index: u64) {
         let wait_for = |table: &Table| {
             let mut receiver = self.tables[table.number()].subscribe();
             Box::pin(async move {
-                // The sender lives as long as the server; should it ever go, the deadline still ends the wait.
+                // The sender lives as long as the server.
                 if receiver.wait_for(|now| *now > index).await.is_err() {
                     std::future::pending::<()>().await;
                 }
@@ -49,11 +55,9 @@ impl TableWatch {
         };
         // A search may be left without any table that its caller can read.
         if tables.is_empty() {
-            return tokio::time::sleep_until(deadline).await;
+            return std::future::pending().await;
         }
-        let any = futures::future::select_all(tables.iter().map(wait_for));
-        // A timeout is normal: the query then returns the current data.
-        let _ = tokio::time::timeout_at(deadline, any).await;
+        futures::future::select_all(tables.iter().map(wait_for)).await;
     }
 }
 

@@ -1,19 +1,23 @@
 //! Enables huge pages once a server has grown large, so that a small server stays small.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio_util::sync::CancellationToken;
-
+/// Interval between checks while the state changes.
 const EVERY: Duration = Duration::from_millis(250);
+/// Interval between checks without writes, when only reads and sessions take more memory.
+const IDLE: Duration = Duration::from_secs(10);
 /// Huge pages are requested at this size and after each further step, since the allocator may have mapped a new area.
 const STEP: u64 = 64 << 20;
 /// Minimum size of an area: smaller than the allocator's mappings, larger than a thread's stack.
 const AREA: usize = 64 << 20;
 
-/// Monitors the memory use of this process until `end` is cancelled.
-pub(super) async fn watch(end: CancellationToken) {
+/// Monitors the memory use of this process until it is dropped.
+pub(super) async fn watch(server: Arc<server::App>) {
     let mut next = STEP;
-    while end.run_until_cancelled(tokio::time::sleep(EVERY)).await.is_some() {
+    loop {
+        let index = server.state().index();
+        tokio::time::sleep(EVERY).await;
         let allowed = memory::resident().and_then(|resident| {
             if resident >= next {
                 next = resident + STEP;
@@ -25,5 +29,7 @@ pub(super) async fn watch(end: CancellationToken) {
             tracing::debug!(%error, "cannot enable huge pages");
             return;
         }
+        // The memory is checked after a timeout too.
+        let _ = tokio::time::timeout(IDLE, server.written_after(index)).await;
     }
 }

@@ -28,7 +28,7 @@ use crate::network::peers::call;
 const FORMING: Duration = Duration::from_millis(150);
 /// Interval for a single server, which waits for no peer.
 const ALONE: Duration = Duration::from_millis(5);
-/// Interval between checks of the membership once the server is a member.
+/// Minimum interval between checks of the membership once the server is a member.
 const SETTLED: Duration = Duration::from_millis(500);
 const JOIN_LIMIT: Duration = Duration::from_secs(15);
 /// The most redirects from one supposed leader to the next.
@@ -36,10 +36,22 @@ const MAX_REDIRECTS: usize = 4;
 
 /// Runs until it is aborted.
 pub(crate) async fn run(inner: Arc<Inner>) {
+    let (mut server, mut missing) = (inner.core.server_metrics(), inner.election_timer.missing());
     loop {
+        missing.mark_unchanged();
+        let is_joint = server.borrow_and_update().membership_config.membership().get_joint_config().len() > 1;
         let settled = step(&inner).await;
         let forming = if inner.options.bootstrap_expect == 1 { ALONE } else { FORMING };
         tokio::time::sleep(if settled { SETTLED } else { forming }).await;
+        // Another round decides the same until the membership or the leader changes.
+        if settled && !is_joint && !inner.departing.load(Ordering::Acquire) {
+            tokio::select! {
+                biased;
+                Ok(()) = server.changed() => {}
+                Ok(()) = missing.changed() => {}
+                else => return,
+            }
+        }
     }
 }
 

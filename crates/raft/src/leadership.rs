@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use openraft::{RaftMetrics, ServerState};
 use tokio::sync::watch;
+use tokio::time::Instant;
 use wal::FatalHook;
 
 use crate::last_contact::LastContact;
@@ -94,6 +95,7 @@ pub(crate) async fn watch_core(
         if let Some(problem) = problem {
             return end(&problem, &stopping, &fatal);
         }
+        let next_check = Instant::now() + PAUSE;
         let changed = tokio::select! {
             changed = metrics.changed() => changed,
             Ok(()) = missing.changed() => Ok(()),
@@ -104,7 +106,10 @@ pub(crate) async fn watch_core(
             });
             return end("the raft core panicked", &stopping, &fatal);
         }
-        tokio::time::sleep(PAUSE).await;
+        // A pause after every change would wake an idle server a second time for each of the core's ticks.
+        if Instant::now() < next_check {
+            tokio::time::sleep_until(next_check).await;
+        }
     }
 }
 

@@ -13,8 +13,10 @@ use crate::log_types::LogId;
 use crate::network::peers::Peers;
 use crate::type_config::RaftCore;
 
-/// Interval between checks.
+/// Interval between checks while entries are applied or wait to be purged.
 const EVERY: Duration = Duration::from_millis(100);
+/// The longest wait for a tick of the core, which stands still while it waits for its disk.
+const TICK_LIMIT: Duration = Duration::from_secs(1);
 /// The smallest purge while a follower catches up. Each purge is a record in the log.
 const BATCH: u64 = 256;
 /// The most entries kept for lagging followers: minutes of a busy cluster.
@@ -37,11 +39,11 @@ fn last_to_go(covered: u64, keep: u64, needed: Option<u64>) -> u64 {
 pub(crate) async fn run(core: RaftCore, wal: Wal, peers: Arc<Peers>, keep: u64) {
     let mut short = false;
     let mut next_snapshot = Instant::now();
+    let mut metrics = core.metrics();
+    let mut last_applied = 0;
     loop {
-        tokio::time::sleep(EVERY).await;
         let (applied, covered, purged) = {
-            let metrics = core.metrics();
-            let metrics = metrics.borrow();
+            let metrics = metrics.borrow_and_update();
             let index = |at: Option<LogId>| at.map_or(0, |at| at.index);
             (index(metrics.last_applied), index(metrics.snapshot), index(metrics.purged))
         };
@@ -60,6 +62,14 @@ pub(crate) async fn run(core: RaftCore, wal: Wal, peers: Arc<Peers>, keep: u64) 
         }
         // The core has ended.
         if asked.is_err() {
+            return;
+        }
+        if std::mem::replace(&mut last_applied, applied) != applied || last > purged || short {
+            tokio::time::sleep(EVERY).await;
+            continue;
+        }
+        // The core reports at each of its ticks, so an idle server is not woken for this check alone.
+        if let Ok(Err(_)) = tokio::time::timeout(TICK_LIMIT, metrics.changed()).await {
             return;
         }
     }

@@ -8,6 +8,7 @@ use arc_swap::ArcSwap;
 use controllers::health::{self, CUT_OFF_MS, Fault, Report};
 use proto::v1::{AliveBatch, Condition};
 use raft::Member;
+use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
 use super::App;
@@ -15,9 +16,13 @@ use super::App;
 /// Interval and timeout of a probe.
 const PROBE: Duration = Duration::from_secs(1);
 
-/// The results of the last round of probes, by server id.
 #[derive(Default)]
-pub(crate) struct Health(ArcSwap<BTreeMap<u64, ProbeResult>>);
+pub(crate) struct Health {
+    /// The results of the last round of probes, by server id.
+    round: ArcSwap<BTreeMap<u64, ProbeResult>>,
+    /// Notified after each round in which a server was silent.
+    unanswered: Notify,
+}
 
 #[derive(Clone, Copy)]
 pub(crate) struct ProbeResult {
@@ -61,7 +66,11 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
             round.insert(server.id, ProbeResult { fault, ..seen });
         }
         before = reports;
-        app.health.0.store(Arc::new(round));
+        let is_unanswered = round.values().any(|seen| seen.fault == Some(Fault::Silent));
+        app.health.round.store(Arc::new(round));
+        if is_unanswered {
+            app.health.unanswered.notify_one();
+        }
         tokio::select! {
             () = cancel.cancelled() => return,
             () = tokio::time::sleep(PROBE) => {}
@@ -104,12 +113,17 @@ impl App {
         let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
         let unprobed =
             ProbeResult { condition: Condition::default(), fault, reports: None, since_ns: self.started_ns };
-        self.health.0.load().get(&server).copied().unwrap_or(unprobed)
+        self.health.round.load().get(&server).copied().unwrap_or(unprobed)
     }
 
     /// True if the server answered the last probe.
     pub(crate) fn reachable(&self, server: u64) -> bool {
         self.seen(server).fault != Some(Fault::Silent)
+    }
+
+    /// Waits for a round of probes in which a server was silent. Only one task may wait.
+    pub(crate) async fn probe_unanswered(&self) {
+        self.health.unanswered.notified().await;
     }
 
     /// The leader, if it has a quorum. Raft keeps reporting a leader that has lost its quorum.

@@ -7,7 +7,7 @@ use controllers::autopilot::{Autopilot, ServerStatus};
 
 use crate::app::App;
 
-/// Check interval, about the same as that of the health probes.
+/// Check interval while a server is silent, about the same as that of the health probes.
 const EVERY: Duration = Duration::from_secs(1);
 
 /// Runs until it is dropped with its tenure.
@@ -35,6 +35,9 @@ pub(crate) async fn run(app: Arc<App>) {
             if let Err(error) = app.raft.drop_member(member.id).await {
                 tracing::warn!(server = member.name, %error, "failed to remove dead server");
             }
+        }
+        if servers.iter().all(|server| server.answers) {
+            app.probe_unanswered().await;
         }
     }
 }

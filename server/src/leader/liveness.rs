@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::NodeId;
+use tokio::sync::Notify;
 
 /// Servers report twice within this time. The rest of a longer gap does not count as the silence of their nodes.
 const REPORT_GAP_MS: u64 = 500;
@@ -16,6 +17,8 @@ pub(crate) struct Liveness {
     /// This server's id.
     me: u64,
     inner: Mutex<Inner>,
+    /// Notified by each report that leaves something to check.
+    reported: Notify,
 }
 
 #[derive(Default)]
@@ -66,7 +69,7 @@ pub(crate) struct LivenessChanges {
 
 impl Liveness {
     pub(crate) fn new(me: u64) -> Self {
-        Liveness { me, inner: Mutex::default() }
+        Liveness { me, inner: Mutex::default(), reported: Notify::new() }
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
@@ -95,6 +98,26 @@ impl Liveness {
             inner.heard.insert(node);
             inner.ended.remove(&node);
         }
+        if !inner.is_empty() {
+            self.reported.notify_one();
+        }
+    }
+
+    /// Notes that this server stops reporting because there is no node. The gap will excuse no later node.
+    pub(crate) fn pause_own_reports(&self) {
+        let mut inner = self.lock();
+        inner.servers.remove(&self.me);
+        inner.excused_ms = 0;
+    }
+
+    /// True if no session is known and no change waits to be taken.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lock().is_empty()
+    }
+
+    /// Waits for a report after which [`Liveness::is_empty`] was false. Only one task may wait.
+    pub(crate) async fn reported(&self) {
+        self.reported.notified().await;
     }
 
     /// Returns and clears the recorded changes.
@@ -133,6 +156,10 @@ impl Liveness {
 }
 
 impl Inner {
+    fn is_empty(&self) -> bool {
+        self.holders.is_empty() && self.ended.is_empty()
+    }
+
     fn deafness(&self, server: u64, now_ms: u64) -> u64 {
         self.servers.get(&server).map_or(0, |own| own.deaf_until(now_ms))
     }
@@ -182,6 +209,17 @@ mod tests {
         assert!(liveness.take(4_999).ended.is_empty());
         assert_eq!(liveness.take(5_000).ended, [(node(1), Ended { at_ms: 5_000, deaf_ms: 4_500 })].into());
         assert!(liveness.take(5_400).ended.is_empty());
+    }
+
+    #[test]
+    fn a_pause_of_the_own_reports_excuses_no_node_but_a_later_gap_does() {
+        let liveness = Liveness::new(0);
+        liveness.note(0, [].into_iter(), [].into_iter(), 0);
+        assert_eq!(liveness.take(2_500).deaf_ms, 2_000);
+        liveness.pause_own_reports();
+        assert_eq!(liveness.take(60_000).deaf_ms, 0);
+        liveness.note(0, [].into_iter(), [].into_iter(), 60_000);
+        assert_eq!(liveness.take(61_500).deaf_ms, 1_000);
     }
 
     #[test]

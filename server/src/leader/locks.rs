@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use model::Variable;
 use model::id::LockId;
-use state::{Command, Operation};
+use state::{Command, Operation, Table};
 use tokio::time::Instant;
 
 use crate::app::App;
 
+/// Interval between checks while a lock is held.
 const TICK: Duration = Duration::from_millis(250);
 
 /// The expiry time of each lock.
@@ -56,6 +57,7 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         interval.tick().await;
+        let index = app.state().index();
         let locked: Vec<_> = app.state().locked_variables().cloned().collect();
         for variable in app.locks.ended(&locked) {
             let Some(lock) = &variable.lock else { continue };
@@ -68,6 +70,9 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
             if let Err(error) = app.propose(Command::Operate { operation }).await {
                 tracing::debug!(namespace = variable.namespace, path = variable.path, %error, "failed to expire variable lock; will retry");
             }
+        }
+        if locked.is_empty() {
+            app.tables.beyond(&[Table::Variables], index).await;
         }
     }
 }

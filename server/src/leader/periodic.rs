@@ -15,7 +15,7 @@ use crate::app::{App, CommandError};
 const CAPACITY: usize = 16_384;
 /// Maximum number of concurrent launches.
 const LAUNCHES_MAX: usize = 64;
-/// Maximum time between checks, because the wall clock may be adjusted.
+/// Maximum time between checks while there are periodic jobs, because the wall clock may be adjusted.
 const IDLE: Duration = Duration::from_secs(1);
 
 /// How long job changes are collected into one batch.
@@ -32,9 +32,11 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
 async fn follow(app: &Arc<App>, tenure: u64) {
     let mut batches = app.raft.subscribe(CAPACITY);
     let mut clocks = PeriodicJobs::new(batches.start(), app.clock.now_ns());
+    let tracked = app.metrics.gauge("nomad.periodic.tracked", &[]);
     // A fixed deadline, so that a steady flow of batches cannot postpone the check.
     let mut next_check = Instant::now() + IDLE;
     loop {
+        tracked.set(clocks.count() as f64);
         let wait_ns = clocks.next_tick().map_or(i64::MAX, |at| at.saturating_sub(app.clock.now_ns()));
         let wait = Duration::from_nanos(wait_ns.max(0).unsigned_abs()).min(IDLE);
         tokio::select! {
@@ -47,12 +49,11 @@ async fn follow(app: &Arc<App>, tenure: u64) {
                     }
                 }
             }
-            () = tokio::time::sleep_until(next_check.min(Instant::now() + wait)) => {
+            () = tokio::time::sleep_until(next_check.min(Instant::now() + wait)), if clocks.count() > 0 => {
                 next_check = Instant::now() + IDLE;
                 let due = clocks.tick(app.clock.now_ns(), LAUNCHES_MAX);
                 let launches = futures::stream::iter(due).map(|due| launch(app, tenure, due));
                 launches.buffer_unordered(LAUNCHES_MAX).collect::<()>().await;
-                app.metrics.gauge("nomad.periodic.tracked", &[]).set(clocks.count() as f64);
             }
         }
     }

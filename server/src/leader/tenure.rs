@@ -22,7 +22,7 @@ use crate::metrics::timers;
 
 /// Batches buffered for the controllers. If they fall further behind, they are rebuilt from the current state.
 const CAPACITY: usize = 16_384;
-/// Interval at which timers are checked.
+/// Interval at which timers are checked while there are any.
 const TICK: Duration = Duration::from_millis(100);
 /// Batching window for a burst of evaluations, because each wake-up takes CPU from the next request. One or two
 /// isolated evaluations are handled at once.
@@ -151,7 +151,10 @@ impl<'a> Tenure<'a> {
         tenure.work.spawn(super::autopilot::run(app.clone()));
         let mut interval = tokio::time::interval(TICK);
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
+        let mut is_idle = false;
         loop {
+            // Any other event may start a timer, so only a tick can find that there is none.
+            let is_ticking = !std::mem::take(&mut is_idle);
             tokio::select! {
                 batch = batches.next() => match batch {
                     Ok(batch) => {
@@ -163,7 +166,11 @@ impl<'a> Tenure<'a> {
                     Err(_) => return,
                 },
                 verdict = verdicts.recv() => if let Some((delivery, verdict)) = verdict { tenure.on_verdict(&delivery, verdict) },
-                _ = interval.tick() => tenure.on_tick(),
+                _ = interval.tick(), if is_ticking => {
+                    tenure.on_tick();
+                    is_idle = tenure.is_idle();
+                }
+                () = app.liveness.reported(), if !is_ticking => {}
             }
             tenure.settle_evals();
             tenure.deliver();
@@ -313,6 +320,13 @@ impl<'a> Tenure<'a> {
         self.nodes.tick(now_ms);
         self.end_deployments();
         self.publish_gauges();
+    }
+
+    /// True if no controller has anything that time alone could change.
+    fn is_idle(&self) -> bool {
+        self.broker.known_count() + self.blocked.count() + self.deployments.count() == 0
+            && self.seen.nodes().next().is_none()
+            && self.app.liveness.is_empty()
     }
 
     fn end_deployments(&mut self) {

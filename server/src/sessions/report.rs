@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use model::NodeId;
 use proto::v1::AliveBatch;
+use state::Table;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -17,7 +18,7 @@ const ALIVE_INTERVAL: Duration = Duration::from_millis(250);
 /// A server that cannot report to the leader for this long closes idle sessions, so that agents try another server.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Reports node heartbeats to the leader four times a second until the server stops.
+/// Reports node heartbeats to the leader four times a second while that is needed, until the server stops.
 pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
     let mut interval = tokio::time::interval(ALIVE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
@@ -27,10 +28,15 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
             () = cancel.cancelled() => return,
             _ = interval.tick() => {}
         }
+        if !is_needed(&app) {
+            app.liveness.pause_own_reports();
+            if cancel.run_until_cancelled(until_needed(&app)).await.is_none() {
+                return;
+            }
+            last_report = Instant::now();
+        }
         let unreported = std::mem::take(&mut app.sessions.lock().unreported);
-        // Report even without changes: the leader presumes a silent server and its sessions dead.
-        let idle = unreported.is_empty() && app.sessions.count() == 0 && !app.leads();
-        if idle || report_to_leader(&app, &unreported).await {
+        if report_to_leader(&app, &unreported).await {
             last_report = Instant::now();
             continue;
         }
@@ -44,6 +50,31 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
             tracing::warn!("cannot report heartbeats to a leader; closing idle agent sessions");
             app.sessions.end_idle();
             last_report = Instant::now();
+        }
+    }
+}
+
+/// A server with sessions reports even without changes, because the leader presumes a silent server and its sessions
+/// dead. A leader reports while any node exists, because it takes a gap for time in which it could not hear.
+fn is_needed(app: &App) -> bool {
+    let has_sessions = {
+        let inner = app.sessions.lock();
+        !inner.by_node.is_empty() || !inner.unreported.is_empty()
+    };
+    has_sessions || (app.leads() && app.state().nodes().next().is_some())
+}
+
+async fn until_needed(app: &App) {
+    let mut leadership = app.leadership.clone();
+    loop {
+        let (leads, index) = (leadership.borrow_and_update().is_leader, app.state().index());
+        if is_needed(app) {
+            return;
+        }
+        tokio::select! {
+            () = app.sessions.entered.notified() => {}
+            () = app.tables.beyond(&[Table::Nodes], index), if leads => {}
+            Ok(()) = leadership.changed() => {}
         }
     }
 }
