@@ -35,6 +35,7 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch;
 
+use crate::equal_queries::EqualQueries;
 use crate::error::ApiError;
 use crate::events::Events;
 use crate::json_cache::JsonCache;
@@ -69,6 +70,7 @@ pub struct App {
     pub(crate) liveness: Liveness,
     pub(crate) backlog: backlog::Backlog,
     pub(crate) json_cache: JsonCache,
+    pub(crate) equal_queries: EqualQueries,
     pub(crate) pages: OpenPages,
     /// The last raft term in which this server, as the leader, has tried to raise the feature level.
     pub(crate) level_tried_in: watch::Sender<u64>,
@@ -132,6 +134,7 @@ impl App {
             liveness: Liveness::new(raft.server_id()),
             backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
             json_cache: JsonCache::default(),
+            equal_queries: EqualQueries::default(),
             pages: OpenPages::default(),
             level_tried_in: watch::Sender::new(0),
             planning: tokio::sync::RwLock::default(),

@@ -6,6 +6,7 @@
 
 mod app;
 mod audit;
+mod equal_queries;
 mod error;
 mod events;
 mod http;

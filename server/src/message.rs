@@ -2,6 +2,7 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, OnceLock};
 
 use api::query::Params;
 use bytes::Bytes;
@@ -62,7 +63,12 @@ pub(crate) struct Response {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
     pub(crate) body: Body,
+    /// Set if other responses have the same body, which must then not be replaced.
+    pub(crate) shared_gzip: Option<SharedGzip>,
 }
+
+/// The compressed form of a body, made by the first response that needs it; `None` if that failed.
+pub(crate) type SharedGzip = Arc<OnceLock<Option<Bytes>>>;
 
 impl Request {
     pub(crate) fn new(method: Method, target: &str, headers: HeaderMap, body: Bytes, hops: u32) -> Self {
@@ -132,7 +138,7 @@ impl Request {
 
 impl Response {
     pub(crate) fn empty(status: StatusCode) -> Self {
-        Response { status, headers: HeaderMap::new(), body: Body::Full(Bytes::new()) }
+        Response { status, headers: HeaderMap::new(), body: Body::Full(Bytes::new()), shared_gzip: None }
     }
 
     /// An empty response that carries only the index of a write.

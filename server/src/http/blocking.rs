@@ -1,5 +1,6 @@
 //! Blocking queries. A read is linearizable unless `stale` is set, and waits for data newer than `index` if given.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use tokio::time::Instant;
 
 use super::router::NO_LEADER_LIMIT;
 use crate::app::App;
+use crate::equal_queries::Unchanged;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
 
@@ -36,7 +38,7 @@ impl<T> Found<T> {
 }
 
 /// Runs `query` on the newest state until its result is new enough or the wait ends. Responds with JSON and the index
-/// headers.
+/// headers. Equal requests of one caller that wait together share a run of `query`, so it must not read their headers.
 pub(super) async fn read<T: Serialize>(
     app: &Arc<App>,
     request: &Request,
@@ -76,22 +78,38 @@ async fn read_as<T>(
     let jitter_ns = app.mint.below((options.wait_ns / 16).max(1).unsigned_abs());
     let wait = Duration::from_nanos(options.wait_ns.unsigned_abs() + jitter_ns);
     let deadline = Instant::now() + wait;
+    // The state and the result are dropped before waiting: thousands of queries may wait for minutes.
+    let run = |must_answer: bool| {
+        let state = app.state();
+        let mut found = query(&state, &options);
+        // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
+        found.index = found.index.max(state.restored_index());
+        // A missing object may still appear, but an invalid request stays invalid.
+        let refused = !matches!(found.value, Ok(_) | Err(ApiError::NotFound(_)));
+        if refused || options.index == 0 || found.index > options.index || must_answer {
+            return ControlFlow::Break(answer(app, found, options.stale, &show));
+        }
+        // An object may be older than its tables, so wait for the tables to advance past this state.
+        let tables_index = state.last_index(tables).max(options.index.min(state.index()));
+        ControlFlow::Continue(Unchanged { state_index: state.index(), tables_index })
+    };
+    let mut unchanged = match run(wait.is_zero()) {
+        ControlFlow::Break(response) => return Ok(response),
+        ControlFlow::Continue(unchanged) => unchanged,
+    };
+    let place = app.equal_queries.join(request);
     loop {
-        // Drop the state and the result before waiting: thousands of queries may wait for minutes.
-        let seen = {
-            let state = app.state();
-            let mut found = query(&state, &options);
-            // Restored objects keep their old index, but count as changed for clients that saw the earlier state.
-            found.index = found.index.max(state.restored_index());
-            // A missing object may still appear, but an invalid request stays invalid.
-            let refused = !matches!(found.value, Ok(_) | Err(ApiError::NotFound(_)));
-            if refused || options.index == 0 || found.index > options.index || Instant::now() >= deadline {
-                return Ok(answer(app, found, options.stale, show));
-            }
-            // An object may be older than its tables, so wait for the tables to advance past this state.
-            state.last_index(tables).max(options.index.min(state.index()))
+        app.tables.changed(tables, unchanged.tables_index, deadline).await;
+        let newest = app.state().index();
+        let step = match Instant::now() < deadline {
+            true => place.run_once(unchanged, newest, || run(false)).await,
+            // An equal query may have come later, and must wait on.
+            false => run(true),
         };
-        app.tables.changed(tables, seen, deadline).await;
+        match step {
+            ControlFlow::Break(response) => return Ok(response),
+            ControlFlow::Continue(still) => unchanged = still,
+        }
     }
 }
 

@@ -31,12 +31,20 @@ pub(super) fn compressed(mut answer: Response, gzip: bool) -> Response {
     if body.is_empty() {
         return answer;
     }
-    // Prefer speed to size: most clients are on the same network.
-    let mut encoder = GzEncoder::new(Vec::with_capacity(body.len() / 4 + 64), Compression::fast());
-    let Ok(bytes) = encoder.write_all(body).and_then(|()| encoder.finish()) else { return answer };
-    answer.body = Body::Full(Bytes::from(bytes));
+    let bytes = match &answer.shared_gzip {
+        Some(shared) => shared.get_or_init(|| compress(body)).clone(),
+        None => compress(body),
+    };
+    let Some(bytes) = bytes else { return answer };
+    answer.body = Body::Full(bytes);
     answer.headers.insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     answer
+}
+
+fn compress(body: &[u8]) -> Option<Bytes> {
+    // Prefer speed to size: most clients are on the same network.
+    let mut encoder = GzEncoder::new(Vec::with_capacity(body.len() / 4 + 64), Compression::fast());
+    encoder.write_all(body).and_then(|()| encoder.finish()).ok().map(Bytes::from)
 }
 
 #[cfg(test)]
@@ -49,5 +57,19 @@ mod tests {
             |value: &'static str| HeaderMap::from_iter([(ACCEPT_ENCODING, HeaderValue::from_static(value))]);
         assert!(wanted(&headers("gzip")) && wanted(&headers("deflate, GZIP;q=0.5")) && wanted(&headers("*")));
         assert!(!wanted(&headers("identity")) && !wanted(&headers("gzip;q=0")) && !wanted(&HeaderMap::new()));
+    }
+
+    #[test]
+    fn a_shared_body_is_compressed_once() {
+        let shared = crate::message::SharedGzip::default();
+        let sent = |gzip: bool| {
+            let mut answer = Response::text(http::StatusCode::OK, "text");
+            answer.shared_gzip = Some(shared.clone());
+            let Body::Full(body) = compressed(answer, gzip).body else { panic!("the body is a stream") };
+            body
+        };
+        let (first, second) = (sent(true), sent(true));
+        assert_eq!(first.as_ptr(), second.as_ptr());
+        assert_eq!(sent(false), "text");
     }
 }

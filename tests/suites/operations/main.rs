@@ -9,6 +9,7 @@ mod clocks;
 mod collection;
 mod connections;
 mod damaged;
+mod equal_queries;
 mod feature_level;
 mod fixture;
 mod grow;
