@@ -32,6 +32,7 @@ dist *arguments:
 image:
     deploy/docker/build-image
 
-bench:
+# The benchmark suite; `--nomad PATH` compares. docs/benchmarks.md has the options.
+bench *arguments:
     deploy/dist -p drover -p bench
-    target/dist/bench suite --bin target/dist/drover
+    target/dist/bench suite --bin target/dist/drover {{arguments}}

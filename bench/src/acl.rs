@@ -77,9 +77,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let what = format!("processor time of a job read with ACLs, {count} tokens in use");
         let share = median(&|[off, on]| 100.0 * on.cpu_us / off.cpu_us);
         figures.push(
-            Figure::cost("20", what, share, "% of that without")
-                .must(105.0)
-                .beside(format!("off {off}; on {on}")),
+            Figure::cost(what, share, "% of that without").must(105.0).beside(format!("off {off}; on {on}")),
         );
     }
     Ok(figures)

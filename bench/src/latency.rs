@@ -2,15 +2,11 @@
 
 use std::time::Instant;
 
-use tests::job::unplaceable;
-
+use crate::job::unplaceable;
 use crate::machine::Disk;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
-
-/// Nomad's registrations per second with one connection to three servers.
-const NOMAD: f64 = 208.0;
 
 /// Registers `count` jobs one by one.
 pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Result<Vec<Figure>> {
@@ -19,10 +15,9 @@ pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Res
     let p50 = times.quantile(0.5);
     let ratio = p50.as_secs_f64() / disk.p50.as_secs_f64();
     Ok(vec![
-        Figure::cost("2", "one client, p50", p50.as_secs_f64() * 1e3, "ms")
-            .nomad(1e3 / NOMAD)
+        Figure::cost("a registration by one client, p50", p50.as_secs_f64() * 1e3, "ms")
             .beside(format!("p99 {}", ms(times.quantile(0.99)))),
-        Figure::cost("2", "the same in syncs of the disk", ratio, "x fdatasync")
+        Figure::cost("a registration by one client, in syncs of the disk", ratio, "x fdatasync")
             .must(7.0)
             .beside(format!("fdatasync p50 {}", ms(disk.p50)))
             .beside(format!("{} where a millisecond passes between two", ms(disk.apart)))

@@ -11,6 +11,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 mod acl;
 mod chaos;
 mod failover;
+mod job;
 mod latency;
 mod machine;
 mod pages;
@@ -22,11 +23,11 @@ mod register;
 mod relay;
 mod report;
 mod soak;
-mod start;
 mod statistics;
 mod suite;
 mod swarm;
 mod tasks;
+mod waking;
 mod wire;
 
 use std::path::PathBuf;
@@ -91,7 +92,7 @@ enum Benchmark {
         #[arg(long, default_value_t = 32)]
         connections: usize,
         /// Blocking queries that wait for the write; the server's limit of connections has to allow them.
-        #[arg(long, default_value_t = 1_000)]
+        #[arg(long, default_value_t = 500)]
         waiters: usize,
         /// How long each kind of read goes on, in seconds.
         #[arg(long, default_value_t = 5)]
@@ -179,20 +180,11 @@ enum Benchmark {
     },
     /// The web interface: page times, page sizes and many open pages, on simulated client agents.
     Ui(swarm::ui::Plan),
-    /// The training load for profile-guided optimization (`bench/profile`). Prints no figures.
-    Train {
-        /// The drover binary, built to write a profile.
-        #[arg(long)]
-        bin: PathBuf,
-        /// Parent of the temporary directory for the servers' data.
-        #[arg(long, default_value = ".")]
-        dir: PathBuf,
-    },
     /// Access control: processor time per request with ACLs on and off.
     Acl(acl::Plan),
     /// Soak test: server memory under an hour of constant load.
     Soak(soak::Plan),
-    /// The full suite, on servers started on loopback.
+    /// The full suite, on servers started on loopback; with --nomad, beside Nomad in alternating turns.
     Suite(suite::Plan),
 }
 
@@ -228,14 +220,15 @@ async fn main() -> anyhow::Result<()> {
             };
             chaos::run(&servers, &plan).await?;
         }
-        Benchmark::Placing { nodes, allocs } => report.add(placing::run(&nodes, allocs)?),
+        Benchmark::Placing { nodes, allocs } => {
+            report.add(placing::run(&nodes, allocs, Duration::from_secs(2))?)
+        }
         Benchmark::Parse { dir, bin, addr } => report.add(parse::run(&dir, bin.as_deref(), addr.as_deref())?),
         Benchmark::Packing { jobs } => report.add([placing::pack(jobs)?]),
         Benchmark::Many(plan) => plan.run(&mut report).await?,
         Benchmark::Tasks { bin, dir, containers } => report.add(tasks::run(&bin, &dir, containers).await?),
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
-        Benchmark::Train { bin, dir } => swarm::train(&bin, &dir).await?,
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),
         Benchmark::Suite(plan) => suite::run(&plan, &mut report).await?,
@@ -243,11 +236,11 @@ async fn main() -> anyhow::Result<()> {
     if let Some(path) = arguments.json {
         report.write(&path)?;
     }
-    if let Some(dir) = arguments.pictures {
-        report.draw(&dir)?;
+    if let Some(dir) = &arguments.pictures {
+        report.draw(dir)?;
     }
     if let Some(page) = arguments.page {
-        report.put_table(&page)?;
+        report.put_table(&page, arguments.pictures.as_deref())?;
     }
     Ok(())
 }

@@ -27,7 +27,7 @@ pub(crate) async fn run(address: &str, sizes: &[usize]) -> anyhow::Result<Vec<Fi
             })
             .await?;
             figures.push(
-                Figure::cost("18", format!("{size} jobs: {name}"), ms, "ms")
+                Figure::cost(format!("{size} jobs: {name}"), ms, "ms")
                     .beside(format!("an empty request {least:.2} ms")),
             );
         }

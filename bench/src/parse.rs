@@ -11,8 +11,6 @@ use jobspec::{Given, Options};
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 
-/// Nomad's approximate time to print its version.
-const NOMAD_VERSION_MS: f64 = 100.0;
 /// Parses per file. The fastest counts, because other processes may share the core.
 const ROUNDS: usize = 20;
 /// How often a process is started.
@@ -39,14 +37,14 @@ pub(crate) fn run(dir: &Path, bin: Option<&Path>, address: Option<&str>) -> anyh
             let p50 = times.quantile(0.5).as_secs_f64();
             let what = format!("drover {}{note}, p50", words.join(" "));
             let limit = nothing.quantile(0.5);
-            let figure = Figure::cost("command line", what, p50 * 1e3, "ms")
+            let figure = Figure::cost(what, p50 * 1e3, "ms")
                 .beside(format!("p99 {}", ms(times.quantile(0.99))))
                 .beside(format!(
                     "{:.1} x a process that does nothing, {}",
                     p50 / limit.as_secs_f64(),
                     ms(limit)
                 ));
-            figures.push(if words == ["version"] { figure.nomad(NOMAD_VERSION_MS) } else { figure });
+            figures.push(figure);
             Ok(())
         };
         add(&["version"], CLOSED_PORT, "")?;
@@ -91,10 +89,10 @@ fn parsed(files: &[JobFile]) -> anyhow::Result<Vec<Figure>> {
     let limit = scan(files)?;
     let median = times.quantile(0.5).as_secs_f64() * 1e6;
     Ok(vec![
-        Figure::cost("job files", format!("{} files, median", files.len()), median, "us")
+        Figure::cost(format!("parsing one of {} job files, median", files.len()), median, "us")
             .beside(format!("{good} good, {} refused", files.len() - good))
             .beside(format!("worst {} ({})", us(worst.0), worst.1)),
-        Figure::rate("job files", format!("{bytes} bytes parsed"), rate, "MB/s")
+        Figure::rate(format!("parsing {bytes} bytes of job files"), rate, "MB/s")
             .beside(format!("1/{:.0} of a scan for valid UTF-8, {limit:.0} MB/s", limit / rate)),
     ])
 }

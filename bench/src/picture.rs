@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use crate::report::short;
 
-const LEFT: f64 = 380.0;
+const LEFT: f64 = 580.0;
 const WIDTH: f64 = 420.0;
 const ROW: f64 = 24.0;
 const TOP: f64 = 56.0;

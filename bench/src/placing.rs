@@ -19,17 +19,15 @@ use uuid::Uuid;
 
 use crate::report::Figure;
 
-/// Nomad's rate when it samples nodes, for one job of 300 allocations without a spread.
-const PEER_SAMPLE: f64 = 2_800.0;
+/// The target for one job of 300 allocations when every node is ranked.
+const MUST_RANKING_ALL: f64 = 2_800.0;
 /// The cluster size to which the targets apply.
 const MUST_AT: usize = 10_000;
-/// Minimum measuring time.
-const AT_LEAST: Duration = Duration::from_secs(2);
 
 pub(crate) use packing::run as pack;
 
-/// A job kind: its row, name, target, and the function that adapts the job.
-type Kind<'a> = (&'static str, &'a str, f64, &'a dyn Fn(&mut Job));
+/// A job kind: its name, target, and the function that adapts the job.
+type Kind<'a> = (&'a str, f64, &'a dyn Fn(&mut Job));
 
 /// The results for one job kind.
 struct Rates {
@@ -39,28 +37,28 @@ struct Rates {
     applied: f64,
 }
 
-/// Figures for each number of nodes and kind of job.
-pub(crate) fn run(nodes: &[usize], allocs: usize) -> anyhow::Result<Vec<Figure>> {
+/// Figures for each number of nodes and kind of job, each measured for at least `time`.
+pub(crate) fn run(nodes: &[usize], allocs: usize, time: Duration) -> anyhow::Result<Vec<Figure>> {
     let mut figures = Vec::new();
     for &nodes in nodes {
         let start = Instant::now();
         let state = load::cluster(nodes, allocs)?;
         let loaded = format!("{allocs} allocations there, loaded in {:.1} s", start.elapsed().as_secs_f64());
         let kinds: [Kind<'_>; 2] =
-            [("3a", "no spread", 300_000.0, &|_| ()), ("3b", "spread and affinity", 75_000.0, &prefer)];
-        for (row, kind, must, change) in kinds {
+            [("no spread", 300_000.0, &|_| ()), ("spread and affinity", 75_000.0, &prefer)];
+        for (kind, must, change) in kinds {
             for count in [300, 1_200, 10_000] {
-                let rates = measure(&state, count, change)?;
+                let rates = measure(&state, time, count, change)?;
                 let what = format!("{nodes} nodes, {kind}, {count} a job: placements");
-                let figure = Figure::rate(row, what, rates.placed, "/s")
+                let figure = Figure::rate(what, rates.placed, "/s")
                     .beside(format!("{:.0}/s with the plan applied", rates.applied))
                     .beside(loaded.clone());
                 figures.push(if nodes == MUST_AT { figure.must(must) } else { figure });
             }
         }
-        let rates = measure(&state, 300, &|job| job.task_groups[0].networks.clear())?;
+        let rates = measure(&state, time, 300, &|job| job.task_groups[0].networks.clear())?;
         let what = format!("{nodes} nodes, the best of all for each of 300: placements");
-        figures.push(Figure::rate("3c", what, rates.placed, "/s").must(PEER_SAMPLE).nomad(PEER_SAMPLE));
+        figures.push(Figure::rate(what, rates.placed, "/s").must(MUST_RANKING_ALL));
     }
     Ok(figures)
 }
@@ -77,11 +75,11 @@ fn prefer(job: &mut Job) {
     job.affinities = vec![affinity].into();
 }
 
-fn measure(state: &State, count: i64, change: &dyn Fn(&mut Job)) -> anyhow::Result<Rates> {
+fn measure(state: &State, time: Duration, count: i64, change: &dyn Fn(&mut Job)) -> anyhow::Result<Rates> {
     let (mut placed, mut finding, mut applying) = (0, Duration::ZERO, Duration::ZERO);
     let mut number: u64 = 0;
     // Run multiples of ten jobs, because one in ten has ports.
-    while number < 10 || !number.is_multiple_of(10) || finding < AT_LEAST && number < 200 {
+    while number < 10 || !number.is_multiple_of(10) || finding < time && number < 200 {
         // Work on a cheap clone, so that every job sees the same cluster.
         let mut state = state.clone();
         let mut job = load::job(&format!("measured-{number}"), count, number.is_multiple_of(10));

@@ -4,25 +4,22 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, ensure};
-use tests::job::unplaceable;
+use anyhow::ensure;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
+use crate::job::unplaceable;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
+use crate::waking;
 use crate::wire::Wire;
 
 /// Connections that register the jobs that are read.
 const WRITERS: usize = 64;
-/// Nomad's time to wake 500 queries.
-const NOMAD_WAKE_MS: f64 = 25.0;
-/// Timeout for a query to wake.
-const WAKE_LIMIT: Duration = Duration::from_secs(30);
 
 /// Timeout and polling interval for pending evaluations.
 const SETTLE_LIMIT: Duration = Duration::from_secs(300);
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(crate) struct Plan {
     /// Jobs in the list.
@@ -45,16 +42,15 @@ pub(crate) async fn run(address: &str, plan: &Plan) -> anyhow::Result<Vec<Figure
     let list = format!("/v1/jobs?prefix={run}-");
     let mut figures = Vec::new();
     let kinds = [
-        ("one job", one.as_str(), plan.connections, Some(20_000.0), Some(7_214.0)),
-        ("a page of 50", page.as_str(), plan.connections, None, Some(1_865.0)),
-        ("the whole list", list.as_str(), 4, None, None),
+        ("one job".to_owned(), one.as_str(), plan.connections, Some(20_000.0)),
+        ("a page of 50 jobs".to_owned(), page.as_str(), plan.connections, None),
+        (format!("a list of {} jobs", plan.jobs), list.as_str(), 4, None),
     ];
-    for (name, path, connections, must, nomad) in kinds {
+    for (name, path, connections, must) in kinds {
         let read = read(address, path, connections, plan.time).await?;
-        let limit = echo(read.bytes, connections, plan.time.min(Duration::from_secs(2))).await?;
-        let figure = Figure::rate("13", format!("{name} over {connections} connections"), read.rate, "/s");
+        let limit = echo(read.bytes, connections, plan.time / 4).await?;
+        let figure = Figure::rate(format!("reads of {name} over {connections} connections"), read.rate, "/s");
         let figure = must.map_or(figure.clone(), |must| figure.must(must));
-        let figure = nomad.map_or(figure.clone(), |nomad| figure.nomad(nomad));
         figures.push(
             figure
                 .beside(format!("{:.1} MB/s", read.rate * read.bytes as f64 / 1e6))
@@ -62,7 +58,11 @@ pub(crate) async fn run(address: &str, plan: &Plan) -> anyhow::Result<Vec<Figure
                 .beside(format!("{:.2} x the same bytes over loopback, {limit:.0}/s", read.rate / limit)),
         );
     }
-    figures.push(wake(address, &run, plan.waiters).await?);
+    let job = format!("{run}-0");
+    for (name, path, gzip) in [("one job", &one, false), ("a page of 50 jobs with gzip", &page, true)] {
+        let queries = waking::Queries { name, path, gzip, count: plan.waiters };
+        figures.push(waking::run(address, &job, &queries).await?);
+    }
     Ok(figures)
 }
 
@@ -176,49 +176,4 @@ async fn echo(bytes: usize, connections: usize, time: Duration) -> anyhow::Resul
     }
     answering.abort();
     Ok(count as f64 / start.elapsed().as_secs_f64())
-}
-
-/// Blocking queries on one job, all of them woken by one write to it.
-async fn wake(address: &str, run: &str, waiters: usize) -> anyhow::Result<Figure> {
-    let job = format!("{run}-0");
-    let url = format!("{address}/v1/job/{job}");
-    let client = reqwest::Client::new();
-    let head = client.get(&url).send().await?.error_for_status()?;
-    let index = head.headers().get("x-nomad-index").context("a read has an index")?.to_str()?.to_owned();
-    let waiting = (0..waiters).map(|_| {
-        let (address, path) = (address.to_owned(), format!("/v1/job/{job}?index={index}&wait=60s"));
-        tokio::spawn(async move {
-            let mut wire = Wire::connect(&address).await?;
-            tokio::time::timeout(WAKE_LIMIT, wire.get(&path)).await??.success()?;
-            anyhow::Ok(Instant::now())
-        })
-    });
-    let waiting: Vec<_> = waiting.collect();
-    // Give all queries time to block. A late one returns immediately and counts as woken early.
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    let mut body = unplaceable(&job);
-    body["Job"]["Meta"] = serde_json::json!({ "woken": run });
-    let start = Instant::now();
-    client.put(format!("{address}/v1/jobs")).json(&body).send().await?.error_for_status()?;
-    let written = start.elapsed();
-    let (mut times, mut early) = (Vec::new(), 0);
-    for waiter in futures::future::join_all(waiting).await {
-        match waiter??.checked_duration_since(start) {
-            Some(time) => times.push(time),
-            None => early += 1,
-        }
-    }
-    let times = Times::new(times);
-    ensure!(times.len() > 0, "the write woke no query");
-    let p99 = times.quantile(0.99);
-    let what = format!("{} blocking queries woken by one write, p99", times.len());
-    Ok(Figure::cost("13", what, p99.as_secs_f64() * 1e3, "ms")
-        .nomad(NOMAD_WAKE_MS)
-        .beside("Nomad woke 500")
-        .beside(format!("p50 {}, {early} before the write", ms(times.quantile(0.5))))
-        .beside(format!(
-            "{:.1} x the write itself, {}",
-            p99.as_secs_f64() / written.as_secs_f64(),
-            ms(written)
-        )))
 }

@@ -4,16 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use tests::job::unplaceable;
-
+use crate::job::unplaceable;
 use crate::machine;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
 
-/// Nomad's results with 256 connections to three servers.
-const NOMAD_RATE: f64 = 941.0;
-const NOMAD_P99_MS: f64 = 412.0;
 /// Placeholder for the job ID in the request body.
 const ID: &str = "id-of-the-job";
 /// How long one registration may take.
@@ -68,14 +64,12 @@ pub(crate) async fn run(
     let rate = times.len() as f64 / seconds;
     let share = rate / limit;
     Ok(vec![
-        Figure::rate("1", what, rate, "/s")
+        Figure::rate(what, rate, "/s")
             .must(5_000.0)
-            .nomad(NOMAD_RATE)
             .beside(format!("{share:.2} x what the processors can decode and apply, {limit:.0}/s"))
             .beside(format!("{} failed", failed.load(Ordering::Relaxed))),
-        Figure::cost("1", "the same, p99", p99, "ms")
+        Figure::cost(format!("a registration among {connections} connections, p99"), p99, "ms")
             .must(60.0)
-            .nomad(NOMAD_P99_MS)
             .beside(format!("p50 {}", ms(times.quantile(0.5)))),
     ])
 }

@@ -67,7 +67,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
     let end = median(samples.iter().filter(|(part, _)| *part > 0.85));
     let what = format!("memory of the largest server after {:.0} minutes under load", plan.minutes);
     Ok(vec![
-        Figure::cost("soak", what, end, "MiB")
+        Figure::cost(what, end, "MiB")
             .beside(format!("{warm:.1} MiB once warm: {:+.1} %", (end / warm - 1.0) * 100.0))
             .beside(format!("{} operations", counts.0.load(Ordering::Relaxed)))
             .beside(format!("{} failed", counts.1.load(Ordering::Relaxed))),

@@ -1,66 +1,87 @@
-//! Runs the full suite.
+//! Runs the full suite, and compares Drover with Nomad where both can do the same work.
 
-use std::path::PathBuf;
+mod idle;
+mod program;
+mod turn;
+
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use tests::cluster::Cluster;
 
+use self::program::Program;
 use crate::report::{Figure, Report};
 use crate::swarm::Load;
-use crate::{failover, latency, machine, parse, placing, reading, register, start, swarm};
+use crate::{machine, parse, placing, swarm};
 
 #[derive(Debug, Args)]
 pub(crate) struct Plan {
     /// The drover binary.
     #[arg(long)]
     bin: PathBuf,
+    /// Nomad's binary. Its servers get the same work, in turns with Drover's.
+    #[arg(long)]
+    nomad: Option<PathBuf>,
     /// Parent of the temporary directory for the servers' data.
     #[arg(long, default_value = ".")]
     dir: PathBuf,
     /// How long each load lasts, in seconds.
     #[arg(long, default_value_t = 10)]
     seconds: u64,
-    /// Number of kills in the leader failover and node loss benchmarks.
-    #[arg(long, default_value_t = 5)]
-    kills: usize,
+    /// Turns of each program, whose median counts, and losses of a node.
+    #[arg(long, default_value = "3")]
+    turns: NonZeroUsize,
+    /// Jobs in the list that is read.
+    #[arg(long, default_value = "10000")]
+    jobs: NonZeroUsize,
     /// Number of agents in the idle agent and fan-out benchmarks, and in the larger node loss cluster.
     #[arg(long, default_value_t = 1_000)]
     agents: usize,
     /// Existing allocations in the placement benchmark; a million takes about 4 GB.
     #[arg(long, default_value_t = 1_000_000)]
     allocs: usize,
+    /// Jobs in the packing benchmark.
+    #[arg(long, default_value_t = 20_000)]
+    packed: usize,
 }
 
-/// Runs the benchmarks and prints each figure as soon as it is measured.
+/// Runs the benchmarks and prints their figures on the way.
 pub(crate) async fn run(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     servers(plan, report).await?;
     agents(plan, report).await?;
-    report.add(placing::run(&[10_000], plan.allocs)?);
-    report.add([placing::pack(20_000)?]);
-    report.add(parse::run(std::path::Path::new("tests/jobspecs"), Some(&plan.bin), None)?);
+    report.add(placing::run(&[10_000], plan.allocs, Duration::from_secs(plan.seconds) / 5)?);
+    report.add([placing::pack(plan.packed)?]);
+    report.add(parse::run(Path::new("tests/jobspecs"), Some(&plan.bin), None)?);
     Ok(())
 }
 
+/// The benchmarks that need only a process and its HTTP API. The programs take turns, so that a slow minute of the
+/// machine does not fall on one of them alone.
 async fn servers(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
-    let (bin, dir) = (&plan.bin, &plan.dir);
-    let disk = machine::disk(dir)?;
+    report.machine(format!("{} cores", std::thread::available_parallelism()?));
+    let disk = machine::disk(&plan.dir)?;
     report.machine(disk.to_string());
     report.machine(machine::loopback().await?);
-    report.add([start::run(bin, dir).await?]);
-    let mut cluster = Cluster::start(bin, dir, 3, 0).await?;
-    let size = std::fs::metadata(bin)?.len() as f64 / 1e6;
-    report.add([
-        Figure::cost("14", "the binary", size, "MB").must(40.0).nomad(151.0),
-        Figure::cost("14", "idle server", cluster.largest_memory_mib(), "MiB").must(40.0).nomad(83.0),
-    ]);
-    let leader = cluster.leader().await?;
-    report.add(latency::run(&cluster.address(leader), 3_000, &disk).await?);
-    let time = Duration::from_secs(plan.seconds);
-    report.add(register::run(&cluster.addresses(), 256, time).await?);
-    let reads = reading::Plan { jobs: 10_000, connections: 32, waiters: 1_000, time };
-    report.add(reading::run(&cluster.address(leader), &reads).await?);
-    report.add(failover::run(&mut cluster, plan.kills).await?);
+    let (mut drover, mut nomad) = (Vec::new(), Vec::new());
+    for number in 1..=plan.turns.get() {
+        let programs = [
+            (Some(Program::Drover(&plan.bin)), &mut drover),
+            (plan.nomad.as_deref().map(Program::Nomad), &mut nomad),
+        ];
+        for (program, figures) in programs {
+            let Some(program) = program else { continue };
+            let turn = turn::run(program, plan, &disk).await?;
+            for figure in &turn.figures {
+                println!("turn {number}, {}: {figure}", program.name());
+            }
+            if let (1, Program::Nomad(_)) = (number, program) {
+                report.machine(format!("Nomad {}; turns of each program: {}", turn.version, plan.turns));
+            }
+            figures.extend(turn.figures);
+        }
+    }
+    report.add(Figure::medians(&drover, &nomad));
     Ok(())
 }
 
@@ -69,9 +90,8 @@ async fn agents(plan: &Plan, report: &mut Report) -> anyhow::Result<()> {
     report.add(swarm::single(bin, dir, 50).await?);
     report.add(swarm::watchers(bin, dir, plan.agents).await?);
     for agents in [10, plan.agents] {
-        report.add(swarm::lost(bin, dir, agents, plan.kills).await?);
+        report.add(swarm::lost(bin, dir, agents, plan.turns.get()).await?);
     }
-    // The load with which Nomad was measured.
     report.add(swarm::many(bin, dir, 1, &Load { agents: 100, jobs: 20, count: 250 }).await?);
     Ok(())
 }

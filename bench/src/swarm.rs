@@ -5,13 +5,11 @@ mod fleet;
 mod lost;
 mod many;
 mod single;
-mod train;
 pub(crate) mod ui;
 mod watchers;
 
 pub(crate) use fleet::Fleet;
 pub(crate) use many::{Load, Plan as Many};
-pub(crate) use train::run as train;
 
 use std::path::Path;
 

@@ -54,7 +54,7 @@ pub(crate) async fn run(bin: &Path, dir: &Path, containers: usize) -> anyhow::Re
         figures.push(bench.container_start().await?);
         figures.extend(bench.many(containers).await?);
     } else {
-        println!("row 17: containers are left out: no Docker engine answers, or there is no static busybox");
+        println!("containers are left out: no Docker engine answers, or there is no static busybox");
     }
     Ok(figures)
 }
@@ -69,7 +69,7 @@ impl Bench {
         let took = self.time_until_started("process.", PROCESSES as usize, start).await?;
         self.end("process").await?;
         let what = format!("{PROCESSES} processes of one job: until all have started");
-        Ok(Figure::cost("17", what, took.as_secs_f64(), "s").must(1.0).nomad(38.0))
+        Ok(Figure::cost(what, took.as_secs_f64(), "s").must(1.0))
     }
 
     /// The time until a container starts, measured in alternation with `docker run`.
@@ -91,9 +91,8 @@ impl Bench {
         }
         let (own, bare) = (median(&mut own) * 1e3, median(&mut bare) * 1e3);
         let what = "container start time / that of a bare docker run, median of pairs";
-        Ok(Figure::cost("17", what, median(&mut ratios), "x")
+        Ok(Figure::cost(what, median(&mut ratios), "x")
             .must(1.2)
-            .nomad(1.38)
             .beside(format!("{own:.0} ms, bare {bare:.0} ms")))
     }
 
@@ -121,17 +120,14 @@ impl Bench {
             (each(&with_bare, &before), each(&with_own, &emptied));
         let named = |what: &str| format!("{count} containers of one job: {what}");
         Ok(vec![
-            Figure::cost("17", named("time / that of as many bare ones in turn"), own / bare, "x")
+            Figure::cost(named("time / that of as many bare ones in turn"), own / bare, "x")
                 .must(1.0)
-                .nomad(1.6)
                 .beside(format!("{own:.1} s, bare {bare:.1} s")),
-            Figure::cost("17", named("memory of the machine for each, idle"), own_mb, "MB")
-                .must(58.0 / 5.0)
-                .nomad(58.0)
+            Figure::cost(named("memory of the machine for each, idle"), own_mb, "MB")
+                .must(11.6)
                 .beside(format!("bare {bare_mb:.1} MB")),
-            Figure::cost("17", named("processor for each, idle"), own_busy.max(0.0), "% of a core")
-                .must(0.4 / 5.0)
-                .nomad(0.4)
+            Figure::cost(named("processor for each, idle"), own_busy.max(0.0), "% of a core")
+                .must(0.08)
                 .beside(format!("bare {bare_busy:.3} %")),
         ])
     }

@@ -43,7 +43,6 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
     let times = Times::new(times);
     let worst = times.quantile(1.0).as_secs_f64();
     Ok(Figure::cost(
-        "9",
         format!(
             "node silent (limit set to 2 s) -> replacement running, {} nodes, worst of {rounds}",
             fleet.swarm.len()
@@ -52,6 +51,5 @@ pub(crate) async fn run(fleet: &mut Fleet, rounds: usize) -> anyhow::Result<Figu
         "s",
     )
     .must(5.0)
-    .nomad(22.2)
     .beside(format!("p50 {}", ms(times.quantile(0.5)))))
 }

@@ -121,7 +121,7 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
     let cpu = (fleet.server_cpu() - cpu) * 1e3 / load.allocs() as f64;
     let figure = |what: &str, time: Duration| {
         let what = format!("{}, {} servers: {what}", load.words(), fleet.servers);
-        Figure::cost("4", what, time.as_secs_f64(), "s")
+        Figure::cost(what, time.as_secs_f64(), "s")
     };
     let rate = load.allocs() as f64 / placed.as_secs_f64();
     Ok(vec![
@@ -130,6 +130,6 @@ pub(crate) async fn run(fleet: &Fleet, load: &Load) -> anyhow::Result<Vec<Figure
             .beside(format!("{} allocations/s", short(rate))),
         figure("running, and the servers know", running)
             .beside(format!("{} living nodes marked down", fleet.cluster.nodes_marked_down())),
-        Figure::cost("4", "processor time of all servers for each allocation", cpu, "ms"),
+        Figure::cost("processor time of all servers for each allocation", cpu, "ms"),
     ])
 }

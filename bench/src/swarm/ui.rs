@@ -16,7 +16,6 @@ use super::fleet::Fleet;
 use crate::reading::settle;
 use crate::report::Figure;
 
-const ROW: &str = "ui";
 const URLS: usize = 100;
 /// Slow heartbeats, so that their cost does not hide that of the pages.
 const TIMES: Times = Times { silent_ms: 120_000, away_ms: 120_000 };

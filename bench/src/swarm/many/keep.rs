@@ -19,7 +19,7 @@ pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<F
     let at_once = memory();
     tokio::time::sleep(SETTLE).await;
     let memory =
-        Figure::cost("10", format!("memory of a server for each of {allocs} allocations"), memory(), "KiB")
+        Figure::cost(format!("memory of a server for each of {allocs} allocations"), memory(), "KiB")
             .beside(format!("{} KiB right after placing", short(at_once)))
             .beside("everything else in the process included");
     let leader = fleet.cluster.leader().await?;
@@ -31,16 +31,16 @@ pub(crate) async fn keep(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Vec<F
     let restart = restart(fleet, false).await?;
     Ok(vec![
         if allocs >= 1_000_000 { memory.must(2.0) } else { memory },
-        Figure::cost("11", format!("snapshot of {allocs} allocations, saved over HTTP"), saving, "s")
+        Figure::cost(format!("snapshot of {allocs} allocations, saved over HTTP"), saving, "s")
             .beside(format!("{} MB", short(saved.len() as f64 / 1e6))),
-        Figure::cost("12", format!("restart of a server with {allocs} allocations"), restart, "s"),
+        Figure::cost(format!("restart of a server with {allocs} allocations"), restart, "s"),
     ])
 }
 
 /// Measures how long a follower that has lost its data takes to get the state.
 pub(super) async fn catch_up(fleet: &mut Fleet, load: &Load) -> anyhow::Result<Figure> {
     let what = format!("an empty follower gets {} allocations", load.allocs());
-    Ok(Figure::cost("12", what, restart(fleet, true).await?, "s"))
+    Ok(Figure::cost(what, restart(fleet, true).await?, "s"))
 }
 
 /// Kills a follower, or the only server. Returns the seconds from its start until it is as new as the leader was.

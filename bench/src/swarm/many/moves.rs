@@ -31,7 +31,7 @@ pub(super) async fn drain(fleet: &Fleet) -> anyhow::Result<Figure> {
     futures::stream::iter(&nodes).map(begin).buffer_unordered(AT_ONCE).try_collect::<Vec<_>>().await?;
     until("every drained allocation running elsewhere", || moves.done() >= moves.wanted).await?;
     let what = format!("drain of {} nodes with {} allocations", nodes.len(), moves.wanted);
-    Ok(Figure::cost("9", what, start.elapsed().as_secs_f64(), "s")
+    Ok(Figure::cost(what, start.elapsed().as_secs_f64(), "s")
         .beside(format!("{} living nodes marked down so far", fleet.cluster.nodes_marked_down())))
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn lose(fleet: &Fleet) -> anyhow::Result<Figure> {
     let start = Instant::now();
     until("every lost allocation running elsewhere", || moves.done() >= moves.wanted).await?;
     let what = format!("loss of {} nodes with {} allocations", nodes.len(), moves.wanted);
-    Ok(Figure::cost("9", what, start.elapsed().as_secs_f64(), "s")
+    Ok(Figure::cost(what, start.elapsed().as_secs_f64(), "s")
         .beside(format!("{} nodes marked down", fleet.cluster.nodes_marked_down() - down)))
 }
 

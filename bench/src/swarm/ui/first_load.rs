@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tests::browser::Browser;
 use tests::eventually::eventually;
 
-use super::{ROW, change_a_job};
+use super::change_a_job;
 use crate::report::Figure;
 use crate::swarm::fleet::Fleet;
 
@@ -34,13 +34,13 @@ pub(super) async fn measure(fleet: &Fleet, paths: &[&str]) -> anyhow::Result<Vec
         paints.push((times[LOADS / 2], path));
     }
     Ok(vec![
-        worst("Chromium shows the slowest page after", paints, "ms").must(300.0).nomad(1_600.0),
-        worst("Chromium loads for the largest page", sizes, "KB").must(60.0).nomad(1_100.0),
+        worst("Chromium shows the slowest page after", paints, "ms").must(300.0),
+        worst("Chromium loads for the largest page", sizes, "KB").must(60.0),
     ])
 }
 
 fn worst(what: &str, mut values: Vec<(f64, &str)>, unit: &'static str) -> Figure {
     values.sort_by(|one, other| other.0.total_cmp(&one.0));
     let ((value, path), (median, _)) = (values[0], values[values.len() / 2]);
-    Figure::cost(ROW, what, value, unit).beside(format!("/ui/{path}; the median page {median:.0} {unit}"))
+    Figure::cost(what, value, unit).beside(format!("/ui/{path}; the median page {median:.0} {unit}"))
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use futures::StreamExt;
 use tokio::task::JoinSet;
 
-use super::{Plan, ROW, URLS, change_a_job};
+use super::{Plan, URLS, change_a_job};
 use crate::report::Figure;
 use crate::swarm::fleet::{Fleet, until};
 
@@ -37,8 +37,8 @@ pub(super) async fn measure(fleet: &Fleet, plan: &Plan, paths: &[&str]) -> anyho
     let range =
         format!("{PAIRS} pairs from {:.1} to {:.1} %; {sent} updates sent", shares[0], shares[PAIRS - 1]);
     Ok(vec![
-        Figure::cost(ROW, what("processor"), shares[PAIRS / 2], "% of a core").must(10.0).beside(range),
-        Figure::cost(ROW, what("memory"), memory_mib.unwrap_or_default(), "MiB").must(64.0),
+        Figure::cost(what("processor"), shares[PAIRS / 2], "% of a core").must(10.0).beside(range),
+        Figure::cost(what("memory"), memory_mib.unwrap_or_default(), "MiB").must(64.0),
     ])
 }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::{ROW, change_a_job};
+use super::change_a_job;
 use crate::reading::settle;
 use crate::report::Figure;
 use crate::statistics::Times;
@@ -25,7 +25,7 @@ pub(super) async fn measure(fleet: &Fleet, paths: &[&str]) -> anyhow::Result<Vec
     let (memory, first) = (fleet.cluster.largest_memory_mib(), get("jobs").await?.0);
     let kept = format!("it takes {:.0} MiB", fleet.cluster.largest_memory_mib() - memory);
     let mut figures = vec![
-        Figure::cost(ROW, "the first page, which builds the overview", first.as_secs_f64() * 1e3, "ms")
+        Figure::cost("the first page, which builds the overview", first.as_secs_f64() * 1e3, "ms")
             .beside(kept),
     ];
     let mut cases: Vec<_> = paths.iter().map(|path| (*path, false)).collect();
@@ -48,7 +48,7 @@ pub(super) async fn measure(fleet: &Fleet, paths: &[&str]) -> anyhow::Result<Vec
         let [ms, empty] = [times, empty].map(|times| Times::new(times).quantile(0.5).as_secs_f64() * 1e3);
         let what = format!("/ui/{path}{}", if itself_changed { " after its own change" } else { "" });
         let beside = format!("{:.1} KB; an empty request {empty:.2} ms", get(path).await?.1);
-        figures.push(Figure::cost(ROW, what, ms, "ms").must(5.0).beside(beside));
+        figures.push(Figure::cost(what, ms, "ms").must(5.0).beside(beside));
     }
     Ok(figures)
 }

@@ -1,0 +1,127 @@
+//! One measured figure, with its target and Nomad's result.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde_json::{Value, json};
+
+/// One line of the table.
+#[derive(Debug, Clone)]
+pub(crate) struct Figure {
+    what: String,
+    value: f64,
+    unit: &'static str,
+    /// Higher is better.
+    more: bool,
+    must: Option<f64>,
+    /// Nomad's result in the same run, in the same unit.
+    nomad: Option<f64>,
+    /// Notes, such as the hardware baseline.
+    beside: Vec<String>,
+}
+
+impl Figure {
+    /// A figure for which higher is better.
+    pub(crate) fn rate(what: impl Into<String>, value: f64, unit: &'static str) -> Figure {
+        Figure { what: what.into(), value, unit, more: true, must: None, nomad: None, beside: Vec::new() }
+    }
+
+    /// A figure for which lower is better.
+    pub(crate) fn cost(what: impl Into<String>, value: f64, unit: &'static str) -> Figure {
+        Figure { more: false, ..Figure::rate(what, value, unit) }
+    }
+
+    /// Sets the target: a minimum rate or a maximum cost.
+    pub(crate) fn must(mut self, must: f64) -> Figure {
+        self.must = Some(must);
+        self
+    }
+
+    /// The median of each figure over Drover's turns, beside that of the same name over Nomad's. Of two in the middle,
+    /// the larger counts.
+    pub(crate) fn medians(drover: &[Figure], nomad: &[Figure]) -> Vec<Figure> {
+        let median = |turns: &[Figure], what: &str| {
+            let mut same: Vec<_> = turns.iter().filter(|figure| figure.what == what).collect();
+            same.sort_by(|a, b| a.value.total_cmp(&b.value));
+            same.get(same.len() / 2).map(|figure| (*figure).clone())
+        };
+        let mut seen = BTreeSet::new();
+        let names = drover.iter().map(|figure| figure.what.as_str()).filter(|what| seen.insert(*what));
+        let compared = |what: &str| {
+            Some(Figure { nomad: median(nomad, what).map(|figure| figure.value), ..median(drover, what)? })
+        };
+        names.filter_map(compared).collect()
+    }
+
+    /// Adds a note.
+    pub(crate) fn beside(mut self, text: impl Into<String>) -> Figure {
+        self.beside.push(text.into());
+        self
+    }
+
+    /// The factor by which this figure is better than `other`.
+    fn times(&self, other: f64) -> f64 {
+        if self.more { self.value / other } else { other / self.value }
+    }
+
+    /// The label and the factor relative to Nomad.
+    pub(crate) fn against_nomad(&self) -> Option<(String, f64)> {
+        self.nomad.map(|nomad| (self.what.clone(), self.times(nomad)))
+    }
+
+    /// The label and the factor relative to the target.
+    pub(crate) fn against_must(&self) -> Option<(String, f64)> {
+        self.must.map(|must| (self.what.clone(), self.times(must)))
+    }
+
+    /// The figure as a row of the Markdown table.
+    pub(super) fn line(&self) -> String {
+        let with_unit = |value: f64| format!("{} {}", short(value), self.unit).replace(" /s", "/s");
+        let must = self.must.map(|must| {
+            let verdict = if self.times(must) >= 1.0 { "holds" } else { "**misses**" };
+            format!("{}: {verdict}", with_unit(must))
+        });
+        format!(
+            "| {} | {} | {} | {} | {} |",
+            self.what.replace('|', "\\|"),
+            with_unit(self.value),
+            self.nomad.map(with_unit).unwrap_or_default(),
+            self.nomad.map(|nomad| short(self.times(nomad))).unwrap_or_default(),
+            must.unwrap_or_default()
+        )
+    }
+
+    pub(super) fn json(&self) -> Value {
+        json!({
+            "what": self.what, "value": self.value, "unit": self.unit,
+            "better": if self.more { "more" } else { "less" },
+            "must": self.must, "holds": self.must.map(|must| self.times(must) >= 1.0),
+            "nomad": self.nomad, "beside": self.beside,
+        })
+    }
+}
+
+impl fmt::Display for Figure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {} {}", self.what, short(self.value), self.unit)?;
+        if let Some(must) = self.must {
+            let word = if self.more { "at least" } else { "at most" };
+            let verdict = if self.times(must) >= 1.0 { "holds" } else { "misses" };
+            write!(f, " (must {word} {}: {verdict}, {:.2} x)", short(must), self.times(must))?;
+        }
+        if let Some(nomad) = self.nomad {
+            write!(f, "; Nomad {}: {:.1} x as good", short(nomad), self.times(nomad))?;
+        }
+        self.beside.iter().try_for_each(|text| write!(f, "; {text}"))
+    }
+}
+
+/// Formats with three digits, or as an integer if it has more.
+pub(crate) fn short(value: f64) -> String {
+    match value.abs() {
+        0.0 => "0".to_owned(),
+        large if large >= 100.0 => format!("{value:.0}"),
+        middle if middle >= 10.0 => format!("{value:.1}"),
+        _ => format!("{value:.2}"),
+    }
+}
