@@ -100,6 +100,8 @@ struct Tx<'a> {
     touched: Vec<JobKey>,
     /// Nodes that may have lost the last allocation that waited for their return. May contain duplicates.
     absent: Vec<NodeId>,
+    /// Jobs with an evaluation that an update has ended. May contain duplicates.
+    with_ended_evals: Vec<JobKey>,
     /// Allocations that have stopped occupying their nodes.
     freed: Vec<AllocId>,
     /// Deployments whose counters changed in place. May contain duplicates.
@@ -119,6 +121,7 @@ impl<'a> Tx<'a> {
             events: Vec::new(),
             touched: Vec::new(),
             absent: Vec::new(),
+            with_ended_evals: Vec::new(),
             freed: Vec::new(),
             recounted: Vec::new(),
             replaced: false,
@@ -159,6 +162,7 @@ impl<'a> Tx<'a> {
     }
 
     fn finish(mut self, outcome: Outcome) -> Applied {
+        self.cap_terminal_evals();
         self.release_withheld();
         let mut touched = std::mem::take(&mut self.touched);
         touched.sort_unstable();

@@ -4,6 +4,7 @@
 mod acknowledged;
 mod formation;
 mod indexes;
+mod liveness;
 mod overload;
 mod snapshot;
 mod transfer;

@@ -3,8 +3,8 @@
 use model::alloc::{DeploymentHealth, DesiredTransition, StatusChange};
 use model::id::{AllocId, DeploymentId, NodeId};
 use model::{
-    AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, EvalStatus, Evaluation,
-    GroupDeployment, JobType, Trigger,
+    AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, EvalStatus, Evaluation, JobType,
+    Trigger,
 };
 
 use super::{Tx, first_level};
@@ -130,19 +130,16 @@ impl Tx<'_> {
         }
     }
 
-    /// True while a first rollout has placed everything, nothing has gone wrong, and verdicts are still to come. The
-    /// scheduler has nothing to do then, and an evaluation for each verdict would cost more than the allocation.
+    /// True while all of the job's allocations are live and of this deployment, and more verdicts are to come. A verdict
+    /// then lets the scheduler do nothing new, and an evaluation for each would cost more than the allocation.
     fn only_collects_verdicts(&self, deployment: &Deployment) -> bool {
         let groups = || deployment.task_groups.values();
-        let placed = |group: &GroupDeployment| {
-            group.placed_allocs == group.desired_total && group.desired_canaries + group.unhealthy_allocs == 0
-        };
         let tally = self.state.jobs.tally(&deployment.job_key());
-        let wanted: i64 = groups().map(|group| group.desired_total).sum();
+        let placed: i64 = groups().map(|group| group.placed_allocs).sum();
         self.promises()
-            && groups().all(placed)
+            && groups().all(|group| group.desired_canaries + group.unhealthy_allocs == 0)
             && groups().any(|group| group.healthy_allocs < group.desired_total)
-            && [tally.allocs, tally.allocs_live].iter().all(|&count| i64::try_from(count) == Ok(wanted))
+            && [tally.allocs, tally.allocs_live].iter().all(|&count| i64::try_from(count) == Ok(placed))
     }
 
     /// Creates one evaluation per affected job, in the same command so that none can be lost.

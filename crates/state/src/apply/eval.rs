@@ -53,7 +53,7 @@ impl Tx<'_> {
             }
         }
         if eval.terminal() {
-            self.cap_terminal_evals(&key);
+            self.with_ended_evals.push(key);
         }
     }
 
@@ -78,8 +78,17 @@ impl Tx<'_> {
         });
     }
 
-    fn cap_terminal_evals(&mut self, key: &JobKey) {
-        if self.state.jobs.tally(key).evals as usize <= TERMINAL_EVALS_MAX {
+    /// Reads a job's evaluations once for the command, which may have cancelled hundreds of them.
+    pub(super) fn cap_terminal_evals(&mut self) {
+        let mut keys = std::mem::take(&mut self.with_ended_evals);
+        keys.sort_unstable();
+        keys.dedup();
+        keys.iter().for_each(|key| self.cap_terminal_evals_of(key));
+    }
+
+    fn cap_terminal_evals_of(&mut self, key: &JobKey) {
+        let tally = self.state.jobs.tally(key);
+        if (tally.evals - tally.evals_live) as usize <= TERMINAL_EVALS_MAX {
             return;
         }
         let mut terminal: Vec<_> =
