@@ -283,8 +283,8 @@ fn rows_in_any_order_rebuild_identical_indexes() {
     // Exclude the allocations themselves: until a restart, they hold the job as it was at placement.
     let indexes = |state: &State| {
         let all = format!("{state:?}");
-        let (before, rest) = all.split_once("allocs: Allocs { by_id: ").unwrap();
-        format!("{before}{}", rest.split_once(", by_job: {(JobKey").unwrap().1)
+        let (before, rest) = all.split_once("allocs: Allocs { rows: ByCreation { rows: ").unwrap();
+        format!("{before}{}", rest.split_once(", by_id: {AllocId").unwrap().1)
     };
     let mut rows: Vec<_> = cluster.state.rows().collect();
     let back = State::from_rows(rows.clone().into_iter()).unwrap();

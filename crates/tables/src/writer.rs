@@ -20,8 +20,9 @@ use super::{BATCH_CHANGES, Loaded, Position, Rows, Shared, Target, Waiting};
 const EVERY: Duration = Duration::from_secs(2);
 /// After a long batch the writer pauses this many times as long, up to [`PAUSE_MAX`] or until the changes stop. Under
 /// lasting load it would otherwise never rest, and would write each allocation once for each of its states.
-const PAUSE_FACTOR: u32 = 8;
-const PAUSE_MAX: Duration = Duration::from_secs(60);
+const PAUSE_FACTOR: u32 = 4;
+/// With a minute, the batches of a million allocations took a sixth more memory, and a restart had more to replay.
+const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// Delay of the first batch after an idle period, so that a burst of requests is served first. A start replays that
 /// much more log.
 const BURST: Duration = Duration::from_secs(10);

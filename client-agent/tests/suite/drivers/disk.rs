@@ -40,7 +40,8 @@ async fn waits_for_room(kit: TestDriver) {
     let ticks = "echo ready; trap 'exit 0' INT TERM; while :; do sleep 0.1; done";
     let neighbour = kit.place(&server, "neighbour", kit.task(ticks)).await;
     until_ready(&home, &server, neighbour).await;
-    let fill = "cat /dev/zero > $NOMAD_ALLOC_DIR/data/all; sleep 600";
+    // Again and again, because the task's own start may still free a block.
+    let fill = "while :; do cat /dev/zero >> $NOMAD_ALLOC_DIR/data/all; sleep 0.1; done";
     let greedy = kit.place(&server, "greedy", kit.task(fill)).await;
     until_says(&home, greedy, "stderr", "").await;
     server.until(greedy, ClientStatus::Running).await;
