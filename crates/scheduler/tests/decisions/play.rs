@@ -123,7 +123,7 @@ impl Play {
             !alloc.terminal() && (what == "all" || here || alloc.name == what)
         };
         let mut allocs: Vec<_> = self.cluster.state.allocs().filter(meant).cloned().collect();
-        allocs.sort_by_key(|alloc| (alloc.name.clone(), alloc.create_index, alloc.id));
+        allocs.sort_by_key(|alloc| (alloc.name.clone(), alloc.create_index));
         allocs
     }
 
@@ -266,7 +266,7 @@ impl Play {
 
     fn tell_allocs(&mut self, told: &mut String) {
         let mut allocs: Vec<_> = self.cluster.state.allocs().cloned().collect();
-        allocs.sort_by_key(|alloc| (alloc.name.clone(), alloc.create_index, alloc.id));
+        allocs.sort_by_key(|alloc| (alloc.name.clone(), alloc.create_index));
         for alloc in allocs {
             let (version, desired, status) = (alloc.job_version, alloc.desired_status, alloc.client_status);
             let now = Told { version, desired, status };
