@@ -52,8 +52,11 @@ impl Tx<'_> {
                 self.cancel_blocked(&key, &reason, |old| old.previous_eval != eval.id && covered(old));
             }
         }
-        if eval.terminal() {
+        if eval.terminal() && self.promises() {
             self.with_ended_evals.push(key);
+        } else if eval.terminal() {
+            // Older servers cap here, and so keep what the rest of the command cancels.
+            self.cap_terminal_evals_of(&key);
         }
     }
 
