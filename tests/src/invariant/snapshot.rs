@@ -41,7 +41,10 @@ fn read(bytes: &[u8]) -> anyhow::Result<Saved> {
     let state = archive.state().context("a snapshot that a server has just written")?;
     let mut digest = Sha256::new();
     let mut rows = archive.rows()?;
-    while let Some((key, value)) = rows.next()? {
+    // Releases write a table's rows in different orders.
+    let mut sorted = std::iter::from_fn(|| rows.next().transpose()).collect::<Result<Vec<_>, _>>()?;
+    sorted.sort_unstable();
+    for (key, value) in sorted {
         digest.update((key.as_bytes().len() as u64).to_le_bytes());
         digest.update(key.as_bytes());
         digest.update((value.len() as u64).to_le_bytes());
