@@ -34,11 +34,6 @@ pub(crate) enum Refusal {
          client.artifact.filesystem_isolation_extra_paths allows further directories"
     )]
     GitOutOfReach,
-    #[error(
-        "mode = \"dir\" needs an archive over HTTP, which cannot list a directory; name the format with the option \
-         archive, or use mode = \"any\" for a single file"
-    )]
-    DirectoryOverHttp,
     #[error("the destination {0} is outside the allocation's directory")]
     Outside(PathBuf),
     #[error("the agent keeps {0} for itself, so an artifact cannot be placed there")]
