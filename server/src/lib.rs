@@ -35,9 +35,9 @@ use tokio_util::task::TaskTracker;
 
 pub use crate::app::App;
 pub use crate::audit::AuditLog;
-pub use crate::http::consul::port::serve_consul_port;
+pub use crate::http::handlers::consul::port::serve_consul_port;
+pub use crate::http::pipeline::throttle::Throttle;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
-pub use crate::http::throttle::Throttle;
 pub use crate::limits::{Limits, SearchLimits};
 pub use crate::options::{HttpOptions, Listeners, LocalAgent, Options, StartError};
 pub use controllers::gc::Thresholds;

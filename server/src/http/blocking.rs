@@ -12,7 +12,7 @@ use serde::Serialize;
 use state::{State, Table};
 use tokio::time::Instant;
 
-use super::router::NO_LEADER_LIMIT;
+use super::pipeline::router::NO_LEADER_LIMIT;
 use crate::app::App;
 use crate::equal_queries::Unchanged;
 use crate::error::ApiError;

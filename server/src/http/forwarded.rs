@@ -5,9 +5,10 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use super::entry::Entry;
+use super::handlers::client;
+use super::pipeline::entry::Entry;
+use super::pipeline::{catch_panic, router};
 use super::routes::{Access, Route};
-use super::{catch_panic, client, router};
 use crate::app::App;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;

@@ -18,14 +18,14 @@ use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use super::catch_panic;
-use super::client;
-use super::cross_site;
-use super::entry::Entry;
-use super::listener::accept;
-use super::read;
+use super::handlers::client;
+use super::handlers::socket;
+use super::pipeline::catch_panic;
+use super::pipeline::cross_site;
+use super::pipeline::entry::Entry;
+use super::pipeline::listener::accept;
+use super::pipeline::read;
 use super::serve::outgoing;
-use super::socket;
 use crate::app::exec_stream::{ExecStream, open_via_server};
 use crate::app::forward::forward_to_any;
 use crate::app::peers::Peers;
@@ -94,9 +94,9 @@ async fn answer(
     Extension(origin): Extension<Origin>,
     request: AxumRequest,
 ) -> AxumResponse {
-    if let Err(off) =
-        super::ui::require_enabled(state.proxy.offers_ui() || !super::ui::owns(request.uri().path()))
-    {
+    if let Err(off) = super::handlers::ui::require_enabled(
+        state.proxy.offers_ui() || !super::handlers::ui::owns(request.uri().path()),
+    ) {
         return outgoing(off.into_response());
     }
     if socket::wanted(&request) {
@@ -122,7 +122,9 @@ async fn ask(state: &ProxyState, request: Request) -> Result<Response, ApiError>
     match request.path.as_str() {
         "/v1/agent/self" => with_whole_config(own(state, request).await).await,
         "/v1/agent/monitor" if names_no_agent(&request) => Ok(own(state, request).await),
-        "/v1/agent/monitor/export" if names_no_agent(&request) => Err(super::monitor::NO_EXPORT_OF_CLIENTS),
+        "/v1/agent/monitor/export" if names_no_agent(&request) => {
+            Err(super::handlers::monitor::NO_EXPORT_OF_CLIENTS)
+        }
         // If forwarded, this would change the workers of an arbitrary server.
         "/v1/agent/schedulers/config" if request.method != http::Method::GET => {
             Err(ApiError::BadRequest("Server only endpoint".into()))

@@ -10,11 +10,12 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
-use super::cors::Cors;
-use super::entry::Entry;
-use super::listener::accept;
-use super::{catch_panic, client, cross_site, router, socket};
-use super::{gzip, read};
+use super::handlers::{client, socket};
+use super::pipeline::cors::Cors;
+use super::pipeline::entry::Entry;
+use super::pipeline::listener::accept;
+use super::pipeline::{catch_panic, cross_site, router};
+use super::pipeline::{gzip, read};
 use crate::app::App;
 use crate::error::ApiError;
 use crate::message::{Body, Origin, Request, Response};

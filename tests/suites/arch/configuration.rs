@@ -31,10 +31,10 @@ fn every_key_is_read_or_named_at_the_start() {
         "server/src/app/access",
         "server/src/audit",
         "server/src/audit.rs",
-        "server/src/http/listener.rs",
-        "server/src/http/read.rs",
-        "server/src/http/throttle.rs",
-        "server/src/http/ui.rs",
+        "server/src/http/pipeline/listener.rs",
+        "server/src/http/pipeline/read.rs",
+        "server/src/http/pipeline/throttle.rs",
+        "server/src/http/handlers/ui.rs",
     ];
     // Checking or testing a key does not give it an effect.
     let checkers = ["merge.rs", "validate.rs", "tests.rs", "unsupported.rs"];

@@ -9,7 +9,7 @@ use state::State;
 use super::{ProxyState, guarded};
 use crate::HttpOptions;
 use crate::app::access::Requester;
-use crate::http::entry::Receiver;
+use crate::http::pipeline::entry::Receiver;
 use crate::message::Request;
 
 /// How long each server has to answer.

@@ -6,9 +6,9 @@ use api::openapi::{no_query, query};
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::acl::{auth_methods, policies, roles, tokens};
+use crate::http::handlers::acl::{auth_methods, policies, roles, tokens};
+use crate::http::handlers::{keyring, unsupported};
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{keyring, unsupported};
 
 pub(super) const ROWS: &[Row] = rows! {
     Put "/v1/acl/bootstrap" Write [Public] => tokens::bootstrap(),

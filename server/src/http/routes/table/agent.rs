@@ -12,8 +12,10 @@ use model::openapi_schema::Described;
 use serde_json::Value;
 
 use super::rows;
+use crate::http::handlers::{
+    agent, agent_actions, events, monitor, openapi, operator, ui, unsupported, workers,
+};
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{agent, agent_actions, events, monitor, openapi, operator, ui, unsupported, workers};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/status/leader" Local [Public] => operator::leader(),

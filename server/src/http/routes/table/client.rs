@@ -13,7 +13,7 @@ use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use super::rows;
-use crate::http::client;
+use crate::http::handlers::client;
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {

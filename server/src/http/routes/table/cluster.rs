@@ -15,10 +15,10 @@ use model::openapi_schema::{Described, SchemaRegistry};
 use serde_json::{Value, json};
 
 use super::rows;
-use crate::http::routes::{Access, Row, Verb};
-use crate::http::{
+use crate::http::handlers::{
     allocations, consul, fuzzy, namespaces, node_actions, node_pools, nodes, search, services, variables,
 };
+use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/namespaces" Read [InHandler] => namespaces::list(),

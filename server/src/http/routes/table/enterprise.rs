@@ -1,8 +1,8 @@
 //! Routes for features of Nomad Enterprise, which answer 501.
 
 use super::rows;
+use crate::http::handlers::unsupported;
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::unsupported;
 
 pub(super) const ROWS: &[Row] = rows! {
     Other "/v1/sentinel/*rest" Local [Public] => unsupported::enterprise();

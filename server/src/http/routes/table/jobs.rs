@@ -22,11 +22,11 @@ use model::job::JobSubmission;
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::routes::{Access, Row, Verb};
-use crate::http::{
+use crate::http::handlers::{
     allocations, client, deployments, evaluations, explain, job_actions, jobs, parse, scaling, services,
     statuses, validate,
 };
+use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/jobs" Read [Namespace(&[ListJobs])] => jobs::list(),

@@ -9,8 +9,8 @@ use api::whatif::{WhatIf, WhatIfRequest};
 use model::openapi_schema::Described;
 
 use super::rows;
+use crate::http::handlers::{explain, keyring, operator, operator_config, snapshot, system, unsupported};
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{explain, keyring, operator, operator_config, snapshot, system, unsupported};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/operator/raft/configuration" Local [Management] => operator::raft_configuration(),

@@ -6,7 +6,7 @@ use api::quotas::{QuotaSpec, QuotaUsage};
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::quotas;
+use crate::http::handlers::quotas;
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {

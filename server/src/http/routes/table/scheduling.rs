@@ -17,10 +17,10 @@ use api::services::ServiceRegistration;
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::routes::{Access, Row, Verb};
-use crate::http::{
+use crate::http::handlers::{
     allocations, client, deployment_actions, deployments, eval_actions, evaluations, explain, services,
 };
+use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/allocations" Read [READ_JOB] => allocations::list(),

@@ -7,8 +7,8 @@ use model::node::DynamicVolume;
 use model::openapi_schema::Described;
 
 use super::rows;
+use crate::http::handlers::{unsupported, volumes};
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{unsupported, volumes};
 
 pub(super) const ROWS: &[Row] = rows! {
     Get "/v1/volumes" Read [InHandler] => volumes::list(),

@@ -3,8 +3,8 @@
 use api::openapi::no_query;
 
 use super::rows;
+use crate::http::handlers::{agent_debug, unsupported, volumes};
 use crate::http::routes::{Access, Row, Verb};
-use crate::http::{agent_debug, unsupported, volumes};
 
 /// Every path below starts with one of these, so other requests need not try the rows.
 pub(in crate::http::routes) const PREFIXES: [&str; 2] = ["/v1/agent/", "/v1/volume"];

@@ -1,0 +1,112 @@
+//! What the handlers under `/v1/acl` share. They run only with ACLs on: see `Route::without_acls`.
+
+pub(crate) mod auth_methods;
+pub(crate) mod policies;
+pub(crate) mod roles;
+pub(crate) mod tokens;
+
+use std::sync::Arc;
+
+use model::acl::{Kind, Object};
+use serde::Serialize;
+use serde_json::Value;
+use state::{Answer, State, Table};
+
+use crate::app::App;
+use crate::app::operations::Operated;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::http::filter_types::json;
+use crate::message::{Request, Response};
+
+type Answered = Result<Response, ApiError>;
+
+/// An object as the API shows it to a caller who may read it.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Shown {
+    /// With its secret. A `Value` would sort the fields, which Nomad does not do for tokens.
+    Token(Box<api::acl::Token>),
+    Other(Value),
+}
+
+fn shown(app: &App, state: &State, object: &Object) -> Shown {
+    match object {
+        Object::Token(token) => Shown::Token(app.reveal_token(state, token).into()),
+        _ => Shown::Other(event(object).map(|(_, value)| value).unwrap_or_default()),
+    }
+}
+
+/// The topic of an object's events, and the object without any secret.
+pub(crate) fn event(object: &Object) -> Option<(&'static str, Value)> {
+    Some(match object {
+        Object::Policy(policy) => ("ACLPolicy", json(policies::shown(policy))),
+        Object::Token(token) => {
+            let roles =
+                token.role_ids.iter().map(|id| api::acl::RoleLink { id: id.clone(), name: String::new() });
+            ("ACLToken", json(api::acl::Token::new(token, roles.collect())))
+        }
+        Object::Role(role) => ("ACLRole", json(api::acl::Role::from(&**role))),
+        Object::AuthMethod(method) => ("ACLAuthMethod", json(api::acl::AuthMethod::from(&**method))),
+        Object::BindingRule(rule) => ("ACLBindingRule", json(api::acl::BindingRule::from(&**rule))),
+        Object::OneTimeToken(_) => return None,
+    })
+}
+
+/// Answers with the object that `find` returns, or with `ACL <noun> not found`.
+async fn read(
+    app: &Arc<App>,
+    request: &Request,
+    noun: &str,
+    find: impl Fn(&State) -> Option<Object>,
+) -> Answered {
+    blocking::read(app, request, &[Table::Acl], |state, _| match find(state) {
+        Some(mut object) => Found::new(shown(app, state, &object), object.written_mut().modify_index),
+        None => Found::missing(&format!("ACL {noun} not found"), index(state)),
+    })
+    .await
+}
+
+/// Answers with what `find` returns for the request's prefix. As in Nomad, only tokens have filters and pages.
+async fn list<T: Serialize>(app: &Arc<App>, request: &Request, find: impl Fn(&State, &str) -> T) -> Answered {
+    blocking::read(app, request, &[Table::Acl], |state, options| {
+        Found::new(find(state, &options.prefix), index(state))
+    })
+    .await
+}
+
+/// Answers with the object that was written.
+fn written(app: &App, request: &Request, done: Operated) -> Answered {
+    let Answer::Acl(object) = done.answer else {
+        return Err(ApiError::Internal("unexpected outcome of an ACL write".into()));
+    };
+    Ok(Response::json(&shown(app, &app.state(), &object), request.params.pretty())
+        .with_header("x-nomad-index", done.index))
+}
+
+async fn delete(app: &App, kind: Kind, id: &str, unknown: ApiError) -> Answered {
+    let (index, existed) = app.delete_acl(kind, id).await?;
+    if existed { Ok(Response::written(index)) } else { Err(unknown) }
+}
+
+/// At least 1, so that a client can block on empty tables.
+fn index(state: &State) -> u64 {
+    state.table_index(Table::Acl).max(1)
+}
+
+fn not_empty(id: &str, fault: &str) -> Result<(), ApiError> {
+    if id.is_empty() { Err(ApiError::BadRequest(fault.to_owned())) } else { Ok(()) }
+}
+
+/// Checks that the body names the object in the path, if the path names one.
+fn same(in_path: &str, in_body: &str, what: &str) -> Result<(), ApiError> {
+    if in_path.is_empty() || in_path == in_body {
+        return Ok(());
+    }
+    Err(ApiError::BadRequest(format!("ACL {what} does not match request path")))
+}
+
+/// Nomad's answer to a workload identity on a route that takes only tokens.
+fn not_a_token() -> ApiError {
+    ApiError::Server("acl token lookup failed: index error: UUID must be 36 characters".to_owned())
+}

@@ -1,0 +1,128 @@
+//! Handlers for the bootstrap, tokens and one-time tokens.
+
+use std::sync::Arc;
+
+use api::acl::{BootstrapRequest, ExchangeRequest, Token, TokenStub};
+use api::json::JsonError;
+use model::acl::Kind;
+use state::Table;
+
+use super::{Answered, not_empty, written};
+use crate::app::App;
+use crate::app::access::{Identity, require};
+use crate::app::acl::tokens::without_secret;
+use crate::error::ApiError;
+use crate::http::filter_types::{self, FilterView};
+use crate::http::handlers::unsupported;
+use crate::http::page::{self, Page, seek};
+use crate::http::{blocking, lookup};
+use crate::message::{Request, Response};
+
+const NO_ACCESSOR: &str = "Missing Token Accessor";
+const LOOKUP_FOR_WRITE: &str = "token lookup failed: acl token";
+
+pub(in crate::http) async fn bootstrap(app: &App, request: &Request) -> Answered {
+    let body = match api::json::from_slice(&request.body) {
+        Err(JsonError::Empty) => BootstrapRequest::default(),
+        body => {
+            body.map_err(|error| ApiError::BadRequest(format!("failed to decode request body: {error}")))?
+        }
+    };
+    written(app, request, app.bootstrap_acls(&body.bootstrap_secret).await?)
+}
+
+pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered {
+    lookup::prefix(request.param("prefix"), "acl token")?;
+    let only_global = request.params.flag("global").unwrap_or(false);
+    blocking::read(app, request, &[Table::Acl], |state, options| {
+        let tokens: Box<dyn DoubleEndedIterator<Item = _>> =
+            match options.prefix.to_ascii_lowercase().as_str() {
+                "" => Box::new(state.acl().tokens_created(seek::indexes(options))),
+                prefix => Box::new(Vec::from_iter(state.acl().tokens.starting_with(prefix)).into_iter()),
+            };
+        let wanted = seek::directed(tokens, options).filter(|token| token.global || !only_global);
+        let stubs = wanted.map(|token| TokenStub::from(without_secret(state, token)));
+        let position = |stub: &TokenStub| page::created(options, stub.create_index, stub.accessor_id.clone());
+        let page = page::take(
+            stubs,
+            options,
+            position,
+            FilterView::new("*ACLToken", |stub| filter_types::json(stub)),
+        );
+        Page::found(page, super::index(state), |stub| stub)
+    })
+    .await
+}
+
+pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Answered {
+    not_empty(id, NO_ACCESSOR)?;
+    require(request.caller.rights.is_management() || request.caller.accessor_id() == id)?;
+    let id = lookup::id(id, "acl token")?.to_string();
+    app.fetch_missing_keys().await;
+    super::read(app, request, "token", |state| state.acl().get(Kind::Token, &id)).await
+}
+
+pub(in crate::http) async fn own(app: &Arc<App>, request: &Request) -> Answered {
+    let caller = &request.caller;
+    let token = match &caller.identity {
+        Identity::Unchecked => return unsupported::acl_token_self(app, request).await,
+        Identity::Token(token) => {
+            Token { secret_id: request.secret().to_ascii_lowercase(), ..without_secret(&app.state(), token) }
+        }
+        Identity::Anonymous => Token {
+            accessor_id: caller.accessor_id().to_owned(),
+            name: caller.name(),
+            kind: "client".to_owned(),
+            policies: vec![caller.accessor_id().to_owned()].into(),
+            create_time: api::time::ZERO_TIME.to_owned(),
+            ..Token::default()
+        },
+        _ => return Err(ApiError::NotFound("ACL token not found".to_owned())),
+    };
+    Ok(blocking::indexed(app, Response::json(&token, request.params.pretty()), token.modify_index, false))
+}
+
+/// `id` is empty on the route that has none.
+pub(in crate::http) async fn put(app: &App, request: &Request, id: &str) -> Answered {
+    let body: Token = api::json::from_slice(&request.body)?;
+    super::same(id, &body.accessor_id, "token accessor")?;
+    if !body.accessor_id.is_empty() {
+        lookup::id(&body.accessor_id, LOOKUP_FOR_WRITE)?;
+    }
+    written(app, request, app.put_token(body).await?)
+}
+
+pub(in crate::http) async fn delete(app: &App, _: &Request, id: &str) -> Answered {
+    not_empty(id, NO_ACCESSOR)?;
+    let id = match lookup::id(id, LOOKUP_FOR_WRITE) {
+        Err(ApiError::Server(text)) => return Err(ApiError::BadRequest(text)),
+        id => id?.to_string(),
+    };
+    super::delete(
+        app,
+        Kind::Token,
+        &id,
+        ApiError::BadRequest(format!("Cannot delete nonexistent tokens: {id}")),
+    )
+    .await
+}
+
+pub(in crate::http) async fn create_one_time(app: &App, request: &Request) -> Answered {
+    if request.secret().is_empty() {
+        return Err(ApiError::Server("acl token lookup failed: missing secret id".to_owned()));
+    }
+    let created = app
+        .create_one_time_token(request.caller.token().ok_or_else(super::not_a_token)?, request.secret())
+        .await?;
+    Ok(Response::json(&created, request.params.pretty()).with_header("x-nomad-index", created.index))
+}
+
+pub(in crate::http) async fn exchange(app: &App, request: &Request) -> Answered {
+    let ExchangeRequest { one_time_secret_id: secret } = api::json::from_slice(&request.body)?;
+    if secret.is_empty() {
+        return Err(ApiError::Server("one-time token lookup failed: missing secret".to_owned()));
+    }
+    lookup::id(&secret, "one-time token")?;
+    let exchanged = app.exchange_one_time_token(&secret).await?;
+    Ok(Response::json(&exchanged, request.params.pretty()).with_header("x-nomad-index", exchanged.index))
+}

@@ -1,0 +1,167 @@
+//! Handlers for `/v1/agent/self`, `/v1/agent/health` and `/v1/agent/members`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::agent::{AgentSelf, HealthOf, Member, Members};
+use controllers::health::Fault;
+use http::StatusCode;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+pub(crate) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let me = app.raft.server_id();
+    let member = app.raft.servers().into_iter().find(|member| member.id == me);
+    let member = member.map(|found| member_of(app, found)).unwrap_or_default();
+    let text = |value: &dyn ToString| value.to_string();
+    let leader =
+        app.leadership.borrow().leader.as_ref().map(|leader| leader.rpc_addr.clone()).unwrap_or_default();
+    let nomad: BTreeMap<String, String> = [
+        ("server".to_owned(), text(&true)),
+        ("leader".to_owned(), text(&app.leads())),
+        ("leader_addr".to_owned(), leader),
+        ("bootstrap".to_owned(), text(&(app.options.raft.bootstrap_expect == 1))),
+        ("known_regions".to_owned(), text(&1)),
+    ]
+    .into();
+    let serf = [("members".to_owned(), text(&app.raft.members().len()))].into();
+    let runtime = [
+        ("arch".to_owned(), std::env::consts::ARCH.to_owned()),
+        ("kernel.name".to_owned(), std::env::consts::OS.to_owned()),
+        ("version".to_owned(), runtime::DROVER_VERSION.to_owned()),
+    ];
+    let mut stats: BTreeMap<String, BTreeMap<String, String>> = [
+        ("nomad".to_owned(), nomad),
+        ("feature_levels".to_owned(), feature_levels(app)),
+        ("raft".to_owned(), raft_stats(app).into_iter().collect()),
+        ("serf".to_owned(), serf),
+        ("runtime".to_owned(), runtime.into()),
+    ]
+    .into();
+    if let Some(agent) = &app.options.local_agent {
+        stats.insert("client".to_owned(), agent.stats().into_iter().collect());
+    }
+    let member = serde_json::to_value(member).map_err(|error| ApiError::Internal(error.to_string()))?;
+    let mut config = app.options.config_json.clone();
+    api::agent::complete_config(&mut config, runtime::COMPAT_VERSION);
+    let answer = AgentSelf { config, member, stats };
+    Ok(Response::json(&answer, request.params.pretty()))
+}
+
+/// The cluster's feature level, and the highest that each server knows.
+fn feature_levels(app: &App) -> BTreeMap<String, String> {
+    let known = |server: raft::Member| (format!("{}.{}", server.name, server.region), server.feature_level());
+    let cluster = ("cluster".to_owned(), app.state().feature_level());
+    let all = app.raft.servers().into_iter().map(known).chain([cluster]);
+    all.map(|(name, level)| (name, level.to_string())).collect()
+}
+
+/// Raft's statistics as strings.
+pub(crate) fn raft_stats(app: &App) -> Vec<(String, String)> {
+    let stats = app.raft.stats();
+    let position = |index: Option<u64>| index.unwrap_or(0);
+    let figures = [
+        ("term", stats.term),
+        ("last_log_index", position(stats.last_log_index)),
+        ("commit_index", position(stats.commit_index)),
+        ("applied_index", position(stats.applied_log_index)),
+        ("last_snapshot_index", position(stats.snapshot_log_index)),
+        ("installed_snapshots", stats.installed_snapshots),
+        ("purged_index", position(stats.purged_log_index)),
+        ("log_entries", stats.log_entries),
+        ("entries_written", stats.entries_written),
+        ("syncs", stats.syncs),
+        ("sync_p50_us", stats.sync_p50_us),
+        ("queue_commands", stats.queue_commands),
+        ("poisoned_commands", stats.poisoned_commands),
+        ("replayed_on_start", stats.replayed_on_start),
+        ("start_ms", stats.start_ms),
+        ("num_peers", app.raft.members().len().saturating_sub(1) as u64),
+    ];
+    let mut texts: Vec<_> = figures.map(|(name, value)| (name.to_owned(), value.to_string())).into();
+    texts.push(("state".to_owned(), if app.leads() { "Leader" } else { "Follower" }.to_owned()));
+    texts.push(("state_source".to_owned(), format!("{:?}", stats.state_source)));
+    texts
+}
+
+/// Reports the health of the server, the client or both. Answers 500 if one is unhealthy.
+pub(crate) async fn health(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let asked = request.params.get("type").unwrap_or_default();
+    let mut answer: BTreeMap<&str, HealthOf> = BTreeMap::new();
+    let well =
+        |ok: bool, fault: &str| HealthOf { ok, message: if ok { "ok".into() } else { fault.to_owned() } };
+    if asked.is_empty() || asked == "server" {
+        // Leader contact is checked now; everything else comes from the last probe.
+        let fault = app.seen(app.raft.server_id()).fault.filter(|fault| *fault != Fault::CutOff);
+        let health = match fault {
+            Some(fault) => well(false, &fault.to_string()),
+            None => well(app.working_leader().is_some(), "No cluster leader"),
+        };
+        answer.insert("server", health);
+    }
+    match &app.options.local_agent {
+        Some(agent) if asked.is_empty() || asked == "client" => {
+            answer.insert("client", well(agent.healthy(), "no session with a server"));
+        }
+        None if asked == "client" => {
+            answer.insert("client", well(false, "client not enabled"));
+        }
+        _ => {}
+    }
+    if answer.values().all(|health| health.ok) {
+        return Ok(Response::json(&answer, request.params.pretty()));
+    }
+    let text = serde_json::to_string(&answer).map_err(|error| ApiError::Internal(error.to_string()))?;
+    Ok(Response::text(StatusCode::INTERNAL_SERVER_ERROR, text))
+}
+
+pub(crate) async fn members(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let me = &app.options.raft;
+    let mut members: Vec<_> = app.raft.servers().into_iter().map(|member| member_of(app, member)).collect();
+    members.sort_by(|left, right| left.name.cmp(&right.name));
+    let answer = Members {
+        server_name: me.name.clone(),
+        server_region: me.region.clone(),
+        server_dc: me.datacenter.clone(),
+        members,
+    };
+    Ok(Response::json(&answer, request.params.pretty()))
+}
+
+fn member_of(app: &App, member: raft::Member) -> Member {
+    let (addr, port) = member.rpc_addr.rsplit_once(':').unwrap_or((&member.rpc_addr, "0"));
+    let text = str::to_owned;
+    let mut tags: BTreeMap<String, String> = [
+        (text("role"), text("nomad")),
+        (text("region"), member.region.clone()),
+        (text("dc"), member.datacenter.clone()),
+        (text("build"), runtime::COMPAT_VERSION.to_owned()),
+        (text("raft_vsn"), text("3")),
+        (text("vsn"), text("1")),
+        (text("id"), member.id.to_string()),
+        (text("rpc_addr"), text(addr)),
+        (text("port"), text(port)),
+        (text("expect"), app.options.raft.bootstrap_expect.to_string()),
+    ]
+    .into();
+    if app.options.raft.bootstrap_expect == 1 {
+        tags.insert(text("bootstrap"), text("1"));
+    }
+    let alive = app.reachable(member.id);
+    let serf_port = app.seen(member.id).condition.serf_port;
+    Member {
+        name: format!("{}.{}", member.name, member.region),
+        addr: addr.to_owned(),
+        port: if serf_port == 0 { port.parse().unwrap_or(0) } else { serf_port as _ },
+        tags,
+        status: if alive { "alive" } else { "failed" }.to_owned(),
+        protocol_min: 1,
+        protocol_max: 5,
+        protocol_cur: 2,
+        delegate_min: 2,
+        delegate_max: 5,
+        delegate_cur: 4,
+    }
+}

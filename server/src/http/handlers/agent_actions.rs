@@ -1,0 +1,77 @@
+//! Handlers for `/v1/agent/servers`, `/v1/agent/join` and `/v1/agent/force-leave`.
+
+use std::sync::Arc;
+
+use api::agent::Joined;
+use http::StatusCode;
+
+use super::system;
+use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+/// Lists the servers known to this agent's client. Fails if the agent runs no client.
+pub(crate) async fn servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    if app.options.local_agent.is_none() {
+        return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
+    }
+    let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
+    addresses.sort();
+    Ok(Response::json(&addresses, request.params.pretty()))
+}
+
+/// The list cannot be set, because a client learns it from the servers.
+pub(crate) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    if app.options.local_agent.is_none() {
+        return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
+    }
+    if request.params.get("address").unwrap_or_default().is_empty() {
+        return Err(ApiError::BadRequest("missing server address".into()));
+    }
+    Err(ApiError::NotImplemented("setting the servers of a running client".to_owned()))
+}
+
+/// Joins this server to others. The status is 200 even if joining fails.
+pub(crate) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let addresses: Vec<String> = values(request, "address");
+    if addresses.is_empty() {
+        return Err(ApiError::BadRequest("missing address to join".into()));
+    }
+    let answers = futures::future::join_all(addresses.iter().map(|address| app.raft.join(address))).await;
+    let failed = addresses
+        .iter()
+        .zip(answers)
+        .filter_map(|(address, answer)| Some(format!("Failed to join {address}: {}", answer.err()?)));
+    let failed: Vec<String> = failed.collect();
+    let joined = addresses.len() - failed.len();
+    // One server that answers is enough: it knows the others.
+    let error = if joined == 0 { failed.join("; ") } else { String::new() };
+    let answer = Joined { error, num_joined: joined as u64 };
+    Ok(Response::json(&answer, request.params.pretty()))
+}
+
+/// Removes a permanently failed server from the cluster. An unknown name is not an error.
+pub(crate) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let name = request.params.get("node").unwrap_or_default();
+    if name.is_empty() {
+        return Err(ApiError::BadRequest("missing node to force leave".into()));
+    }
+    let members = app.raft.members();
+    let named =
+        |member: &&raft::Member| member.name == name || format!("{}.{}", member.name, member.region) == name;
+    let Some(member) = members.iter().find(named) else {
+        return Ok(Response::empty(StatusCode::OK));
+    };
+    // A reachable server would just rejoin.
+    if !app.reachable(member.id) {
+        system::remove(app, member.id).await?;
+    }
+    Ok(Response::empty(StatusCode::OK))
+}
+
+/// Every value of a parameter that may be given more than once.
+fn values(request: &Request, name: &str) -> Vec<String> {
+    let pairs = request.query.split('&').filter_map(|pair| pair.split_once('='));
+    let mine = pairs.filter(|(key, value)| *key == name && !value.is_empty());
+    mine.map(|(_, value)| api::query::percent_decode(value, true)).collect()
+}

@@ -1,0 +1,45 @@
+//! What a server tells about its host and process. Nomad opens these routes only with ACLs on.
+
+use http::StatusCode;
+use serde_json::json;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+/// Leaves out the environment, which often holds secrets.
+pub(crate) async fn host(app: &App, request: &Request) -> Result<Response, ApiError> {
+    only_this_server(request)?;
+    let mut data = json!({});
+    for (name, path) in [("OS", "/proc/version"), ("Hosts", "/etc/hosts"), ("ResolvConf", "/etc/resolv.conf")]
+    {
+        data[name] = tokio::fs::read_to_string(path).await.unwrap_or_else(|error| error.to_string()).into();
+    }
+    Ok(Response::json(
+        &json!({ "AgentID": app.options.raft.name, "HostData": data }),
+        request.params.pretty(),
+    ))
+}
+
+/// Of Go's profiles only the command line exists. It shows the flags without their values, which may be secrets.
+pub(crate) async fn profile(_: &App, request: &Request, name: &str) -> Result<Response, ApiError> {
+    only_this_server(request)?;
+    if name != "cmdline" {
+        return Err(ApiError::Unsupported("Drover is not written in Go and has no such profile"));
+    }
+    let words: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
+    let shown = words.iter().enumerate().filter(|(at, word)| *at < 2 || word.starts_with('-'));
+    Ok(Response::text(
+        StatusCode::OK,
+        Vec::from_iter(shown.filter_map(|(_, word)| word.split('=').next())).join("\0"),
+    ))
+}
+
+fn only_this_server(request: &Request) -> Result<(), ApiError> {
+    match (request.param("node_id"), request.param("server_id")) {
+        ("", "") => Ok(()),
+        _ => Err(ApiError::Unsupported(
+            "a server answers this only about itself: leave out node_id and server_id",
+        )),
+    }
+}

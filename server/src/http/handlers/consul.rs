@@ -1,0 +1,119 @@
+//! Consul's read API under `/v1/consul/v1`: blocking, rights and headers. The crate `catalog` makes the answers.
+
+pub(crate) mod port;
+
+use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
+use std::time::Duration;
+
+use acl::{Capability, Scope};
+use catalog::{Answer, Body, Catalog, Query, keys};
+use http::StatusCode;
+use state::{State, Table};
+use tokio::time::{Instant, sleep};
+
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::http::blocking;
+use crate::message::{Request, Response};
+
+/// A waiting read rests this many times as long as its last look took, so that large answers cannot fill a processor.
+const REST_FACTOR: u32 = 20;
+/// Changes within this time are looked at together.
+const REST_MIN: Duration = Duration::from_millis(20);
+
+/// `node_id` names the node that `agent/…` is about.
+pub(crate) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+    let rights = &request.caller.rights;
+    require(
+        app.state()
+            .namespaces("")
+            .any(|one| rights.services(&one.name) || rights.anything_in(Scope::Namespace, &one.name)),
+    )?;
+    let query = match Query::parse(&request.query) {
+        Ok(query) => query,
+        Err(refusal) => return Ok(respond(request, refusal, app.state().index())),
+    };
+    blocking::barrier(app).await?;
+    let key = path.strip_prefix("kv/");
+    let tables: &[Table] = if key.is_some() {
+        &[Table::Variables, Table::Acl]
+    } else {
+        &[Table::Services, Table::Nodes, Table::Acl]
+    };
+    let deadline = Instant::now() + query.wait + query.wait * app.mint.below(64) as u32 / 1024;
+    let (hasher, mut first) = (RandomState::new(), None);
+    loop {
+        let (began, state) = (Instant::now(), app.state());
+        let (seen, index) =
+            (state.last_index(tables), state.last_index(tables).max(state.restored_index()).max(1));
+        let looked = match key {
+            Some(key) => Ok(read_keys(app, request, &state, key, &query).await?),
+            None => read_catalog(app, request, &state, path, &query),
+        };
+        let is_new = match first {
+            Some(digest) => digest != hasher.hash_one(&looked),
+            None => looked.is_err() || index > query.index,
+        };
+        if is_new || began >= deadline {
+            return Ok(respond(request, looked.unwrap_or_else(|refusal| refusal), index));
+        }
+        first.get_or_insert_with(|| hasher.hash_one(&looked));
+        // Thousands of reads may wait for minutes.
+        drop((state, looked));
+        sleep(REST_MIN.max(began.elapsed() * REST_FACTOR).min(query.wait)).await;
+        app.tables.changed(tables, seen, deadline).await;
+    }
+}
+
+fn read_catalog(
+    app: &App,
+    request: &Request,
+    state: &State,
+    path: &str,
+    query: &Query,
+) -> Result<Answer, Answer> {
+    let rights = &request.caller.rights;
+    let local = request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id());
+    let catalog = Catalog {
+        state,
+        local: local.and_then(|id| state.node(id)).map(|node| &**node),
+        sees_namespace: &|namespace| rights.services(namespace),
+        sees_nodes: rights.cluster(Scope::Node, Capability::Read),
+        leader: app.working_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
+        servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
+    };
+    catalog.answer(path, query)
+}
+
+async fn read_keys(
+    app: &Arc<App>,
+    request: &Request,
+    state: &State,
+    key: &str,
+    query: &Query,
+) -> Result<Answer, ApiError> {
+    app.fetch_missing_keys().await;
+    let namespace = namespace_or_default(request.namespace());
+    let candidates = keys::candidates(state, namespace, key, query).into_iter();
+    let readable =
+        candidates.filter(|found| request.caller.rights.variable(namespace, &found.path, Capability::Read));
+    let opened: Result<Vec<_>, ApiError> = readable.map(|found| Ok((found, app.open(found)?))).collect();
+    Ok(keys::answer(&opened?, key, query))
+}
+
+fn respond(request: &Request, answer: Answer, index: u64) -> Response {
+    let status = StatusCode::from_u16(answer.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    let response = match answer.body {
+        Body::Json(value) => Response { status, ..Response::json(&value, request.params.pretty()) },
+        Body::Text(text) => Response::text(status, text).with_header("x-content-type-options", "nosniff"),
+    };
+    // By `X-Nomad-Index` a client agent tells this API from a real Consul's.
+    response
+        .with_header("x-nomad-index", index)
+        .with_header("x-consul-index", index)
+        .with_header("x-consul-knownleader", true)
+        .with_header("x-consul-lastcontact", 0)
+}

@@ -1,0 +1,75 @@
+//! A client agent's `consul_port`: passes reads on to a server's `/v1/consul/v1`, and refuses everything else.
+
+use std::sync::Arc;
+
+use axum::extract::{Request as AxumRequest, State};
+use axum::response::Response as AxumResponse;
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use http::{HeaderMap, Method, StatusCode, Uri};
+use model::NodeId;
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+use crate::HttpOptions;
+use crate::app::forward::forward_to_any;
+use crate::app::peers::Peers;
+use crate::error::ApiError;
+use crate::http::pipeline::listener::accept;
+use crate::http::serve::outgoing;
+use crate::message::{Request, Response};
+
+/// Prometheus holds one connection for each service, far more than the API's default allows.
+const CONNECTIONS_FACTOR: u8 = 100;
+const READ_ONLY: &str = "Drover answers only reads of Consul's API. Services come from jobs, and keys from variables (drover var put).";
+
+struct Port {
+    node: NodeId,
+    servers: Vec<String>,
+    peers: Peers,
+}
+
+/// Serves plain HTTP until `cancel`. `servers` are RPC addresses.
+pub fn serve_consul_port(
+    node: NodeId,
+    servers: Vec<String>,
+    listener: TcpListener,
+    mut options: HttpOptions,
+    cancel: CancellationToken,
+) -> BoxFuture<'static, ()> {
+    let peers = Peers::new(std::mem::take(&mut options.transport));
+    let connections = &mut options.limits.http_max_conns_per_client;
+    *connections = connections.saturating_mul(CONNECTIONS_FACTOR.into());
+    let router = axum::Router::new().fallback(answer).with_state(Arc::new(Port { node, servers, peers }));
+    accept(router, listener, options, cancel).boxed()
+}
+
+async fn answer(State(port): State<Arc<Port>>, request: AxumRequest) -> AxumResponse {
+    let (head, _) = request.into_parts();
+    outgoing(match head.method {
+        Method::GET if head.uri.path().starts_with("/v1/") => {
+            let forwarded =
+                forward_to_any(&port.peers, &port.servers, &translate(port.node, &head.uri, &head.headers))
+                    .await;
+            forwarded.unwrap_or_else(ApiError::into_response)
+        }
+        Method::GET => {
+            Response::text(StatusCode::NOT_FOUND, "Drover answers the reads of Consul's API under /v1/.")
+        }
+        _ => Response::text(StatusCode::METHOD_NOT_ALLOWED, READ_ONLY).with_header("allow", "GET"),
+    })
+}
+
+/// The token moves into Drover's header, so that no log shows it in a URL.
+fn translate(node: NodeId, uri: &Uri, given: &HeaderMap) -> Request {
+    let (tokens, query): (Vec<_>, Vec<_>) =
+        uri.query().unwrap_or_default().split('&').partition(|pair| pair.starts_with("token="));
+    let token =
+        given.get("x-consul-token").cloned().or_else(|| tokens.first()?.strip_prefix("token=")?.parse().ok());
+    let mut headers = HeaderMap::new();
+    for (name, value) in [("x-nomad-token", token), ("authorization", given.get("authorization").cloned())] {
+        headers.extend(value.map(|value| (http::HeaderName::from_static(name), value)));
+    }
+    let target = format!("/v1/consul{}?node_id={node}&{}", uri.path(), query.join("&"));
+    Request::new(Method::GET, &target, headers, Default::default(), 0)
+}

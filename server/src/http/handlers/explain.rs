@@ -1,0 +1,133 @@
+//! Handlers for `explain` and `whatif`. Any server answers them from its newest state.
+
+mod job;
+
+use std::sync::Arc;
+
+use api::evaluations::Score;
+use api::explain::{EvaluatedGroup, EvaluationExplanation, Placement};
+use api::whatif::WhatIfRequest;
+use model::id::EvalId;
+use model::metric::NodeScore;
+use model::{Allocation, Evaluation};
+use state::{State, Table};
+
+use super::jobs::key;
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::http::lookup;
+use crate::message::{Request, Response};
+
+const TABLES: [Table; 5] = [Table::Jobs, Table::Allocs, Table::Evals, Table::Nodes, Table::Deployments];
+
+pub(crate) async fn job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
+        Some(job) => Found::new(job::explanation(state, job), state.last_index(&TABLES)),
+        None => Found::missing("job not found", state.table_index(Table::Jobs)),
+    })
+    .await
+}
+
+pub(crate) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
+    blocking::read(app, request, &TABLES, |state, _| {
+        match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
+            Some(eval) => Found::new(of_eval(state, eval), state.last_index(&TABLES)),
+            None => Found::missing(
+                "eval not found: of each job only the last evaluations are kept, and this one is gone",
+                state.table_index(Table::Evals),
+            ),
+        }
+    })
+    .await
+}
+
+/// Reports what would move and what would not fit after a hypothetical change.
+pub(crate) async fn what_if(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let body: WhatIfRequest = api::json::from_slice(&request.body)?;
+    if let Some(job) = &body.job {
+        require(request.allows(namespace_or_default(job.namespace.as_deref())))?;
+    }
+    let simulating = app.clone();
+    // A simulation may run thousands of evaluations, so keep it off the request threads.
+    let simulated = tokio::task::spawn_blocking(move || simulating.what_if(body)).await;
+    let mut answered = simulated.map_err(|error| ApiError::Server(error.to_string()))??;
+    answered.moves.retain(|moved| request.allows(&moved.namespace));
+    answered.unplaced.retain(|group| request.allows(&group.namespace));
+    Ok(Response::json(&answered, request.params.pretty()).with_header("x-nomad-index", answered.index))
+}
+
+fn score(score: &NodeScore) -> Score {
+    Score { node_id: score.node_id.clone(), norm_score: score.norm_score, scores: score.scores.clone() }
+}
+
+/// Explains an allocation's placement. Details need its evaluation, which may have been collected.
+fn placement(state: &State, alloc: &Allocation) -> Placement {
+    let eval = state.eval(alloc.eval_id);
+    let seen = eval.and_then(|eval| eval.placed_metrics.get(&alloc.task_group));
+    let node = alloc.node_id.text();
+    let found = seen.and_then(|metric| metric.scores.iter().find(|score| score.node_id == node));
+    let why = match (eval, seen, found) {
+        (None, ..) => "the evaluation that placed it is no longer kept".to_owned(),
+        (Some(_), None, _) => "the evaluation that placed it kept no scores".to_owned(),
+        (Some(_), Some(metric), Some(score)) => {
+            let best = metric.scores.first().is_some_and(|first| first.node_id == node);
+            let evaluated_nodes = metric.nodes_evaluated;
+            let left = evaluated_nodes.saturating_sub(metric.nodes_filtered + metric.nodes_exhausted);
+            let rank = match (evaluated_nodes, left, best) {
+                (1, ..) => "the only node that was evaluated".to_owned(),
+                (_, 0 | 1, _) => format!("the only feasible node of {evaluated_nodes}"),
+                (_, left, true) => format!("the best of {left} nodes"),
+                (_, left, false) => format!("one of the best of {left} nodes"),
+            };
+            format!("{rank}, with a score of {:.3}", score.norm_score)
+        }
+        (Some(_), Some(metric), None) => format!(
+            "one of {} evaluated nodes; the first allocation of its group went elsewhere",
+            metric.nodes_evaluated
+        ),
+    };
+    Placement {
+        eval_id: alloc.eval_id.text(),
+        id: alloc.id.text(),
+        name: alloc.name.clone(),
+        node_id: node,
+        node_name: alloc.node_name.clone(),
+        score: found.map(score),
+        why,
+    }
+}
+
+fn of_eval(state: &State, eval: &Evaluation) -> EvaluationExplanation {
+    let annotations = eval.plan_annotations.clone().unwrap_or_default();
+    let shown = api::evaluations::Annotations::from(&annotations).desired_tg_updates;
+    let mut groups: std::collections::BTreeMap<String, EvaluatedGroup> = shown
+        .into_iter()
+        .map(|(name, updates)| {
+            let group = EvaluatedGroup {
+                failed: eval.failed_tg_allocs.get(&name).map(|metric| (&**metric).into()),
+                placed: eval.placed_metrics.get(&name).map(|metric| (&**metric).into()),
+                queued: eval.queued_allocations.get(&name).copied().unwrap_or(0),
+                updates: Some(updates),
+                ..EvaluatedGroup::default()
+            };
+            (name, group)
+        })
+        .collect();
+    for alloc in state.allocs_of_eval(eval.id) {
+        groups.entry(alloc.task_group.clone()).or_default().placements.push(placement(state, alloc));
+    }
+    EvaluationExplanation {
+        groups,
+        id: eval.id.text(),
+        job_id: eval.job_id.clone(),
+        namespace: eval.namespace.clone(),
+        snapshot_index: eval.snapshot_index,
+        status: eval.status.as_str().to_owned(),
+        status_description: eval.status_description.clone(),
+        triggered_by: eval.triggered_by.as_str().to_owned(),
+    }
+}

@@ -1,0 +1,208 @@
+//! Handlers that list, read, register and deregister jobs.
+
+use std::sync::Arc;
+
+use acl::Capability;
+use api::diff::JobDiff;
+use api::job::Job;
+use api::jobs::{DeregisterResponse, JobVersions, RegisterRequest, RegisterResponse};
+use api::query::ReadOptions;
+use model::id::JobKey;
+use state::{State, Table};
+
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::admission::check_eval_priority;
+use crate::app::jobs::{JobWriteResult, namespace_or_default};
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::http::filter_types::{self, FilterView};
+use crate::http::numbers;
+use crate::http::page::{self, Page, Token, seek};
+use crate::job_summary::summary_of;
+use crate::json_cache;
+use crate::message::{Request, Response};
+
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let meta = request.params.flag("meta")?;
+    let tables = [Table::Jobs, Table::JobSummaries];
+    blocking::read_encoded(app, request, &tables, |state, options| {
+        let show = |(job, summary): Listed<'_>| app.json_cache.stub(job, summary, meta);
+        let found = Page::found(listed(state, request, options), state.last_index(&tables), show);
+        let stubs = found.value.and_then(|stubs| stubs.into_iter().collect::<Result<Vec<_>, _>>());
+        let value = stubs.map(|stubs| json_cache::list(&stubs));
+        Found { value, index: found.index, next_token: found.next_token }
+    })
+    .await
+}
+
+/// The requested page of jobs.
+fn listed<'a>(
+    state: &'a State,
+    request: &Request,
+    options: &'a ReadOptions,
+) -> Result<Page<Listed<'a>>, ApiError> {
+    let namespace = namespace_or_default(options.namespace.as_deref());
+    let jobs = seek::directed(state.seek_jobs(seek::jobs(namespace, options)), options);
+    page::take(
+        jobs.filter(|(job, _)| job.id.starts_with(&options.prefix) && request.allows(&job.namespace)),
+        options,
+        token,
+        filter_view(),
+    )
+}
+
+/// A job in a list, with its summary.
+pub(crate) type Listed<'a> = (&'a Arc<model::Job>, &'a Arc<state::JobSummary>);
+
+/// A job's pagination token.
+pub(crate) fn token((job, _): &Listed<'_>) -> Token {
+    Token::Named(job.namespace.clone(), job.id.clone())
+}
+
+pub(crate) fn filter_view<'a>() -> FilterView<Listed<'a>> {
+    FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::from(&***job)))
+        .with_fields(|(job, _), name| filter_types::job_field(job, name))
+}
+
+/// Registers the job in the body.
+pub(crate) async fn register(app: &App, request: &Request) -> Result<Response, ApiError> {
+    update(app, request, "").await
+}
+
+/// Registers the job in the body. Its id must equal `path_id`, unless that is empty.
+pub(crate) async fn update(app: &App, request: &Request, path_id: &str) -> Result<Response, ApiError> {
+    let body: RegisterRequest = api::json::from_slice(&request.body)?;
+    let written = app.register_job(&request.caller, body, path_id, request.namespace()).await?;
+    let answer = register_response(&written);
+    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
+}
+
+/// The response to a registration, also used by revert, evaluate and scale.
+pub(crate) fn register_response(written: &JobWriteResult) -> RegisterResponse {
+    RegisterResponse {
+        eval_id: written.eval_id.text(),
+        eval_create_index: if written.eval_id.is_nil() { 0 } else { written.index },
+        job_modify_index: written.job_modify_index,
+        warnings: written.warnings.clone(),
+        index: written.index,
+        ..RegisterResponse::default()
+    }
+}
+
+pub(crate) async fn deregister(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+    if id.is_empty() {
+        return Err(ApiError::Server("missing job ID for deregistering".into()));
+    }
+    let purge = request.params.flag("purge")? || request.params.flag("Purge")?;
+    // There is only one region, so `global` is validated but has no effect.
+    request.params.flag("global")?;
+    let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
+    let eval_priority = match request.params.get("eval_priority") {
+        None | Some("") => 0,
+        Some(text) => text.parse::<i64>().map_err(|_| {
+            let why = format!("strconv.Atoi: parsing {text:?}: invalid syntax");
+            ApiError::Server(format!("Failed to parse value of \"eval_priority\" ({text}) as a int: {why}"))
+        })?,
+    };
+    check_eval_priority(eval_priority)?;
+    let key = JobKey::new(namespace_or_default(request.namespace()), id);
+    require(
+        !purge
+            || request
+                .caller
+                .rights
+                .namespace(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]),
+    )?;
+    if no_shutdown_delay {
+        app.skip_shutdown_delays(&key).await?;
+    }
+    let written = app.deregister_job(key, purge, eval_priority).await?;
+    let answer = DeregisterResponse {
+        eval_id: written.eval_id.text(),
+        eval_create_index: written.index,
+        job_modify_index: written.job_modify_index,
+        index: written.index,
+        ..DeregisterResponse::default()
+    };
+    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
+}
+
+pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
+        match state.job(&key(options, id)) {
+            Some(job) => Found { value: app.json_cache.job(job), index: job.modify_index, next_token: None },
+            None => Found::missing("job not found", state.table_index(Table::Jobs)),
+        }
+    })
+    .await
+}
+
+pub(crate) async fn summary(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read(app, request, &[Table::JobSummaries], |state, options| {
+        let key = key(options, id);
+        match (state.job(&key), state.job_summary(&key)) {
+            (Some(job), Some(summary)) => Found::new(summary_of(job, summary), summary.modify_index),
+            _ => Found::missing("job not found", state.table_index(Table::JobSummaries)),
+        }
+    })
+    .await
+}
+
+pub(crate) async fn versions(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let diffs = request.params.flag("diffs")?;
+    let base = match request.param("diff_version") {
+        "" => None,
+        text => Some(numbers::parse_uint(text).map_err(ApiError::Server)?),
+    };
+    blocking::read(app, request, &[Table::Jobs], |state, options| {
+        let found = state.job_versions(&key(options, id));
+        let Some(newest) = found.first() else {
+            return Found::missing("job versions not found", state.table_index(Table::Jobs));
+        };
+        let index = newest.modify_index;
+        let versions: Vec<Job> = found.iter().map(|job| Job::from(&**job)).collect();
+        let diffs = match diffs.then(|| differences(&found, &versions, base, request.param("diff_tag"))) {
+            Some(Err(error)) => return Found { value: Err(error), index, next_token: None },
+            Some(Ok(diffs)) => Some(diffs).filter(|diffs| !diffs.is_empty()),
+            None => None,
+        };
+        let answer = JobVersions { versions, diffs, index, known_leader: true, ..JobVersions::default() };
+        Found::new(answer, index)
+    })
+    .await
+}
+
+/// Diffs each version against its predecessor, or against the version selected by `tag` or `base`.
+fn differences(
+    found: &[Arc<model::Job>],
+    versions: &[Job],
+    base: Option<u64>,
+    tag: &str,
+) -> Result<Vec<JobDiff>, ApiError> {
+    let at = if !tag.is_empty() {
+        let tagged = |job: &Arc<model::Job>| job.version_tag.as_ref().is_some_and(|own| own.name == tag);
+        let unknown = || ApiError::Server(format!("tag \"{tag}\" not found"));
+        Some(found.iter().position(tagged).ok_or_else(unknown)?)
+    } else if let Some(base) = base {
+        let unknown = || ApiError::Server(format!("version {base} not found"));
+        Some(found.iter().position(|job| job.version == base).ok_or_else(unknown)?)
+    } else {
+        None
+    };
+    Ok(match at {
+        Some(at) => versions.iter().map(|job| api::diff::job(versions.get(at), job)).collect(),
+        None => versions.windows(2).map(|pair| api::diff::job(pair.get(1), &pair[0])).collect(),
+    })
+}
+
+pub(crate) fn key(options: &api::query::ReadOptions, id: &str) -> JobKey {
+    JobKey::new(namespace_or_default(options.namespace.as_deref()), id)
+}
+
+/// The key of the job in a path, and its create index if the job exists.
+pub(crate) fn key_of(state: &State, options: &api::query::ReadOptions, id: &str) -> (JobKey, Option<u64>) {
+    let key = key(options, id);
+    let incarnation = state.job(&key).map(|job| job.create_index);
+    (key, incarnation)
+}

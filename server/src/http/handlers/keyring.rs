@@ -1,0 +1,104 @@
+//! Handlers for root keys: the operator's keyring, and the public keys for verifying signatures.
+
+use std::sync::Arc;
+
+use api::acl::{Introduction, IntroductionRequest};
+use api::keyring::{Jwk, Jwks, RootKey, Rotated};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use state::{Operation, Table};
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::message::{Request, Response};
+
+const TABLES: [Table; 1] = [Table::RootKeys];
+
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    app.await_root_key().await;
+    blocking::read(app, request, &TABLES, |state, _| {
+        let keys: Vec<RootKey> = state.root_keys().map(|key| shown(key)).collect();
+        Found::new(keys, state.table_index(Table::RootKeys))
+    })
+    .await
+}
+
+/// Creates a new active key. With `full`, all variables are re-encrypted in the background.
+pub(crate) async fn rotate(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let full = request.params.flag("full")?;
+    for parameter in ["prepublish", "publish_time"] {
+        let value = request.params.get(parameter).unwrap_or_default();
+        if !["", "false", "0"].contains(&value) {
+            return Err(ApiError::NotImplemented(format!("the {parameter} parameter")));
+        }
+    }
+    let (index, id) = app.rotate_key().await?;
+    if full {
+        tokio::spawn(app.clone().reencrypt_all(id.clone()));
+    }
+    let state = app.state();
+    let key = state.root_keys().find(|key| key.id == id).map(|key| shown(key));
+    let answer = Rotated { index, key };
+    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
+}
+
+pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let _ = request;
+    if id.is_empty() {
+        return Err(ApiError::BadRequest("missing keyring key ID".into()));
+    }
+    let done = app.operate(Operation::RemoveRootKey { id: id.to_owned() }).await?;
+    Ok(Response::written(done.index))
+}
+
+fn shown(key: &model::RootKey) -> RootKey {
+    RootKey {
+        algorithm: "aes256-gcm".to_owned(),
+        create_index: key.create_index,
+        create_time: key.create_time_ns,
+        key_id: key.id.clone(),
+        modify_index: key.modify_index,
+        publish_time: 0,
+        state: if key.active { "active" } else { "inactive" }.to_owned(),
+    }
+}
+
+/// Returns the public keys. Waits until a leader has created one, so clients also use this as a readiness check.
+pub(crate) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    app.await_root_key().await;
+    blocking::read(app, request, &TABLES, |state, _| {
+        let key = |key: &Arc<model::RootKey>| Jwk {
+            algorithm: "RS256".to_owned(),
+            exponent: URL_SAFE_NO_PAD.encode(&key.exponent),
+            key_id: key.id.clone(),
+            key_type: "RSA".to_owned(),
+            modulus: URL_SAFE_NO_PAD.encode(&key.modulus),
+            purpose: "sig".to_owned(),
+        };
+        let keys: Vec<Jwk> = state.root_keys().map(key).collect();
+        let index = state.table_index(Table::RootKeys);
+        if keys.is_empty() {
+            let value = Err(ApiError::Server("no signing key yet".to_owned()));
+            return Found { value, index, next_token: None };
+        }
+        Found::new(Jwks { keys }, index)
+    })
+    .await
+}
+
+/// A signed token that introduces a new client node.
+pub(crate) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let body: IntroductionRequest = api::json::from_slice(&request.body)?;
+    let ttl_ns =
+        u64::try_from(body.ttl.0).map_err(|_| ApiError::BadRequest("TTL must not be negative".to_owned()))?;
+    let jwt = app
+        .introduction_token(&body.node_name, &body.node_pool, std::time::Duration::from_nanos(ttl_ns))
+        .await?;
+    Ok(Response::json(&Introduction { jwt }, request.params.pretty()))
+}
+
+/// OIDC discovery needs an issuer, which cannot be configured.
+pub(crate) async fn discovery(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
+    Err(ApiError::NotFound("OIDC Discovery endpoint disabled".into()))
+}

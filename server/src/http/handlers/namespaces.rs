@@ -1,0 +1,103 @@
+//! Handlers for namespaces.
+
+use std::sync::Arc;
+
+use acl::Scope;
+use api::namespaces::Namespace;
+use model::job::validate::Faults;
+use state::{Operation, Table};
+
+use crate::app::App;
+use crate::app::access::require;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::message::{Request, Response};
+
+const TABLES: [Table; 1] = [Table::Namespaces];
+
+/// Lists namespaces. As in Nomad, filters and pagination are ignored.
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    blocking::read(app, request, &TABLES, |state, options| {
+        let namespaces: Vec<_> = state
+            .namespaces(&options.prefix)
+            .filter(|one| request.caller.rights.anything_in(Scope::Namespace, &one.name))
+            .map(|namespace| Namespace::from(&**namespace))
+            .collect();
+        Found::new(namespaces, state.table_index(Table::Namespaces))
+    })
+    .await
+}
+
+pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+    named(name)?;
+    require(request.caller.rights.anything_in(Scope::Namespace, name))?;
+    blocking::read(app, request, &TABLES, |state, _| match state.namespace(name) {
+        Some(namespace) => Found::new(Namespace::from(&**namespace), namespace.modify_index),
+        None => Found::missing("Namespace not found", state.table_index(Table::Namespaces)),
+    })
+    .await
+}
+
+/// Creates or replaces the namespace in the body.
+pub(crate) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    put_named(app, request, None).await
+}
+
+/// Like [`put`], but the name in the body must match the path.
+pub(crate) async fn put_at(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+    named(name)?;
+    put_named(app, request, Some(name)).await
+}
+
+async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Result<Response, ApiError> {
+    let body: Namespace = api::json::from_slice(&request.body)?;
+    if path.is_some_and(|path| path != body.name) {
+        return Err(ApiError::BadRequest("Namespace name does not match request path".into()));
+    }
+    let not_built = not_built(&body);
+    let namespace = model::Namespace::from(body);
+    let faults = [namespace.faults(), not_built].concat();
+    let name = &namespace.name;
+    if !faults.is_empty() {
+        let faults = Faults::from_lines(faults);
+        return Err(ApiError::Server(format!("Invalid namespace \"{name}\": {faults}")));
+    }
+    let written = app.operate(Operation::PutNamespace { namespace: Box::new(namespace) }).await?;
+    Ok(Response::written(written.index))
+}
+
+/// The rules that would have no effect. For the first three, these are the words of Nomad's Community Edition.
+fn not_built(body: &Namespace) -> Vec<String> {
+    let has = |claims: &Option<Vec<String>>| claims.as_ref().is_some_and(|claims| !claims.is_empty());
+    let rules = [
+        (
+            body.node_pool_configuration.is_some(),
+            "invalid node pool configuration: Node Pools Governance is unlicensed.",
+        ),
+        (
+            body.vault_configuration.is_some(),
+            "invalid vault configuration: Multi-Cluster Vault is unlicensed.",
+        ),
+        (
+            body.consul_configuration.is_some(),
+            "invalid consul configuration: Multi-Cluster Consul is unlicensed.",
+        ),
+        (has(&body.required_extra_claims), "RequiredExtraClaims is not supported: a job cannot set claims"),
+        (has(&body.optional_extra_claims), "OptionalExtraClaims is not supported: a job cannot set claims"),
+    ];
+    rules.into_iter().filter(|(is_set, _)| *is_set).map(|(_, fault)| fault.to_owned()).collect()
+}
+
+pub(crate) async fn delete(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+    let _ = request;
+    named(name)?;
+    let written = app.operate(Operation::DeleteNamespace { name: name.to_owned() }).await?;
+    Ok(Response::written(written.index))
+}
+
+fn named(name: &str) -> Result<(), ApiError> {
+    match name {
+        "" => Err(ApiError::BadRequest("Missing Namespace Name".into())),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,62 @@
+//! Handlers that read nodes.
+
+use std::sync::Arc;
+
+use api::nodes::{Node, NodeStub};
+use model::id::NodeId;
+use state::Table;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::http::filter_types::{self, FilterView};
+use crate::http::lookup;
+use crate::http::page::{self, Page, Token, seek};
+use crate::message::{Request, Response};
+
+const TABLES: [Table; 1] = [Table::Nodes];
+
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (shown, prefix) = (StubFields::of(request)?, request.params.get("prefix").unwrap_or_default());
+    lookup::prefix(prefix, "node")?;
+    blocking::read(app, request, &TABLES, |state, options| {
+        let nodes = seek::directed(state.seek_nodes(&seek::ids(options)), options);
+        let page = page::take(nodes.cloned(), options, |node| Token::Text(node.id.text()), filter_view());
+        Page::found(page, state.table_index(Table::Nodes), |node| shown.stub(&node))
+    })
+    .await
+}
+
+pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    let id = NodeId(lookup::id(id, "node")?);
+    blocking::read(app, request, &TABLES, |state, _| match state.node(id) {
+        Some(node) => Found::new(Node::from(&**node), node.modify_index),
+        None => Found::missing("node not found", state.table_index(Table::Nodes)),
+    })
+    .await
+}
+
+/// The optional fields of a node list.
+#[derive(Clone, Copy)]
+pub(crate) struct StubFields {
+    resources: bool,
+    os: bool,
+}
+
+impl StubFields {
+    pub(crate) fn of(request: &Request) -> Result<Self, ApiError> {
+        let flag = |name| {
+            let flag = request.params.flag(name);
+            flag.map_err(|error| ApiError::BadRequest(format!("Failed to parse node list fields: {error}")))
+        };
+        Ok(StubFields { resources: flag("resources")?, os: flag("os")? })
+    }
+
+    pub(crate) fn stub(self, node: &model::Node) -> NodeStub {
+        NodeStub::new(node, self.resources, self.os)
+    }
+}
+
+pub(crate) fn filter_view() -> FilterView<Arc<model::Node>> {
+    FilterView::new("*Node", |node| filter_types::json(Node::from(&**node)))
+}

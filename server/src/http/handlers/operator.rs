@@ -1,0 +1,86 @@
+//! Handlers for cluster status, the raft configuration, regions and metrics.
+
+use std::sync::Arc;
+
+use api::agent::{RaftConfiguration, RaftServer};
+use http::StatusCode;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::http::pipeline::router::{NO_LEADER_LIMIT, RETRY};
+use crate::message::{Request, Response};
+
+pub(crate) async fn leader(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let known = async {
+        let mut leadership = app.leadership.clone();
+        loop {
+            if let Some(leader) = app.working_leader() {
+                return leader.rpc_addr;
+            }
+            // Poll as well, because regaining a quorum is not reported as a leadership change.
+            if let Ok(Err(_stopped)) = tokio::time::timeout(RETRY, leadership.changed()).await {
+                tokio::time::sleep(RETRY).await;
+            }
+        }
+    };
+    let address = tokio::time::timeout(NO_LEADER_LIMIT, known).await.map_err(|_| ApiError::NoLeader)?;
+    Ok(Response::json(&address, request.params.pretty()))
+}
+
+pub(crate) async fn peers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
+    addresses.sort();
+    Ok(Response::json(&addresses, request.params.pretty()))
+}
+
+pub(crate) async fn regions(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    Ok(Response::json(&[&app.options.raft.region], request.params.pretty()))
+}
+
+pub(crate) async fn raft_configuration(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let leader = app.working_leader().map(|leader| leader.id);
+    let server = |member: raft::Member| RaftServer {
+        id: member.id.to_string(),
+        node: format!("{}.{}", member.name, member.region),
+        address: member.rpc_addr,
+        leader: leader == Some(member.id),
+        voter: member.voter,
+        raft_protocol: "3".to_owned(),
+    };
+    let servers = app.raft.members().into_iter().map(server).collect();
+    Ok(Response::json(&RaftConfiguration { servers, index: 0 }, request.params.pretty()))
+}
+
+pub(crate) async fn metrics(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    publish_gauges(app);
+    match request.params.get("format") {
+        Some("prometheus") if app.options.prometheus => Ok(Response::typed(
+            StatusCode::OK,
+            "text/plain; version=0.0.4",
+            app.metrics.to_prometheus().into(),
+        )),
+        Some("prometheus") => {
+            Ok(Response::text(StatusCode::UNSUPPORTED_MEDIA_TYPE, "Prometheus is not enabled"))
+        }
+        _ => Ok(Response::json(&app.metrics.to_json(&app.clock), request.params.pretty())),
+    }
+}
+
+/// Sets the gauges that are cheaper to compute on demand than to maintain.
+fn publish_gauges(app: &App) {
+    let state = app.state();
+    let gauge = |name: &str, value: f64| app.metrics.gauge(name, &[]).set(value);
+    gauge("nomad.state.index", state.index() as f64);
+    gauge("nomad.state.jobs", state.job_count() as f64);
+    gauge("nomad.server.sessions", app.sessions.count() as f64);
+    let (healthy, failure_tolerance) = app.cluster_health();
+    gauge("nomad.raft.is_leader", f64::from(app.leads() && app.working_leader().is_some()));
+    gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));
+    gauge("nomad.nomad.autopilot.healthy", f64::from(healthy));
+    gauge("nomad.nomad.autopilot.failure_tolerance", failure_tolerance as f64);
+    for (name, value) in super::agent::raft_stats(app) {
+        if let Ok(number) = value.parse::<f64>() {
+            gauge(&format!("nomad.raft.{name}"), number);
+        }
+    }
+}

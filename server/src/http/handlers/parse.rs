@@ -1,0 +1,49 @@
+//! The handler for `/v1/jobs/parse`, which converts a job file to JSON.
+
+use std::sync::Arc;
+
+use api::parse::ParseRequest;
+use jobspec::{Cancel, Given, Options};
+use serde_json::Value;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+/// The file name shown in diagnostics.
+const NAME: &str = "input.hcl";
+/// Files that are evaluated at a time. Others wait, because raft needs the same pool of threads.
+static AT_ONCE: tokio::sync::Semaphore = tokio::sync::Semaphore::const_new(8);
+
+pub(crate) async fn job_file(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let body: ParseRequest = api::json::from_slice(&request.body)?;
+    if body.job_hcl.is_empty() {
+        return Err(ApiError::BadRequest("Job spec is empty".to_owned()));
+    }
+    let app = app.clone();
+    let cancel = Cancel::default();
+    // This future is dropped when its caller leaves.
+    let _ends_the_parse = cancel.on_drop();
+    let turn = AT_ONCE.acquire().await;
+    // A file within the limits may still take a while to evaluate: other requests must not wait for it.
+    let parsed = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        parse(&app, body, &cancel)
+    })
+    .await;
+    let job = parsed.map_err(|error| ApiError::Internal(error.to_string()))??;
+    Ok(Response::json(&job, request.params.pretty()))
+}
+
+fn parse(app: &App, body: ParseRequest, cancel: &Cancel) -> Result<Value, ApiError> {
+    let variables = Given::File { name: NAME.to_owned(), text: body.variables };
+    let options = Options {
+        given: vec![variables],
+        undeclared_is_error: false,
+        files: None,
+        mint: &|| app.mint.uuid().into_bytes(),
+    };
+    let request = jobspec::Request { cancel, canonicalize: body.canonicalize };
+    jobspec::parse_request(NAME, &body.job_hcl, &options, request)
+        .map_err(|diagnostics| ApiError::BadRequest(format!("Failed to parse job: {diagnostics}")))
+}

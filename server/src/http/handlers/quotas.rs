@@ -1,0 +1,106 @@
+//! Handlers for quotas and their usage.
+
+use std::sync::Arc;
+
+use acl::{Capability, Scope};
+use api::quotas::{QuotaSpec, QuotaUsage};
+use model::Quota;
+use model::job::validate::Faults;
+use model::quota::{HOST_VOLUMES, VARIABLES, mebibytes};
+use serde::Serialize;
+use state::{Operation, State, Table};
+
+use crate::app::App;
+use crate::app::access::require;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::message::{Request, Response};
+
+const SPEC_TABLES: &[Table] = &[Table::Namespaces];
+const USAGE_TABLES: &[Table] = &[Table::Namespaces, Table::Allocs, Table::Variables, Table::Nodes];
+
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    all(app, request, SPEC_TABLES, |_, quota| QuotaSpec::from(quota)).await
+}
+
+pub(crate) async fn list_usages(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    all(app, request, USAGE_TABLES, usage).await
+}
+
+pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+    one(app, request, name, SPEC_TABLES, |_, quota| QuotaSpec::from(quota)).await
+}
+
+pub(crate) async fn read_usage(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+    one(app, request, name, USAGE_TABLES, usage).await
+}
+
+/// Creates or replaces the quota in the body.
+pub(crate) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    put_at(app, request, "").await
+}
+
+/// Like [`put`], but the name in the body must match the path.
+pub(crate) async fn put_at(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+    let body: QuotaSpec = api::json::from_slice(&request.body)?;
+    let name = body.name.clone();
+    if !path.is_empty() && path != name {
+        return Err(ApiError::BadRequest("Quota name does not match request path".into()));
+    }
+    let invalid =
+        |faults| ApiError::BadRequest(format!("Invalid quota {name:?}: {}", Faults::from_lines(faults)));
+    let quota = Box::new(body.into_model(&app.options.raft.region).map_err(invalid)?);
+    Ok(Response::written(app.operate(Operation::PutQuota { quota }).await?.index))
+}
+
+pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Response, ApiError> {
+    Ok(Response::written(app.operate(Operation::DeleteQuota { name: name.to_owned() }).await?.index))
+}
+
+async fn all<T: Serialize>(
+    app: &Arc<App>,
+    request: &Request,
+    tables: &[Table],
+    show: fn(&State, &Quota) -> T,
+) -> Result<Response, ApiError> {
+    blocking::read(app, request, tables, |state, options| {
+        let visible = state.quotas(&options.prefix).filter(|quota| may_read(request, state, &quota.name));
+        Found::new(visible.map(|quota| show(state, quota)).collect::<Vec<_>>(), state.last_index(tables))
+    })
+    .await
+}
+
+async fn one<T: Serialize>(
+    app: &Arc<App>,
+    request: &Request,
+    name: &str,
+    tables: &[Table],
+    show: fn(&State, &Quota) -> T,
+) -> Result<Response, ApiError> {
+    blocking::read(app, request, tables, |state, _| {
+        let found = state.quota(name).ok_or_else(|| ApiError::NotFound("Quota not found".to_owned()));
+        let value = require(may_read(request, state, name)).and(found).map(|quota| show(state, quota));
+        Found { value, index: state.last_index(tables), next_token: None }
+    })
+    .await
+}
+
+/// A team may read the quota that limits it.
+fn may_read(request: &Request, state: &State, quota: &str) -> bool {
+    let rights = &request.caller.rights;
+    rights.cluster(Scope::Quota, Capability::Read)
+        || state.namespaces_of_quota(quota).any(|name| rights.anything_in(Scope::Namespace, name))
+}
+
+fn usage(state: &State, quota: &Quota) -> QuotaUsage {
+    let of_allocs = state.quota_usage(&quota.name);
+    let stored = [
+        (VARIABLES, state.variable_bytes(&quota.name)),
+        (HOST_VOLUMES, state.host_volume_bytes(&quota.name, "")),
+    ];
+    QuotaUsage::new(quota, state.last_index(USAGE_TABLES), |pool| {
+        let mut used = of_allocs.total(pool);
+        used.extend(stored.map(|(dimension, bytes)| (dimension.to_owned(), mebibytes(bytes))));
+        used
+    })
+}

@@ -1,0 +1,69 @@
+//! Handlers that save the whole cluster state to one file and restore it.
+
+use std::io;
+use std::sync::Arc;
+
+use api::snapshot::{KEY_HEADER, UNREADABLE_HEADER};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use futures::StreamExt;
+use http::StatusCode;
+use http::header::CONTENT_LENGTH;
+use tokio_util::io::ReaderStream;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::http::blocking::{barrier, indexed};
+use crate::keystore::snapshot_key::SnapshotKey;
+use crate::message::{Body, Request, Response};
+
+/// Chunk size of the download, in bytes.
+const PART: usize = 256 << 10;
+
+/// Saves a snapshot. It includes every acknowledged write unless `stale` is set.
+pub(crate) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let stale = request.params.read_options()?.stale;
+    if !stale {
+        barrier(app).await?;
+    }
+    let (keys, holder) = (keys(app, request)?, app.clone());
+    if keys.is_empty() {
+        tracing::warn!(
+            "a snapshot is saved without root keys; set server.snapshot_key_file to back up variables"
+        );
+    } else {
+        app.fetch_missing_keys().await;
+    }
+    let saved = app.raft.save_snapshot(move |state| holder.seal_root_keys(state, &keys)).await;
+    let saved = saved.map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
+    let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
+    let mut response = Response::typed(StatusCode::OK, "application/octet-stream", Bytes::new())
+        .with_header(CONTENT_LENGTH.as_str(), saved.size)
+        .with_header("digest", format!("sha-256={}", STANDARD.encode(saved.sha256)));
+    response.body = Body::Stream(parts.map(|part: io::Result<Bytes>| part).boxed());
+    Ok(indexed(app, response, saved.index, stale))
+}
+
+/// Replaces the state with an uploaded snapshot.
+pub(crate) async fn restore(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let Some(upload) = &request.upload else {
+        return Err(ApiError::BadRequest("the request body must contain the snapshot".to_owned()));
+    };
+    let (index, unreadable) = app.restore(upload.file(), &keys(app, request)?).await?;
+    Ok(Response::written(index).with_header(UNREADABLE_HEADER, unreadable))
+}
+
+/// The operator's snapshot keys, from the request and from the configuration.
+fn keys(app: &App, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
+    let sent = request
+        .headers
+        .get(KEY_HEADER)
+        .map(|text| SnapshotKey::new(text.as_bytes()).map_err(ApiError::BadRequest));
+    let configured = app.options.snapshot_key_file.as_ref().map(|path| {
+        let key =
+            std::fs::read(path).map_err(|error| error.to_string()).and_then(|text| SnapshotKey::new(&text));
+        key.map_err(|why| ApiError::Server(format!("server.snapshot_key_file {}: {why}", path.display())))
+    });
+    sent.into_iter().chain(configured).collect()
+}

@@ -1,0 +1,142 @@
+//! Serves the web interface. The crate `ui` renders; this module fetches what it asks for and keeps its sockets.
+//! See docs/design/web-interface.md.
+
+mod cookie;
+mod logs;
+mod rooms;
+mod session;
+pub(crate) mod sockets;
+mod terminal;
+mod viewer;
+mod visit;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::query::Params;
+use http::{Method, StatusCode};
+use state::Table;
+use tokio::time::Instant;
+use ui::shell::{self, Site};
+use ui::{Call, Interrupt, Url, assets};
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+use viewer::Viewer;
+use visit::Visit;
+
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
+    connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; \
+    require-trusted-types-for 'script'; trusted-types drover";
+/// How long a page waits for this server to apply the action that led to it.
+const CATCH_UP_LIMIT: Duration = Duration::from_secs(2);
+
+/// True for the paths of the web interface.
+pub(crate) fn owns(path: &str) -> bool {
+    let path = api::query::percent_decode(path, false);
+    path == "/ui" || path.starts_with("/ui/")
+}
+
+/// The secret of a request's token. The cookie counts only below `/ui`, and there before the headers.
+pub(crate) async fn secret(app: &App, request: &Request) -> String {
+    let sealed = if owns(&request.path) { cookie::TOKEN.open(app, request).await } else { None };
+    sealed.unwrap_or_else(|| request.secret().to_owned())
+}
+
+pub(crate) fn require_enabled(enabled: bool) -> Result<(), ApiError> {
+    let off = || {
+        ApiError::NotFound(
+            "The web interface is switched off: see ui.enabled in this agent's configuration.".into(),
+        )
+    };
+    if enabled { Ok(()) } else { Err(off()) }
+}
+
+/// Answers every request below `/ui` but those for sockets.
+pub(crate) async fn answer(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    require_enabled(app.options.ui.enabled)?;
+    let url = Url::parse(&request.target());
+    let response = match url.segments().as_slice() {
+        ["assets", version, name] => asset(version, name)?,
+        _ => respond(app, request, url.clone()).await.with_header("cache-control", "no-store"),
+    };
+    let response =
+        response.with_header("content-security-policy", POLICY).with_header("referrer-policy", "same-origin");
+    Ok(response.with_header("x-content-type-options", "nosniff"))
+}
+
+fn asset(version: &str, name: &str) -> Result<Response, ApiError> {
+    let (content_type, text) = assets::get(name).ok_or(ApiError::NoRoute)?;
+    // During an upgrade, another server's page may ask for another version.
+    let keep = if version == assets::version() { "max-age=31536000, immutable" } else { "no-store" };
+    Ok(Response::typed(StatusCode::OK, content_type, text.into()).with_header("cache-control", keep))
+}
+
+async fn respond(app: &Arc<App>, request: &Request, url: Url) -> Response {
+    if let Some(index) = url.param("after").parse::<u64>().ok().filter(|index| *index > app.state().index()) {
+        app.tables.changed(&Table::ALL, index - 1, Instant::now() + CATCH_UP_LIMIT).await;
+    }
+    let form =
+        (request.method != Method::GET).then(|| Params::parse(&String::from_utf8_lossy(&request.body)));
+    let visit = Visit { viewer: Viewer::of(app, request).await, url, form };
+    let acted = match session::change(&visit).await {
+        Ok(None) => act(&visit).await,
+        changed => changed,
+    };
+    match acted {
+        Ok(Some(response)) => response,
+        Err(Interrupt::Refused(status, reason)) => page(&visit, Some((status, &reason))).await,
+        _ => page(&visit, None).await,
+    }
+}
+
+/// Carries out a posted form, and redirects so that a reload does not repeat it.
+async fn act(visit: &Visit) -> Result<Option<Response>, Interrupt> {
+    if visit.form.is_none() {
+        return Ok(None);
+    }
+    let Some(next) = visit.run(&ui::act).await? else { return Ok(None) };
+    let app = &visit.viewer.app;
+    // The action has happened even if the barrier fails; the page is then only late to show it.
+    let _ = tokio::time::timeout(CATCH_UP_LIMIT, crate::http::blocking::barrier(app)).await;
+    let index = app.state().last_index(&Table::ALL).to_string();
+    Ok(Some(redirect(&Url::parse(&next).with(&[("after", &index), ("done", visit.field("do"))]))))
+}
+
+/// Renders the page, with the status and reason of a refused form.
+async fn page(visit: &Visit, refused: Option<(u16, &str)>) -> Response {
+    let config = &visit.viewer.app.options.ui;
+    let site = Site {
+        label: [&config.label.text, &config.label.background_color, &config.label.text_color],
+        links: [("Consul", &config.consul.ui_url), ("Vault", &config.vault.ui_url)],
+    };
+    let (status, reason) = refused.unzip();
+    let document = |cx: &ui::Context| {
+        let page = ui::render(cx)?;
+        Ok((status.unwrap_or(page.status), shell::document(cx, &site, &page, reason)))
+    };
+    match visit.run(&document).await {
+        Ok((status, text)) => {
+            let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+            Response::typed(status, "text/html; charset=utf-8", text.into())
+        }
+        Err(Interrupt::Redirect(to)) => redirect(&to),
+        Err(Interrupt::Download(call, name)) => download(&visit.viewer, &call, &name).await,
+        Err(other) => ApiError::Internal(other.reason().to_owned()).into_response(),
+    }
+}
+
+/// A task's file is never shown as a page of this origin.
+async fn download(viewer: &Viewer, call: &Call, name: &str) -> Response {
+    let response = viewer.send(call).await;
+    if response.status != StatusCode::OK {
+        return response.with_header("content-type", "text/plain; charset=utf-8");
+    }
+    let response = response.with_header("content-type", "application/octet-stream");
+    response.with_header("content-disposition", format!("attachment; filename*=UTF-8''{}", ui::encode(name)))
+}
+
+fn redirect(to: &str) -> Response {
+    Response::empty(StatusCode::SEE_OTHER).with_header("location", to)
+}

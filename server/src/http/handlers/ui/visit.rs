@@ -1,0 +1,81 @@
+//! Runs a page or an action of the crate `ui`, and makes the calls that it asks for.
+
+use std::sync::{Arc, OnceLock};
+
+use api::query::Params;
+use futures::StreamExt;
+use ui::shell::Preferences;
+use ui::{Answers, Context, Interrupt, Url};
+
+use super::cookie;
+use super::viewer::Viewer;
+use crate::http::handlers::statuses;
+use crate::http::page;
+
+/// The longest chain of calls that depend on each other is parse, plan, what-if.
+const ROUNDS_MAX: usize = 8;
+const CONCURRENT_CALLS_MAX: usize = 32;
+
+/// A viewer at a URL, with the form that they posted.
+pub(super) struct Visit {
+    pub(super) viewer: Viewer,
+    pub(super) url: Url,
+    pub(super) form: Option<Params>,
+}
+
+impl Visit {
+    /// A field of the form; empty if it is missing.
+    pub(super) fn field(&self, name: &str) -> &str {
+        self.form.as_ref().and_then(|form| form.get(name)).unwrap_or_default()
+    }
+
+    /// Runs `work` on one snapshot until it lacks no answer. The viewer's rights are looked up anew for each run.
+    pub(super) async fn run<T>(
+        &self,
+        work: &(dyn Fn(&Context) -> Result<T, Interrupt> + Sync),
+    ) -> Result<T, Interrupt> {
+        let app = &self.viewer.app;
+        let rights = self.viewer.rights().await;
+        let (state, now_ns) = (app.state(), app.clock.now_ns());
+        let has_leader = app.working_leader().is_some();
+        let filter = page::parse_filter(self.url.param("filter"));
+        let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
+        let job_filter = |job: &Arc<model::Job>| match &filter {
+            Ok(Some((filter, view))) => view.passes(filter, job).map_err(|error| error.to_string()),
+            Ok(None) => Ok(true),
+            Err(error) => Err(error.to_string()),
+        };
+        let overview = OnceLock::new();
+        let mut answers = Answers::default();
+        for _ in 0..ROUNDS_MAX {
+            let outcome = work(&Context {
+                state: &state,
+                url: &self.url,
+                form: self.form.as_ref(),
+                rights: &rights,
+                now_ns,
+                has_leader,
+                preferences: Preferences::parse(
+                    cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
+                ),
+                answers: &answers,
+                overview: &|| overview.get_or_init(|| app.pages.overview(&state)),
+                job_filter: &job_filter,
+            });
+            let wanted = answers.take_wanted();
+            if wanted.is_empty() {
+                return outcome;
+            }
+            let calls =
+                futures::stream::iter(wanted).map(|call| async move { (self.viewer.ask(&call).await, call) });
+            let mut calls = calls.buffer_unordered(CONCURRENT_CALLS_MAX);
+            while let Some((answer, call)) = calls.next().await {
+                answers.insert(call, answer);
+            }
+        }
+        Err(Interrupt::Refused(
+            500,
+            format!("the page still lacks answers after {ROUNDS_MAX} rounds of requests"),
+        ))
+    }
+}

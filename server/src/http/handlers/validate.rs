@@ -1,0 +1,22 @@
+//! The handler for `/v1/validate/job`, which checks a job without registering it.
+
+use std::sync::Arc;
+
+use api::validate::{JobValidateRequest, JobValidateResponse};
+use model::job::warnings::warnings_text;
+
+use crate::app::App;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+pub(crate) async fn job(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let body: JobValidateRequest = api::json::from_slice(&request.body)?;
+    let (faults, warnings) = app.validate_job(&request.caller, body.job, request.namespace())?;
+    let answer = JobValidateResponse {
+        driver_config_validated: true,
+        error: if faults.is_empty() { String::new() } else { faults.to_string() },
+        validation_errors: (!faults.is_empty()).then(|| faults.lines().to_vec()),
+        warnings: warnings_text(&warnings),
+    };
+    Ok(Response::json(&answer, request.params.pretty()))
+}

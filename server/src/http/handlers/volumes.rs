@@ -1,0 +1,98 @@
+//! Handlers for dynamic host volumes. Nodes own the volumes (`docs/design/client-agent.md`); servers only relay changes
+//! and list them.
+
+mod change;
+mod definition;
+
+use std::sync::Arc;
+
+use acl::Capability;
+use api::allocations::AllocStub;
+use api::volumes::HostVolume;
+use model::node::DynamicVolume;
+use model::{Allocation, Node};
+use state::{State, Table};
+
+use super::unsupported;
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::http::filter_types::{self, FilterView};
+use crate::http::page::{self, Page, Token};
+use crate::message::{Request, Response};
+pub(crate) use change::{create, delete, register};
+
+/// Any of these lists CSI volumes.
+pub(crate) const LIST_CSI: &[Capability] =
+    &[Capability::CsiListVolume, Capability::CsiReadVolume, Capability::CsiMountVolume, Capability::ListJobs];
+
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
+    if request.param("type") != "host" {
+        require(rights.namespace(namespace, LIST_CSI))?;
+        return unsupported::volumes(app, request).await;
+    }
+    blocking::read(app, request, &[Table::Nodes], |state, options| {
+        let wanted = state.dynamic_volumes().filter(|(node, volume)| {
+            ["*", &volume.namespace].contains(&namespace)
+                && rights.namespace(&volume.namespace, &[Capability::HostVolumeRead])
+                && volume.node_id.starts_with(request.param("node_id"))
+                && ["", &node.node_pool].contains(&request.param("node_pool"))
+                && (volume.id.starts_with(&options.prefix) || volume.name.starts_with(&options.prefix))
+        });
+        let token = |volume: &DynamicVolume| Token::Text(format!("{}.{}", volume.namespace, volume.id));
+        let all = page::in_order(
+            wanted.map(|(node, volume)| shown(node, volume)).collect(),
+            options.reverse,
+            token,
+        );
+        let page = page::take(
+            all.into_iter(),
+            options,
+            token,
+            FilterView::new("*HostVolume", |volume| filter_types::json(volume)),
+        );
+        Page::found(page, state.table_index(Table::Nodes).max(1), |volume| volume)
+    })
+    .await
+}
+
+pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read(app, request, &[Table::Nodes], |state, _| {
+        let Some((node, volume)) = find(state, namespace_or_default(request.namespace()), id)
+            .filter(|(_, volume)| request.allows(&volume.namespace))
+        else {
+            return Found::missing("volume not found", state.table_index(Table::Nodes).max(1));
+        };
+        let allocations = users(state, node, volume)
+            .filter(|alloc| request.allows(&alloc.namespace))
+            .map(|alloc| AllocStub::new(alloc, false, false))
+            .collect();
+        Found::new(HostVolume { allocations, volume: shown(node, volume) }, node.modify_index)
+    })
+    .await
+}
+
+fn find<'a>(state: &'a State, namespace: &str, id: &str) -> Option<(&'a Arc<Node>, &'a DynamicVolume)> {
+    state
+        .dynamic_volumes()
+        .find(|(_, volume)| volume.id == id && ["*", &volume.namespace].contains(&namespace))
+}
+
+/// The non-terminal allocations that use a volume.
+fn users<'a>(
+    state: &'a State,
+    node: &Node,
+    volume: &'a DynamicVolume,
+) -> impl Iterator<Item = &'a Arc<Allocation>> + use<'a> {
+    state.allocs_of_node(node.id).filter(|alloc| alloc.occupies() && alloc.mounts(&volume.name))
+}
+
+/// A volume with its current state, taken from its node.
+fn shown(node: &Node, volume: &DynamicVolume) -> DynamicVolume {
+    let ready = !node.is_unreachable() && node.host_volumes.contains_key(&volume.name);
+    let state = if ready { "ready" } else { "unavailable" }.to_owned();
+    DynamicVolume { state, node_pool: node.node_pool.clone(), ..volume.clone() }
+}

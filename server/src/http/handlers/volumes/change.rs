@@ -1,0 +1,141 @@
+//! Asks a node to create, register or delete a host volume, and waits until the node's registration shows the change.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use acl::Capability;
+use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
+use http::{Method, StatusCode};
+use model::node::DynamicVolume;
+use model::node::volume::MKDIR;
+use state::{State, Table};
+use tokio::time::Instant;
+
+use super::{definition, find, shown, users};
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::http::handlers::client;
+use crate::message::{Request, Response};
+
+/// How long to wait for the node to re-register.
+const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
+
+pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let mut volume = asked(request, Capability::HostVolumeCreate)?;
+    if volume.plugin_id.is_empty() {
+        MKDIR.clone_into(&mut volume.plugin_id);
+    }
+    put(app, request, volume).await
+}
+
+pub(in crate::http) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let volume = asked(request, Capability::HostVolumeRegister)?;
+    for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
+        if value.is_empty() {
+            return Err(ApiError::Server(format!("cannot register volume: {name} is required")));
+        }
+    }
+    put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }).await
+}
+
+pub(in crate::http) async fn delete(
+    app: &Arc<App>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
+    let state = app.state();
+    let found = find(&state, namespace_or_default(request.namespace()), id)
+        .filter(|(_, volume)| request.allows(&volume.namespace));
+    let (node, volume) = found.ok_or_else(|| ApiError::Server(format!("no such volume: {id}")))?;
+    let allocs: Vec<String> = users(&state, node, volume).map(|alloc| alloc.id.text()).collect();
+    if !allocs.is_empty() {
+        return Err(ApiError::Server(format!("volume {id} in use by allocations: [{}]", allocs.join(" "))));
+    }
+    if node.is_unreachable() {
+        return Err(ApiError::Server(format!(
+            "the node of volume {id} is down; if it is gone for good, PUT /v1/node/{}/purge forgets its volumes",
+            node.id
+        )));
+    }
+    let answer = ask(app, request, Method::DELETE, &format!("/v1/client/volume/{id}"), volume).await?;
+    if answer.status != StatusCode::OK {
+        return Ok(answer);
+    }
+    let index = registered(app, |state| find(state, "*", id).is_none().then(|| state.index())).await?;
+    Ok(Response::json(&HostVolumeDeleted { index }, request.params.pretty())
+        .with_header("x-nomad-index", index))
+}
+
+fn asked(request: &Request, needed: Capability) -> Result<DynamicVolume, ApiError> {
+    let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
+    let mut volume = body.volume.ok_or_else(|| ApiError::Server("missing volume definition".into()))?;
+    if volume.namespace.is_empty() {
+        namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
+    }
+    require(request.caller.rights.namespace(&volume.namespace, &[needed]))?;
+    Ok(volume)
+}
+
+async fn put(app: &Arc<App>, request: &Request, volume: DynamicVolume) -> Result<Response, ApiError> {
+    let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Server)?;
+    if let Some(quota) = app.state().quota_of(&volume.namespace) {
+        // A volume that asks for no size still needs a quota that allows any.
+        let bytes = app
+            .state()
+            .host_volume_bytes(&quota.name, &volume.id)
+            .saturating_add(volume.charged_bytes().max(1));
+        quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Server)?;
+    }
+    // An index before the node's registration: Nomad's command line waits for a change after this one.
+    let (index, now_ns) = (app.state().index(), app.clock.now_ns());
+    (volume.modify_index, volume.modify_time_ns) = (index, now_ns);
+    if volume.id.is_empty() {
+        (volume.id, volume.create_index, volume.create_time_ns) = (app.mint.id(), index, now_ns);
+    }
+    let answer = ask(app, request, Method::PUT, "/v1/client/volume", &volume).await?;
+    if answer.status != StatusCode::OK {
+        return Ok(answer);
+    }
+    let volume = registered(app, |state| {
+        let (node, found) = find(state, "*", &volume.id)?;
+        (found.modify_index >= index).then(|| shown(node, found))
+    })
+    .await?;
+    let answer = HostVolumeWritten { index, volume, warnings: String::new() };
+    Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
+}
+
+async fn ask(
+    app: &Arc<App>,
+    cause: &Request,
+    method: Method,
+    path: &str,
+    volume: &DynamicVolume,
+) -> Result<Response, ApiError> {
+    let body = serde_json::to_vec(volume).map_err(|error| ApiError::Internal(error.to_string()))?;
+    let target = format!("{path}?node_id={}", volume.node_id);
+    let mut headers = cause.headers.clone();
+    // The server that holds the node's session must not judge this request by the caller's token.
+    if app.acls_enabled()
+        && let Ok(token) = app.server_token().await?.try_into()
+    {
+        headers.insert("x-nomad-token", token);
+    }
+    client::of_node(app, &Request::new(method, &target, headers, body.into(), 0)).await
+}
+
+async fn registered<T>(app: &App, look: impl Fn(&State) -> Option<T>) -> Result<T, ApiError> {
+    let deadline = Instant::now() + REGISTERED_LIMIT;
+    while Instant::now() < deadline {
+        let state = app.state();
+        if let Some(found) = look(&state) {
+            return Ok(found);
+        }
+        app.tables.changed(&[Table::Nodes], state.table_index(Table::Nodes), deadline).await;
+    }
+    Err(ApiError::OutcomeUnknown(
+        "the node has changed the volume and has not registered that yet".to_owned(),
+    ))
+}

@@ -1,0 +1,103 @@
+//! Runs a route with ACLs on: applies its rule first, and ends what stays open when the caller loses the right to it.
+
+mod refusal;
+
+use std::sync::Arc;
+
+use acl::Scope;
+use futures::StreamExt;
+use tokio::sync::mpsc;
+
+use super::router;
+use crate::app::App;
+use crate::app::access::{Caller, Denial, Identity, Permit, Rule};
+use crate::app::exec_stream::ExecStream;
+use crate::error::ApiError;
+use crate::http::routes::{Access, Route};
+use crate::message::{Body, Request, Response};
+
+pub(crate) use refusal::log_refusal;
+
+/// The largest body that is decoded for a caller without a token or rights, bytes.
+const ANONYMOUS_BODY_MAX: usize = 64 << 10;
+
+/// Answers a request if its route's rule allows it, and leaves its caller in the request.
+pub(crate) async fn answer(
+    app: &Arc<App>,
+    request: &mut Request,
+    route: &Route,
+) -> Result<Response, ApiError> {
+    let (rule, subject) = (&route.row.rule, route.args.last());
+    if let Rule::Public = rule {
+        return router::run(app, request, route).await;
+    }
+    let reads = route.row.access == Access::Read;
+    let mut response = loop {
+        if let Err(denial) = app.authorize(request, rule, subject).await.and_then(|_| may_send(request, rule))
+        {
+            return refusal::answer(app, request, route, denial);
+        }
+        let answered = if reads && request.params.get("index").is_some() {
+            tokio::select! {
+                answered = route.answer(app, request) => answered,
+                () = Box::pin(app.revoked(&request.caller)) => continue,
+            }
+        } else {
+            router::run(app, request, route).await
+        };
+        // A read may have seen a newer state than the one that allowed it.
+        if !reads || app.is_unchanged(&request.caller) {
+            break answered?;
+        }
+    };
+    response.body = match response.body {
+        // A write may take away its caller's rights, and its answer must still arrive.
+        Body::Stream(parts) if !route.row.changes() && response.status.is_success() => {
+            let permit = Arc::new(Permit {
+                app: app.clone(),
+                request: request.clone(),
+                rule,
+                subject: subject.to_owned(),
+            });
+            let watched = permit.clone();
+            let parts = parts.take_while(move |_| std::future::ready(permit.holds()));
+            Body::Stream(parts.take_until(async move { watched.ended().await }).boxed())
+        }
+        body => body,
+    };
+    Ok(response)
+}
+
+/// Where the handler decides, it decodes the body first. A caller who has shown no token must not cause much of that.
+fn may_send(request: &Request, rule: &Rule) -> Result<(), Denial> {
+    let Caller { identity, rights, .. } = &request.caller;
+    let is_stranger =
+        || matches!(identity, Identity::Anonymous) && !rights.anything_in(Scope::Namespace, "*");
+    let is_large = request.body.len() > ANONYMOUS_BODY_MAX;
+    if is_large && matches!(rule, Rule::InHandler) && is_stranger() { Err(Denial::Forbidden) } else { Ok(()) }
+}
+
+/// Closes both directions of an exec stream when its permit ends.
+pub(crate) fn until_ended(permit: Permit, stream: ExecStream) -> ExecStream {
+    let ExecStream { status, input: to_task, output: mut from_task } = stream;
+    let ((input, mut from_caller), (to_caller, output)) = (mpsc::channel(1), mpsc::channel(1));
+    tokio::spawn(async move {
+        let sending = async {
+            while let Some(message) = from_caller.recv().await {
+                // A task that takes no more input may still have output.
+                let _ = to_task.send(message).await;
+            }
+        };
+        let receiving = async {
+            while let Some(message) = from_task.recv().await
+                && to_caller.send(message).await.is_ok()
+            {}
+        };
+        tokio::select! {
+            () = sending => {}
+            () = receiving => {}
+            () = permit.ended() => {}
+        }
+    });
+    ExecStream { status, input, output }
+}

@@ -1,0 +1,121 @@
+//! The HTTP listener, with or without TLS. It limits headers, idle time, unread responses and connections per address.
+
+use std::time::Duration;
+
+use hyper::server::conn::http1;
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use runtime::config::Limits;
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+use tower::ServiceExt;
+use transport::{Acceptor, ConnectionLimits, Port, Stream};
+
+use crate::HttpOptions;
+use crate::message::Origin;
+
+/// Most connections that are being told of the limit. Further ones are closed at once, to save file descriptors.
+const REFUSALS_MAX: usize = 256;
+
+/// Accepts connections for a router until `cancel`.
+pub(crate) async fn accept(
+    router: axum::Router,
+    listener: TcpListener,
+    options: HttpOptions,
+    cancel: CancellationToken,
+) {
+    let HttpOptions { transport, limits, .. } = options;
+    let connections = ConnectionLimits {
+        per_address: limits.http_max_conns_per_client as usize,
+        handshake_timeout: limits.https_handshake_timeout,
+    };
+    let acceptor = Acceptor::new(transport, Port::Http, connections);
+    let (served, refused) = (tokio_util::task::TaskTracker::new(), tokio_util::task::TaskTracker::new());
+    while let Some(accepted) = cancel.run_until_cancelled(listener.accept()).await {
+        let (tcp, from) = match accepted {
+            Ok(accepted) => accepted,
+            Err(error) => {
+                // Usually the process is out of file descriptors, and some will be freed shortly.
+                tracing::warn!(%error, "failed to accept connection");
+                tokio::time::sleep(Duration::from_millis(50)).await;
+                continue;
+            }
+        };
+        let slot = acceptor.count(from.ip());
+        let tracker = match slot {
+            Ok(_) => &served,
+            Err(_) if refused.len() < REFUSALS_MAX => &refused,
+            Err(_) => continue,
+        };
+        let (acceptor, router, limits, cancel) =
+            (acceptor.clone(), router.clone(), limits.clone(), cancel.clone());
+        tracker.spawn(async move {
+            let Some(Some(stream)) = cancel.run_until_cancelled(acceptor.accept(tcp, from.ip())).await else {
+                return;
+            };
+            match slot {
+                Ok(_slot) => connection(stream, from, router, &limits, cancel).await,
+                Err(limit) => refuse(stream, &limit).await,
+            }
+        });
+    }
+    served.close();
+    served.wait().await;
+}
+
+async fn refuse(stream: Stream, limit: &str) {
+    let text = format!("Your IP is issuing too many connections. {limit}");
+    let head = "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nConnection: close";
+    let response = format!("{head}\r\nContent-Length: {}\r\n\r\n{text}", text.len());
+    transport::close_with(stream, response.as_bytes()).await;
+}
+
+async fn connection(
+    stream: Stream,
+    remote: std::net::SocketAddr,
+    router: axum::Router,
+    limits: &Limits,
+    cancel: CancellationToken,
+) {
+    let Ok(local) = stream.tcp().local_addr() else { return };
+    // The kernel counts the time for which the caller's window stays closed, for sockets and streams too.
+    let timeout = Some(limits.http_write_timeout).filter(|timeout| !timeout.is_zero());
+    if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_user_timeout(timeout) {
+        tracing::debug!(%error, "cannot apply limits.http_write_timeout");
+    }
+    let service = TowerToHyperService::new(router.map_request(
+        move |mut request: http::Request<hyper::body::Incoming>| {
+            request.extensions_mut().insert(Origin::Direct { remote, local });
+            request
+        },
+    ));
+    let mut connection = std::pin::pin!(
+        http1::Builder::new()
+            .timer(TokioTimer::new())
+            .header_read_timeout(Some(limits.http_header_timeout).filter(|timeout| !timeout.is_zero()))
+            // hyper's refusal has no text, so it must come later than the one that names the limit.
+            .max_buf_size(limits.http_max_header_bytes + (1 << 20))
+            .max_headers(100)
+            .serve_connection(TokioIo::new(stream), service)
+            .with_upgrades()
+    );
+    let ended = tokio::select! {
+        ended = connection.as_mut() => ended,
+        () = cancel.cancelled() => {
+            connection.as_mut().graceful_shutdown();
+            // Shutdown does not wait for blocking queries, which may last minutes.
+            match tokio::time::timeout(Duration::from_secs(1), connection.as_mut()).await {
+                Ok(ended) => ended,
+                Err(_) => Ok(()),
+            }
+        }
+    };
+    if let Err(error) = ended {
+        if error.is_parse_too_large() {
+            let limits =
+                "a request may have a URL of 64 KiB, 100 headers and limits.http_max_header_bytes of them";
+            transport::log_refusal(remote.ip(), limits);
+        }
+        tracing::trace!(%error, "a connection ended");
+    }
+}

@@ -1,0 +1,85 @@
+//! Dispatches a request: finds its route, then calls the handler or forwards to the leader.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::StatusCode;
+use tokio::time::Instant;
+
+use super::guard;
+use crate::app::App;
+use crate::app::access::Caller;
+use crate::error::ApiError;
+use crate::http::routes::{Access, Route};
+use crate::message::{Request, Response};
+
+/// How long a request is held while there is no leader.
+pub(crate) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
+/// How long to wait before looking for a leader again.
+pub(crate) const RETRY: Duration = Duration::from_millis(25);
+
+/// Answers a request locally or by forwarding it.
+pub(crate) async fn dispatch(app: &Arc<App>, mut request: Request) -> Result<Response, ApiError> {
+    if let Some(target) = redirect_target(&request) {
+        let response = Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", target);
+        return Ok(response);
+    }
+    let find = if app.acls_enabled() { Route::with_acls } else { Route::without_acls };
+    let route = find(&request.method, &request.path)?;
+    let region = request.params.get("region").unwrap_or_default();
+    if !region.is_empty() && region != app.options.raft.region {
+        return Err(ApiError::Server("No path to region".to_owned()));
+    }
+    if app.acls_enabled() {
+        return guard::answer(app, &mut request, &route).await;
+    }
+    request.caller = Caller::UNCHECKED;
+    run(app, &request, &route).await
+}
+
+/// Answers a request that its caller may make.
+pub(crate) async fn run(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
+    match route.row.access {
+        Access::Write => write(app, request, route).await,
+        Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
+    }
+}
+
+/// The redirect target, if any: `/` goes to the web UI, and repeated slashes are collapsed.
+fn redirect_target(request: &Request) -> Option<String> {
+    let clean = match request.path.as_str() {
+        "/" | "/ui" => "/ui/".to_owned(),
+        path if path.contains("//") => {
+            let mut clean = path.to_owned();
+            while clean.contains("//") {
+                clean = clean.replace("//", "/");
+            }
+            clean
+        }
+        _ => return None,
+    };
+    Some(if request.query.is_empty() { clean } else { format!("{clean}?{}", request.query) })
+}
+
+/// Runs a write on the leader, waiting for a while if there is none. It retries in a loop, not by recursion, because a
+/// server that has just lost leadership may briefly still report itself as leader.
+async fn write(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
+    let deadline = Instant::now() + NO_LEADER_LIMIT;
+    loop {
+        let answered = match app.leads() {
+            true => route.answer(app, request).await,
+            // The forwarding server retries.
+            false if request.hops > 0 => return Err(ApiError::NotLeader),
+            false => app.forward_to_leader(request).await,
+        };
+        match answered {
+            // The request had no effect, so a retry is safe.
+            Err(ApiError::NotLeader) if request.hops == 0 && Instant::now() < deadline => {}
+            Err(ApiError::NotLeader) if request.hops == 0 => return Err(ApiError::NoLeader),
+            decided => return decided,
+        }
+        let mut leadership = app.leadership.clone();
+        // Retry when leadership changes or after a short delay.
+        let _ = tokio::time::timeout(RETRY, leadership.changed()).await;
+    }
+}
