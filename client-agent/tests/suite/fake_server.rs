@@ -194,38 +194,38 @@ impl NodeAgent for Service {
             let mut sent = BTreeSet::new();
             changed.mark_changed();
             loop {
-                let answer = tokio::select! {
+                let answers: Vec<ServerBody> = tokio::select! {
                     message = incoming.message() => {
                         let Ok(Some(message)) = message else { return };
                         let mut inner = inner.lock().unwrap();
+                        // What was on its way when the session was cut must not change the next session.
+                        if !inner.to_agent.as_ref().is_some_and(|present| present.same_channel(&to_agent)) {
+                            return;
+                        }
                         match message.body {
                             Some(AgentBody::Want(want)) => {
                                 inner.wants.push(want.clone());
-                                Some(ServerBody::Bodies(inner.bodies(&want, &mut sent)))
+                                vec![ServerBody::Bodies(inner.bodies(&want, &mut sent))]
                             }
-                            Some(AgentBody::Status(batch)) => Some(ServerBody::StatusAck(inner.take_status(batch))),
-                            Some(AgentBody::Http(frame)) => { inner.take_http(frame); None }
-                            Some(AgentBody::Ask(_) | AgentBody::Sign(_)) if inner.silent => None,
+                            Some(AgentBody::Status(batch)) => vec![ServerBody::StatusAck(inner.take_status(batch))],
+                            Some(AgentBody::Http(frame)) => { inner.take_http(frame); vec![] }
+                            Some(AgentBody::Ask(_) | AgentBody::Sign(_)) if inner.silent => vec![],
                             Some(AgentBody::Ask(ask)) => {
                                 let numbers: Vec<u64> = ask.questions.iter().map(|question| question.number).collect();
                                 inner.take_questions(ask);
-                                for number in numbers {
-                                    let told = server_message(ServerBody::Told(inner.told(number)));
-                                    to_agent.try_send(Ok(told)).unwrap();
-                                }
-                                None
+                                numbers.into_iter().map(|number| ServerBody::Told(inner.told(number))).collect()
                             }
-                            Some(AgentBody::Sign(asked)) => Some(ServerBody::Signed(inner.signed(&asked))),
-                            Some(AgentBody::Heartbeat(_)) => { inner.heartbeats += 1; None }
-                            Some(AgentBody::InputAck(_) | AgentBody::Node(_) | AgentBody::Hello(_)) | None => None,
+                            Some(AgentBody::Sign(asked)) => vec![ServerBody::Signed(inner.signed(&asked))],
+                            Some(AgentBody::Heartbeat(_)) => { inner.heartbeats += 1; vec![] }
+                            Some(AgentBody::InputAck(_) | AgentBody::Node(_) | AgentBody::Hello(_)) | None => vec![],
                         }
                     }
-                    Ok(()) = changed.changed() => Some(ServerBody::Desired(inner.lock().unwrap().set())),
+                    Ok(()) = changed.changed() => vec![ServerBody::Desired(inner.lock().unwrap().set())],
                 };
-                if let Some(answer) = answer
-                    && to_agent.send(Ok(server_message(answer))).await.is_err()
-                {
-                    return;
+                for answer in answers {
+                    if to_agent.send(Ok(server_message(answer))).await.is_err() {
+                        return;
+                    }
                 }
             }
         });
