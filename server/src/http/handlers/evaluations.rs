@@ -100,6 +100,6 @@ pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
     .await
 }
 
-pub(crate) fn filter_view() -> FilterView<Arc<model::Evaluation>> {
+pub(super) fn filter_view() -> FilterView<Arc<model::Evaluation>> {
     FilterView::new("*Evaluation", |eval| filter_types::json(Evaluation::from(&**eval)))
 }

@@ -56,11 +56,11 @@ fn listed<'a>(
 pub(crate) type Listed<'a> = (&'a Arc<model::Job>, &'a Arc<state::JobSummary>);
 
 /// A job's pagination token.
-pub(crate) fn token((job, _): &Listed<'_>) -> Token {
+pub(super) fn token((job, _): &Listed<'_>) -> Token {
     Token::Named(job.namespace.clone(), job.id.clone())
 }
 
-pub(crate) fn filter_view<'a>() -> FilterView<Listed<'a>> {
+pub(super) fn filter_view<'a>() -> FilterView<Listed<'a>> {
     FilterView::<Listed<'a>>::new("*Job", |(job, _)| filter_types::json(Job::from(&***job)))
         .with_fields(|(job, _), name| filter_types::job_field(job, name))
 }

@@ -57,6 +57,6 @@ impl StubFields {
     }
 }
 
-pub(crate) fn filter_view() -> FilterView<Arc<model::Node>> {
+pub(super) fn filter_view() -> FilterView<Arc<model::Node>> {
     FilterView::new("*Node", |node| filter_types::json(Node::from(&**node)))
 }

@@ -92,7 +92,7 @@ fn take(jobs: impl Iterator<Item = Arc<Job>>, options: &ReadOptions) -> Result<P
 }
 
 /// A job as the filter expressions of job lists see it.
-pub(crate) fn filter_view() -> FilterView<Arc<Job>> {
+pub(super) fn filter_view() -> FilterView<Arc<Job>> {
     let view = FilterView::new("*Job", |job: &Arc<Job>| filter_types::json(api::job::Job::from(&**job)));
     view.with_fields(|job, name| filter_types::job_field(job, name))
 }

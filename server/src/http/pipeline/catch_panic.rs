@@ -43,9 +43,9 @@ mod tests {
     use tokio::net::{TcpListener, TcpStream};
     use tokio_util::sync::CancellationToken;
 
-    use super::super::listener::accept;
-    use super::super::serve::outgoing;
     use super::*;
+    use crate::http::pipeline::listener::accept;
+    use crate::http::serve::outgoing;
     use crate::message::Response;
 
     #[derive(Clone, Default)]

@@ -22,7 +22,7 @@ pub(crate) use refusal::log_refusal;
 const ANONYMOUS_BODY_MAX: usize = 64 << 10;
 
 /// Answers a request if its route's rule allows it, and leaves its caller in the request.
-pub(crate) async fn answer(
+pub(super) async fn answer(
     app: &Arc<App>,
     request: &mut Request,
     route: &Route,

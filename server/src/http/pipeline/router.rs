@@ -38,7 +38,7 @@ pub(crate) async fn dispatch(app: &Arc<App>, mut request: Request) -> Result<Res
 }
 
 /// Answers a request that its caller may make.
-pub(crate) async fn run(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
+pub(super) async fn run(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     match route.row.access {
         Access::Write => write(app, request, route).await,
         Access::Read | Access::Local | Access::Session => route.answer(app, request).await,

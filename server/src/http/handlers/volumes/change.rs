@@ -22,7 +22,7 @@ use crate::message::{Request, Response};
 /// How long to wait for the node to re-register.
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
 
-pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let mut volume = asked(request, Capability::HostVolumeCreate)?;
     if volume.plugin_id.is_empty() {
         MKDIR.clone_into(&mut volume.plugin_id);
@@ -30,7 +30,7 @@ pub(in crate::http) async fn create(app: &Arc<App>, request: &Request) -> Result
     put(app, request, volume).await
 }
 
-pub(in crate::http) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let volume = asked(request, Capability::HostVolumeRegister)?;
     for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
         if value.is_empty() {
@@ -40,11 +40,7 @@ pub(in crate::http) async fn register(app: &Arc<App>, request: &Request) -> Resu
     put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }).await
 }
 
-pub(in crate::http) async fn delete(
-    app: &Arc<App>,
-    request: &Request,
-    id: &str,
-) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let state = app.state();
     let found = find(&state, namespace_or_default(request.namespace()), id)
         .filter(|(_, volume)| request.allows(&volume.namespace));

@@ -12,7 +12,7 @@ use crate::http::handlers::{client, events};
 use crate::http::routes::{Route, Verb};
 use crate::message::{Request, Response};
 
-pub(in crate::http) fn log_refusal(request: &Request, denial: Denial) {
+pub(crate) fn log_refusal(request: &Request, denial: Denial) {
     let (method, path) = (request.method.as_str(), &request.path);
     // A path under /v1/acl/token holds a secret if its user mistook that for the accessor id.
     let path = if path.starts_with("/v1/acl/token/") { "/v1/acl/token/…" } else { path };
