@@ -8,7 +8,7 @@ pub(crate) const TASK_SETUP: &str = "Task Setup";
 pub(crate) const KILLING: &str = "Killing";
 
 pub(crate) fn event(kind: &str, now_ns: i64, display: String) -> TaskEvent {
-    TaskEvent { kind: kind.to_owned(), time_ns: now_ns, display_message: display, ..TaskEvent::default() }
+    TaskEvent::new(kind, now_ns, display)
 }
 
 fn detail(mut event: TaskEvent, key: &str, value: impl Into<String>) -> TaskEvent {

@@ -33,8 +33,9 @@ impl Redaction {
     }
 
     pub(super) fn event(&self, mut event: TaskEvent) -> TaskEvent {
-        let details = event.details.iter_mut().filter(|(key, _)| *key != "fails_task").map(|(_, text)| text);
-        for text in details.chain([&mut event.display_message, &mut event.message]) {
+        let facts = &mut *event;
+        let details = facts.details.iter_mut().filter(|(key, _)| *key != "fails_task").map(|(_, text)| text);
+        for text in details.chain([&mut facts.display_message, &mut facts.message]) {
             *text = self.text(text);
         }
         event

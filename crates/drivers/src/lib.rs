@@ -159,14 +159,10 @@ pub type Progress = mpsc::UnboundedSender<TaskEvent>;
 
 /// Shows a message among the task's events.
 fn report(progress: &Progress, message: &str) {
+    let mut event = TaskEvent::new("Driver", clock::now_ns(), message.to_owned());
+    event.details.insert("driver_message".to_owned(), message.to_owned());
     // If the receiver is gone, the preparation is being cancelled.
-    let _ = progress.send(TaskEvent {
-        kind: "Driver".to_owned(),
-        time_ns: clock::now_ns(),
-        display_message: message.to_owned(),
-        details: [("driver_message".to_owned(), message.to_owned())].into(),
-        ..TaskEvent::default()
-    });
+    let _ = progress.send(event);
 }
 
 /// A task that could not be started.

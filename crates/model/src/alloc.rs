@@ -2,6 +2,7 @@
 
 mod empty;
 mod standing;
+mod task_event;
 pub mod task_state;
 
 use std::collections::BTreeMap;
@@ -9,7 +10,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-pub use task_state::{TaskEvent, TaskRunState, TaskState};
+pub use task_event::{EventFacts, TaskEvent};
+pub use task_state::{TaskRunState, TaskState};
 
 use crate::ByName;
 use crate::eval::named;

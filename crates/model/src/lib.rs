@@ -31,7 +31,9 @@ pub mod service_registration;
 pub mod variable;
 pub mod wire;
 
-pub use alloc::{AllocUpdate, Allocation, ClientStatus, DesiredStatus, TaskEvent, TaskRunState, TaskState};
+pub use alloc::{
+    AllocUpdate, Allocation, ClientStatus, DesiredStatus, EventFacts, TaskEvent, TaskRunState, TaskState,
+};
 pub use by_name::ByName;
 pub use deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment};
 pub use eval::{EvalStatus, Evaluation, Trigger};

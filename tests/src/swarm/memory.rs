@@ -41,15 +41,11 @@ fn job_of(alloc: &Allocation) -> (String, u64, u64) {
 }
 
 fn events_of_start(time_ns: i64) -> Vec<TaskEvent> {
-    let event = |kind: &str, text: &str| TaskEvent {
-        kind: kind.into(),
-        time_ns,
-        display_message: text.into(),
-        ..TaskEvent::default()
-    };
+    let event = |kind: &str, text: &str| TaskEvent::new(kind, time_ns, text.into());
     let text = "Building Task Directory";
-    let details = [("message".into(), text.into())].into();
-    let setup = TaskEvent { message: text.into(), details, ..event("Task Setup", text) };
+    let mut setup = event("Task Setup", text);
+    setup.message = text.into();
+    setup.details.insert("message".into(), text.into());
     vec![event("Received", "Task received by client"), setup, event("Started", "Task started by client")]
 }
 

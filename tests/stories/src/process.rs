@@ -86,7 +86,7 @@ impl Process {
             Phase::Running(_) => self.phase = Phase::Stopping(end_ns),
             _ => return,
         }
-        self.task.events.push(TaskEvent { kind: "Killing".into(), ..TaskEvent::default() });
+        self.task.events.push(TaskEvent::new("Killing", 0, String::new()));
     }
 
     pub(crate) fn crash(&mut self, now_ns: i64) {

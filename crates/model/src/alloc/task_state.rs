@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::ByName;
+use super::TaskEvent;
 use crate::eval::named;
 
 named!(
@@ -47,24 +47,4 @@ impl TaskState {
         let excess = self.events.len().saturating_sub(TASK_EVENTS_MAX);
         self.events.drain(..excess);
     }
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
-#[serde(default)]
-pub struct TaskEvent {
-    /// Nomad's event type, for example `Started`.
-    pub kind: String,
-    pub time_ns: i64,
-    /// Empty if the type needs no explanation.
-    pub message: String,
-    /// The text that the CLI shows.
-    pub display_message: String,
-    /// Additional data, such as `exit_code`.
-    pub details: ByName<String>,
-    /// This event made the task fail.
-    pub fails_task: bool,
-    /// Exit code, for `Terminated`.
-    pub exit_code: i64,
-    /// Signal, for `Terminated`.
-    pub signal: i64,
 }

@@ -1,0 +1,147 @@
+//! One event in the history of a task.
+//!
+//! Almost every task reports the same few events, and they differ only in their times. So an event is a time and a
+//! pointer, and decoding points equal events at one copy. Otherwise they would take a quarter of a server's memory.
+
+use std::cell::RefCell;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::ByName;
+
+/// How many different events a thread remembers.
+const REMEMBERED: usize = 256;
+/// Longer messages are errors, which seldom repeat. Remembering them would keep their memory.
+const SHARED_MESSAGE_BYTES_MAX: usize = 256;
+
+thread_local! {
+    /// The events that this thread decoded last, each in the slot that its hash names.
+    static RECENT: RefCell<Vec<Option<Arc<EventFacts>>>> = RefCell::new(vec![None; REMEMBERED]);
+}
+
+/// Something that happened to a task. It dereferences to its [`EventFacts`]; changing those copies them first.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct TaskEvent {
+    /// Nanoseconds since 1970.
+    pub time_ns: i64,
+    facts: Arc<EventFacts>,
+}
+
+/// All of a [`TaskEvent`] but its time.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct EventFacts {
+    /// Nomad's event type, for example `Started`.
+    pub kind: String,
+    /// Empty if the type needs no explanation.
+    pub message: String,
+    /// The text that the CLI shows.
+    pub display_message: String,
+    /// Additional data, such as `exit_code`.
+    pub details: ByName<String>,
+    /// This event made the task fail.
+    pub fails_task: bool,
+    /// Exit code, for `Terminated`.
+    pub exit_code: i64,
+    /// Signal, for `Terminated`.
+    pub signal: i64,
+}
+
+impl TaskEvent {
+    /// An event of Nomad's type `kind`, with the text that the CLI shows.
+    pub fn new(kind: &str, time_ns: i64, display_message: String) -> Self {
+        let facts = EventFacts { kind: kind.to_owned(), display_message, ..EventFacts::default() };
+        TaskEvent { time_ns, facts: Arc::new(facts) }
+    }
+}
+
+impl Deref for TaskEvent {
+    type Target = EventFacts;
+
+    fn deref(&self) -> &EventFacts {
+        &self.facts
+    }
+}
+
+impl DerefMut for TaskEvent {
+    fn deref_mut(&mut self) -> &mut EventFacts {
+        Arc::make_mut(&mut self.facts)
+    }
+}
+
+/// The encoded form: one flat record, with borrowed texts when it is written.
+#[derive(Serialize, Deserialize, Default)]
+#[serde(rename = "TaskEvent", default)]
+struct Stored<Text: Default> {
+    kind: Text,
+    time_ns: i64,
+    message: Text,
+    display_message: Text,
+    details: ByName<String>,
+    fails_task: bool,
+    exit_code: i64,
+    signal: i64,
+}
+
+impl Serialize for TaskEvent {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let EventFacts {
+            ref kind,
+            ref message,
+            ref display_message,
+            ref details,
+            fails_task,
+            exit_code,
+            signal,
+        } = *self.facts;
+        let (time_ns, details) = (self.time_ns, details.clone());
+        Stored::<&str> { kind, time_ns, message, display_message, details, fails_task, exit_code, signal }
+            .serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for TaskEvent {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let Stored { kind, time_ns, message, display_message, details, fails_task, exit_code, signal } =
+            Stored::<String>::deserialize(deserializer)?;
+        let facts = EventFacts { kind, message, display_message, details, fails_task, exit_code, signal };
+        Ok(TaskEvent { time_ns, facts: shared(facts) })
+    }
+}
+
+/// The remembered copy of these facts, or else a new one that is remembered from now on.
+fn shared(facts: EventFacts) -> Arc<EventFacts> {
+    if facts.display_message.len() > SHARED_MESSAGE_BYTES_MAX {
+        return Arc::new(facts);
+    }
+    let mut hasher = DefaultHasher::new();
+    (&facts.kind, &facts.display_message).hash(&mut hasher);
+    RECENT.with_borrow_mut(|recent| match &mut recent[hasher.finish() as usize % REMEMBERED] {
+        Some(known) if **known == facts => Arc::clone(known),
+        slot => Arc::clone(slot.insert(Arc::new(facts))),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::codec::{decode, encode};
+
+    #[test]
+    fn decoded_events_share_their_facts_until_one_changes() {
+        let again = |time_ns| {
+            let mut event = TaskEvent::new("Terminated", time_ns, "Exit Code: 3".into());
+            event.exit_code = 3;
+            let decoded: TaskEvent = decode(&encode(&event)).unwrap();
+            assert_eq!(decoded, event);
+            decoded
+        };
+        let (first, mut second) = (again(1), again(2));
+        assert!(Arc::ptr_eq(&first.facts, &second.facts));
+        second.fails_task = true;
+        assert!(!first.fails_task && !again(3).fails_task);
+        assert!(decode::<TaskEvent>(&encode(&second)).unwrap().fails_task);
+    }
+}
