@@ -64,6 +64,35 @@ pub struct NodeEvent {
     pub create_index: u64,
 }
 
+/// Stored events have no kind of their own, and clients compare these texts, so they never change.
+impl NodeEvent {
+    /// The message of a node's first event.
+    pub const REGISTERED: &str = "Node registered";
+    /// The message when an operator lets a node take allocations again.
+    pub const ELIGIBLE: &str = "Node marked as eligible for scheduling";
+    /// The message when an operator keeps new allocations off a node.
+    pub const INELIGIBLE: &str = "Node marked as ineligible for scheduling";
+    /// The subsystem of the events of a drain.
+    pub const DRAIN: &str = "Drain";
+
+    pub fn kind(&self) -> NodeEventKind {
+        match (self.subsystem.as_str(), self.message.as_str()) {
+            (_, Self::REGISTERED) => NodeEventKind::Registration,
+            (Self::DRAIN, _) | (_, Self::ELIGIBLE | Self::INELIGIBLE) => NodeEventKind::Scheduling,
+            _ => NodeEventKind::Other,
+        }
+    }
+}
+
+/// What a [`NodeEvent`] is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum NodeEventKind {
+    Registration,
+    /// A drain, or a change of eligibility.
+    Scheduling,
+    Other,
+}
+
 /// The attribute in which a client agent reports its feature level. A new field would be dropped by older servers, and
 /// replicas would differ.
 pub const FEATURE_LEVEL_ATTRIBUTE: &str = "drover.feature_level";

@@ -26,7 +26,7 @@ impl Tx<'_> {
         let message = match &old {
             Some(old) if old.status == NodeStatus::Ready => None,
             Some(_) => Some("Node reregistered by heartbeat"),
-            None => Some("Node registered"),
+            None => Some(NodeEvent::REGISTERED),
         };
         if let Some(message) = message {
             self.note_node_event(
@@ -125,8 +125,8 @@ impl Tx<'_> {
             return Outcome::Operated(Answer::Node { eval_ids: Vec::new(), node_modify_index: 0 });
         }
         let mut node = Node { eligibility, ..(**node).clone() };
-        let verb = if eligibility == Eligibility::Eligible { "eligible" } else { "ineligible" };
-        let message = format!("Node marked as {verb} for scheduling");
+        let eligible = eligibility == Eligibility::Eligible;
+        let message = if eligible { NodeEvent::ELIGIBLE } else { NodeEvent::INELIGIBLE }.to_owned();
         self.note_node_event(
             &mut node,
             NodeEvent { message, subsystem: "Cluster".into(), ..NodeEvent::default() },

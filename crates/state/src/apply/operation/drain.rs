@@ -45,7 +45,7 @@ impl Tx<'_> {
             node.eligibility = Eligibility::Eligible;
         }
         self.note_drain(&mut node, &old, asked);
-        let subsystem = "Drain".to_owned();
+        let subsystem = NodeEvent::DRAIN.to_owned();
         let event = NodeEvent { message: message.to_owned(), subsystem, ..NodeEvent::default() };
         self.note_node_event(&mut node, event);
         self.put_node(node);
@@ -135,7 +135,7 @@ impl Tx<'_> {
         if forced {
             details.insert("deadline_reached".to_owned(), "true".to_owned());
         }
-        let (message, subsystem) = ("Node drain complete".to_owned(), "Drain".to_owned());
+        let (message, subsystem) = ("Node drain complete".to_owned(), NodeEvent::DRAIN.to_owned());
         self.note_node_event(&mut node, NodeEvent { message, subsystem, details, ..NodeEvent::default() });
         self.put_node(node);
     }
