@@ -16,7 +16,6 @@ pub(crate) mod tests;
 
 pub use general::{Connection, General};
 pub(crate) use go_flags::is_bool;
-pub(crate) use go_value::unsigned_error;
 pub use go_value::{GoBool, GoDuration, GoUint};
 pub(crate) use names::{Found, resolve};
 pub use refusal::Refusal;

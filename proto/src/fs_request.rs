@@ -65,24 +65,13 @@ fn refuse<T>(text: &str) -> Result<T, FsError> {
 
 /// Parses an integer, with Go's error messages.
 fn number(field: &str, text: &str, status: u16) -> Result<i64, FsError> {
-    text.parse::<i64>().map_err(|_| {
-        let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
-        let all_digits = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-        let why = if all_digits { "value out of range" } else { "invalid syntax" };
-        FsError::new(status, format!("error parsing {field}: strconv.ParseInt: parsing {text:?}: {why}"))
-    })
+    gotext::strconv::parse_int(text)
+        .map_err(|why| FsError::new(status, format!("error parsing {field}: {why}")))
 }
 
 fn flag(field: &str, text: &str, missing: bool, status: u16) -> Result<bool, FsError> {
-    match text {
-        "" => Ok(missing),
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => Ok(true),
-        "0" | "f" | "F" | "false" | "FALSE" | "False" => Ok(false),
-        _ => {
-            let why = format!("strconv.ParseBool: parsing {text:?}: invalid syntax");
-            Err(FsError::new(status, format!("failed to parse {field} field to boolean: {why}")))
-        }
-    }
+    gotext::strconv::parse_bool_or(text, missing)
+        .map_err(|why| FsError::new(status, format!("failed to parse {field} field to boolean: {why}")))
 }
 
 fn from_end(origin: &str) -> Result<bool, FsError> {

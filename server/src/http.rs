@@ -13,7 +13,6 @@ pub(crate) mod serve;
 mod blocking;
 mod filter_types;
 mod lookup;
-mod numbers;
 mod page;
 mod routes;
 

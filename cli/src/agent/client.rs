@@ -228,7 +228,7 @@ fn users(options: &BTreeMap<String, String>) -> UserRules {
 }
 
 fn is_on(option: Option<&String>) -> bool {
-    option.is_some_and(|text| matches!(text.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
+    option.is_some_and(|text| gotext::strconv::parse_bool(text) == Ok(true))
 }
 
 pub(super) fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {

@@ -103,7 +103,7 @@ impl General {
                 server_name: pick(&self.tls_server_name, "NOMAD_TLS_SERVER_NAME"),
                 skip_verify: self.tls_skip_verify
                     || environment("NOMAD_SKIP_VERIFY")
-                        .is_some_and(|value| matches!(&*value.to_lowercase(), "1" | "t" | "true")),
+                        .is_some_and(|value| gotext::strconv::parse_bool(&value.to_lowercase()) == Ok(true)),
             },
         }
     }

@@ -4,7 +4,7 @@
 //! the first non-flag, at `-` and at `--`. The last value of a repeated flag wins. Names and types of flags come from
 //! the clap parser, so they are declared only once.
 
-use super::go_value::{GoError, boolean};
+use super::go_value::GoError;
 use super::{Found, Refusal, help};
 use clap::error::{ContextKind, ContextValue};
 use clap::{Arg, ArgAction};
@@ -57,7 +57,7 @@ pub(crate) fn read(found: &Found<'_>, command: &clap::Command) -> Result<NormalL
         };
         let value = if is_bool(flag) {
             let text = given.unwrap_or_else(|| "true".to_owned());
-            match boolean(&text) {
+            match gotext::strconv::parse_bool(&text).ok() {
                 Some(value) => value.to_string(),
                 None => {
                     return Err(refuse(format!("invalid boolean value {text:?} for -{name}: parse error")));

@@ -21,21 +21,11 @@ pub struct GoUint(pub u64);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GoDuration(pub i64);
 
-/// Parses a boolean by Go's rules.
-pub(super) fn boolean(text: &str) -> Option<bool> {
-    match text {
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
-        "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
-        _ => None,
-    }
-}
-
 impl FromStr for GoBool {
     type Err = GoError;
 
     fn from_str(text: &str) -> Result<GoBool, GoError> {
-        let fault = || GoError(format!("strconv.ParseBool: parsing {text:?}: invalid syntax"));
-        boolean(text).map(GoBool).ok_or_else(fault)
+        gotext::strconv::parse_bool(text).map(GoBool).map_err(|error| GoError(error.to_string()))
     }
 }
 
@@ -43,7 +33,7 @@ impl FromStr for GoUint {
     type Err = GoError;
 
     fn from_str(text: &str) -> Result<GoUint, GoError> {
-        text.parse().map(GoUint).map_err(|_| GoError(unsigned_error(text)))
+        gotext::strconv::parse_uint(text).map(GoUint).map_err(|error| GoError(error.to_string()))
     }
 }
 
@@ -59,13 +49,6 @@ impl fmt::Display for GoDuration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&model::go_duration::format(self.0))
     }
-}
-
-/// The error of `strconv.ParseUint` for an invalid number.
-pub(crate) fn unsigned_error(text: &str) -> String {
-    let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let why = if digits { "value out of range" } else { "invalid syntax" };
-    format!("strconv.ParseUint: parsing {text:?}: {why}")
 }
 
 #[cfg(test)]

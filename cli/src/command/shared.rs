@@ -8,7 +8,7 @@ pub(super) mod passthrough;
 pub(super) mod spec;
 pub(super) mod tail;
 
-use crate::args::{self, Format, General, Watch, unsigned_error};
+use crate::args::{self, Format, General, Watch};
 use crate::console::{Console, Failure, client};
 use crate::http::{ApiClient, Meta};
 use crate::{monitor, output};
@@ -116,6 +116,6 @@ pub(super) fn now_ns() -> i64 {
 
 /// Parses an unsigned flag value, with Go's error text.
 pub(super) fn parse_index(name: &str, text: &str) -> Result<u64, Failure> {
-    let fault = || Failure::new(format!("Error parsing {name} value {text:?}: {}", unsigned_error(text)));
-    text.parse().map_err(|_| fault())
+    gotext::strconv::parse_uint(text)
+        .map_err(|why| Failure::new(format!("Error parsing {name} value {text:?}: {why}")))
 }

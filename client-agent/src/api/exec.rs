@@ -69,13 +69,9 @@ fn command_of(query: &Query) -> Result<ExecCommand, FsError> {
         Ok(command) => command,
         Err(error) => return refuse(500, format!("failed to marshal command into json: {error}")),
     };
-    let tty = match query.get("tty") {
-        "" | "0" | "f" | "F" | "false" | "FALSE" | "False" => false,
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => true,
-        text => {
-            let why = format!("strconv.ParseBool: parsing {text:?}: invalid syntax");
-            return refuse(500, format!("tty value is not a boolean: {why}"));
-        }
+    let tty = match gotext::strconv::parse_bool_or(query.get("tty"), false) {
+        Ok(tty) => tty,
+        Err(why) => return refuse(500, format!("tty value is not a boolean: {why}")),
     };
     Ok(ExecCommand { command, tty })
 }

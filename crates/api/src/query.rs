@@ -23,12 +23,11 @@ pub enum InvalidQuery {
 
 /// An invalid boolean parameter. As in Nomad, it is reported with status 500.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "Failed to parse value of \"{name}\" ({value}) as a bool: strconv.ParseBool: parsing \"{value}\": invalid syntax"
-)]
+#[error("Failed to parse value of \"{name}\" ({value}) as a bool: {why}")]
 pub struct InvalidBool {
     pub name: String,
     pub value: String,
+    pub why: gotext::strconv::Error,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -74,12 +73,12 @@ impl Params {
 
     /// Parses a boolean like Go's `ParseBool`. A missing parameter is false.
     pub fn flag(&self, name: &str) -> Result<bool, InvalidBool> {
-        match self.get(name) {
-            None | Some("") => Ok(false),
-            Some("1" | "t" | "T" | "true" | "TRUE" | "True") => Ok(true),
-            Some("0" | "f" | "F" | "false" | "FALSE" | "False") => Ok(false),
-            Some(value) => Err(InvalidBool { name: name.to_owned(), value: value.to_owned() }),
-        }
+        let value = self.get(name).unwrap_or_default();
+        gotext::strconv::parse_bool_or(value, false).map_err(|why| InvalidBool {
+            name: name.to_owned(),
+            value: value.to_owned(),
+            why,
+        })
     }
 
     /// True if the response should be indented.
@@ -97,9 +96,8 @@ impl Params {
             Some(text) => model::go_duration::parse(text).map_err(|_| InvalidQuery::Wait)?.min(WAIT_MAX_NS),
         };
         let stale = match self.get("stale") {
-            None | Some("0" | "f" | "F" | "false" | "False" | "FALSE") => false,
-            Some("" | "1" | "t" | "T" | "true" | "True" | "TRUE") => true,
-            Some(_) => return Err(InvalidQuery::Stale),
+            None => false,
+            Some(text) => gotext::strconv::parse_bool_or(text, true).map_err(|_| InvalidQuery::Stale)?,
         };
         let per_page = match self.get("per_page") {
             None | Some("") => 0,
@@ -122,23 +120,8 @@ impl Params {
 
 /// Decodes `%XX`, and optionally `+` as a space. Malformed escapes are left unchanged.
 pub fn percent_decode(text: &str, plus_is_blank: bool) -> String {
-    let bytes = text.as_bytes();
-    let mut out = Vec::with_capacity(bytes.len());
-    let mut at = 0;
-    while let Some(&byte) = bytes.get(at) {
-        let escape = (byte == b'%').then(|| text.get(at + 1..at + 3)).flatten();
-        match escape.and_then(|hex| u8::from_str_radix(hex, 16).ok()) {
-            Some(decoded) => {
-                out.push(decoded);
-                at += 3;
-            }
-            None => {
-                out.push(if byte == b'+' && plus_is_blank { b' ' } else { byte });
-                at += 1;
-            }
-        }
-    }
-    String::from_utf8_lossy(&out).into_owned()
+    let decode = |text: &str| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();
+    if plus_is_blank && text.contains('+') { decode(&text.replace('+', " ")) } else { decode(text) }
 }
 
 #[cfg(test)]

@@ -51,9 +51,7 @@ impl Query {
         };
         let passing = match query.get("passing").map(str::to_ascii_lowercase).as_deref() {
             None => query.has("passing"),
-            Some("1" | "t" | "true") => true,
-            Some("0" | "f" | "false") => false,
-            Some(_) => return Err(bad("Invalid value for ?passing")),
+            Some(text) => gotext::strconv::parse_bool(text).map_err(|_| bad("Invalid value for ?passing"))?,
         };
         let filter = query.get("filter").map(Filter::parse).transpose().map_err(bad_filter)?;
         Ok(Query { index, wait, passing, filter, ..query })

@@ -1,30 +1,9 @@
 //! Converts a literal to the type that it is compared with, by Go's rules for numbers and booleans.
 
+pub use gotext::strconv::Error as CoerceError;
+pub(crate) use gotext::strconv::parse_bool as boolean;
+
 use crate::float;
-use gotext::quote;
-use thiserror::Error;
-
-/// A failed conversion: the Go function, the quoted input and the reason.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("strconv.{function}: parsing {text}: {}", if *out_of_range { "value out of range" } else { "invalid syntax" })]
-pub struct CoerceError {
-    function: &'static str,
-    text: String,
-    /// The number is well formed but too large.
-    pub out_of_range: bool,
-}
-
-fn error(function: &'static str, text: &str, out_of_range: bool) -> CoerceError {
-    CoerceError { function, text: quote(text), out_of_range }
-}
-
-pub(crate) fn boolean(text: &str) -> Result<bool, CoerceError> {
-    match text {
-        "1" | "t" | "T" | "TRUE" | "true" | "True" => Ok(true),
-        "0" | "f" | "F" | "FALSE" | "false" | "False" => Ok(false),
-        _ => Err(error("ParseBool", text, false)),
-    }
-}
 
 pub(crate) fn signed(text: &str) -> Result<i64, CoerceError> {
     let (negative, digits) = match text.as_bytes().first() {
@@ -32,13 +11,13 @@ pub(crate) fn signed(text: &str) -> Result<i64, CoerceError> {
         Some(b'+') => (false, &text[1..]),
         _ => (false, text),
     };
-    let refuse = |out_of_range| error("ParseInt", text, out_of_range);
+    let refuse = |out_of_range| CoerceError::new("ParseInt", text, out_of_range);
     let magnitude = i128::from(magnitude(digits).map_err(refuse)?);
     i64::try_from(if negative { -magnitude } else { magnitude }).map_err(|_| refuse(true))
 }
 
 pub(crate) fn unsigned(text: &str) -> Result<u64, CoerceError> {
-    magnitude(text).map_err(|out_of_range| error("ParseUint", text, out_of_range))
+    magnitude(text).map_err(|out_of_range| CoerceError::new("ParseUint", text, out_of_range))
 }
 
 /// Parses an integer in any Go base, with `_` between digits. `Err(true)` means overflow; the rest of the input is then
@@ -72,9 +51,9 @@ pub(crate) fn float32(text: &str) -> Result<f32, CoerceError> {
 }
 
 fn finite<F: Copy>(text: &str, number: Option<F>, infinite: fn(F) -> bool) -> Result<F, CoerceError> {
-    let number = number.ok_or_else(|| error("ParseFloat", text, false))?;
+    let number = number.ok_or_else(|| CoerceError::new("ParseFloat", text, false))?;
     let overflow = infinite(number) && !float::is_infinity(text);
-    if overflow { Err(error("ParseFloat", text, true)) } else { Ok(number) }
+    if overflow { Err(CoerceError::new("ParseFloat", text, true)) } else { Ok(number) }
 }
 
 #[cfg(test)]

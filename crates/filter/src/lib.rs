@@ -23,7 +23,6 @@ mod parse;
 mod pattern;
 mod shape;
 mod syntax;
-mod unquote;
 
 pub use coerce::CoerceError;
 pub use error::{EvalError, ParseError};

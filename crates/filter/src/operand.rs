@@ -2,7 +2,6 @@
 
 use crate::cursor::Cursor;
 use crate::syntax::Selector;
-use crate::unquote::unquote;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -140,7 +139,8 @@ fn string(cursor: &mut Cursor<'_>) -> Option<String> {
     };
     cursor.at += length + 1;
     let content = cursor.since(start + 1);
-    let text = unquote(&content[..length], quote == '`');
+    let text = gotext::unquote(&format!("{quote}{}{quote}", &content[..length]))
+        .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     if text.is_none() {
         // The rule matched, but the recorded error fails the parse.
         cursor.record_error(start, "string", "invalid syntax");

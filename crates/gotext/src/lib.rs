@@ -1,4 +1,4 @@
-//! Go's text formats: numbers, quoted strings and regular expressions. Clients depend on Nomad's exact output, much of
+//! Go's text formats: numbers, quoted strings, versions and regular expressions. Clients depend on Nomad's exact output, much of
 //! which comes from Go's standard library.
 //!
 //! Job files and templates both evaluate such texts for callers who are not trusted, so the [`budget`] that they share
@@ -8,7 +8,11 @@ pub mod budget;
 pub mod number;
 mod quote;
 pub mod regexp;
+pub mod strconv;
 mod trim;
+mod unquote;
+pub mod version;
 
 pub use quote::{is_printed, quote, quote_ascii, quote_letter, quote_letter_ascii};
 pub use trim::trim;
+pub use unquote::{unquote, unquote_letter};

@@ -220,7 +220,7 @@ impl Config {
             return enabled;
         }
         let option = self.client.options.get("driver.raw_exec.enable");
-        option.is_some_and(|v| matches!(v.as_str(), "1" | "t" | "T" | "true" | "TRUE" | "True"))
+        option.is_some_and(|v| gotext::strconv::parse_bool(v) == Ok(true))
     }
 }
 

@@ -8,7 +8,6 @@ pub mod driver;
 pub mod network;
 pub mod quantity;
 pub mod target;
-pub mod version;
 pub mod volume;
 
 use model::job::defaults::ALL_NODE_POOL;

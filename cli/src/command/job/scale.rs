@@ -39,11 +39,8 @@ async fn run(args: &JobScale, console: Console) -> Result<u8, Failure> {
         [job, group, count] => (job, Some(group.clone()), count),
         _ => return Err(Failure::new("Command requires at least two arguments and no more than three")),
     };
-    let wanted: i64 = count.parse().map_err(|_| {
-        Failure::new(format!(
-            "Failed to convert count string to int: strconv.Atoi: parsing {count:?}: invalid syntax"
-        ))
-    })?;
+    let wanted = gotext::strconv::atoi(count)
+        .map_err(|error| Failure::new(format!("Failed to convert count string to int: {error}")))?;
     let client = client(&args.general)?;
     let stub = find::job(&client, prefix).await?;
     let client = client.in_namespace(&stub.namespace);

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 /// Prints the hint of a command that succeeded, if it has one.
 pub(crate) async fn print(invocation: &Invocation<'_>) {
-    let off = |value: String| matches!(value.as_str(), "0" | "f" | "F" | "false" | "FALSE" | "False");
+    let off = |value: String| gotext::strconv::parse_bool(&value) == Ok(false);
     if environment("NOMAD_CLI_SHOW_HINTS").is_some_and(off) {
         return;
     }

@@ -35,14 +35,8 @@ pub(super) fn answer(responder: &Responder, query: &Query) -> Result<HttpAnswer,
 }
 
 fn flag(query: &Query, name: &str) -> Result<bool, HttpAnswer> {
-    match query.get(name) {
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => Ok(true),
-        "" | "0" | "f" | "F" | "false" | "FALSE" | "False" => Ok(false),
-        other => {
-            let why = format!("strconv.ParseBool: parsing {other:?}: invalid syntax");
-            Err(HttpAnswer::text(400, format!("Unknown option for {}: {why}", name.replace('_', " "))))
-        }
-    }
+    gotext::strconv::parse_bool_or(query.get(name), false)
+        .map_err(|why| HttpAnswer::text(400, format!("Unknown option for {}: {why}", name.replace('_', " "))))
 }
 
 async fn frame(monitor: &mut Monitor) -> Option<String> {

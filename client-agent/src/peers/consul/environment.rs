@@ -9,11 +9,10 @@ pub(super) fn connection(
     settings: &Settings,
     variable: impl Fn(&str) -> Option<String>,
 ) -> (String, ClientTls) {
-    let is =
-        |name, words: [&str; 3]| variable(name).is_some_and(|value| words.contains(&&*value.to_lowercase()));
+    let flag = |name| gotext::strconv::parse_bool(&variable(name)?.to_lowercase()).ok();
     let or =
         |own: &str, name| if own.is_empty() { variable(name).unwrap_or_default() } else { own.to_owned() };
-    let secure = !settings.address.contains("://") && is("CONSUL_HTTP_SSL", ["true", "t", "1"]);
+    let secure = !settings.address.contains("://") && flag("CONSUL_HTTP_SSL") == Some(true);
     let url = match url.strip_prefix("http://") {
         Some(host) if secure => format!("https://{host}"),
         _ => url.to_owned(),
@@ -24,7 +23,7 @@ pub(super) fn connection(
         client_cert: or(&settings.cert_file, "CONSUL_CLIENT_CERT"),
         client_key: or(&settings.key_file, "CONSUL_CLIENT_KEY"),
         server_name: or("", "CONSUL_TLS_SERVER_NAME"),
-        skip_verify: !settings.verify_ssl || is("CONSUL_HTTP_SSL_VERIFY", ["false", "f", "0"]),
+        skip_verify: !settings.verify_ssl || flag("CONSUL_HTTP_SSL_VERIFY") == Some(false),
     };
     (url, tls)
 }

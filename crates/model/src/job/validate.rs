@@ -13,7 +13,6 @@ mod service;
 mod task;
 mod task_blocks;
 mod task_service;
-mod version;
 
 use std::collections::BTreeSet;
 

@@ -151,10 +151,9 @@ impl<'de> Deserializer<'de> for Source<'_> {
             Value::Bool(b) => visitor.visit_bool(*b),
             Value::Integer(0) => visitor.visit_bool(false),
             Value::Integer(1) => visitor.visit_bool(true),
-            Value::Text(t) => match t.as_str() {
-                "1" | "t" | "T" | "true" | "TRUE" | "True" => visitor.visit_bool(true),
-                "0" | "f" | "F" | "false" | "FALSE" | "False" => visitor.visit_bool(false),
-                _ => Err(DecodeError::invalid(format!("expected a boolean, found {t:?}"))),
+            Value::Text(t) => match gotext::strconv::parse_bool(t) {
+                Ok(value) => visitor.visit_bool(value),
+                Err(_) => Err(DecodeError::invalid(format!("expected a boolean, found {t:?}"))),
             },
             _ => Err(self.0.mismatch(&Wanted(&visitor))),
         }

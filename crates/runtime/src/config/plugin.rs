@@ -21,9 +21,7 @@ impl Plugin {
         match self.config.get("enabled")? {
             serde_json::Value::Bool(b) => Some(*b),
             serde_json::Value::Number(n) => Some(n.as_i64() == Some(1)),
-            serde_json::Value::String(s) => {
-                Some(matches!(s.as_str(), "1" | "t" | "true" | "TRUE" | "True" | "T"))
-            }
+            serde_json::Value::String(s) => Some(gotext::strconv::parse_bool(s) == Ok(true)),
             _ => None,
         }
     }

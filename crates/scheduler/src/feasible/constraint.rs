@@ -10,7 +10,7 @@ use model::job::{Constraint, Operand};
 use model::node::class::UNIQUE_PREFIX;
 
 use super::target::resolve;
-use super::version::{Constraints, Flavour};
+use gotext::version::{Constraints, Flavour};
 
 /// The Consul version, as a constraint target and as a node attribute. It is ignored on nodes without Consul, because
 /// Drover's own catalogue registers those services.
@@ -42,8 +42,8 @@ impl<'a> Condition<'a> {
         let right = match kind {
             _ if r_target.starts_with("${") => Right::Plain,
             Some(Operand::Regexp) => Right::Pattern(regexp::compile(r_target).ok()),
-            Some(Operand::Version) => Right::Versions(Constraints::parse(r_target, Flavour::Loose)),
-            Some(Operand::Semver) => Right::Versions(Constraints::parse(r_target, Flavour::Strict)),
+            Some(Operand::Version) => Right::Versions(Constraints::parse(r_target, Flavour::Loose).ok()),
+            Some(Operand::Semver) => Right::Versions(Constraints::parse(r_target, Flavour::Strict).ok()),
             _ => Right::Plain,
         };
         Condition { l_target, operand, r_target, kind, right }
@@ -121,7 +121,7 @@ pub fn satisfies(left: &str, operand: Operand, right: &str) -> bool {
 }
 
 fn accepted(version: &str, constraints: &str, flavour: Flavour) -> bool {
-    Constraints::parse(constraints, flavour).is_some_and(|wanted| wanted.accept(version))
+    Constraints::parse(constraints, flavour).is_ok_and(|wanted| wanted.accept(version))
 }
 
 /// Compares as integers, else as floats, else as strings. NaN is unordered.

@@ -53,7 +53,7 @@ pub fn hosts(job: &Job, group: &TaskGroup) -> Option<Scope> {
 
 /// A value that is false or not a boolean disables the constraint.
 fn switched_on(constraint: &Constraint) -> bool {
-    matches!(constraint.r_target.as_str(), "" | "1" | "t" | "T" | "true" | "TRUE" | "True")
+    gotext::strconv::parse_bool_or(&constraint.r_target, true) == Ok(true)
 }
 
 /// The properties that a group's allocations must not share.

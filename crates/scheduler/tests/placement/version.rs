@@ -1,6 +1,6 @@
 //! Every case of `version.json`: versions and constraints on them, in both flavours.
 
-use scheduler::feasible::version::{Constraints, Flavour, Version};
+use gotext::version::{Constraints, Flavour, Version};
 use serde_json::Value;
 
 use crate::vectors;
@@ -15,7 +15,7 @@ fn difference(case: &Value) -> Option<String> {
     }
     let strict = |strict: bool| if strict { Flavour::Strict } else { Flavour::Loose };
     if let Some(version) = case["parse"].as_str() {
-        let read = Version::parse(version, strict(case["strict"] == true));
+        let read = Version::parse(version, strict(case["strict"] == true)).ok();
         let same = match &read {
             None => case.get("error").is_some(),
             Some(read) => {
@@ -26,7 +26,7 @@ fn difference(case: &Value) -> Option<String> {
         };
         return (!same).then(|| format!("{read:?}"));
     }
-    let constraints = Constraints::parse(text("constraint"), strict(text("operand") == "semver"));
+    let constraints = Constraints::parse(text("constraint"), strict(text("operand") == "semver")).ok();
     let same = match (text("where"), &constraints) {
         ("constraint", read) => read.is_none(),
         (_, None) => false,

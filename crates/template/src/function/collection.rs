@@ -57,11 +57,7 @@ pub(super) fn is_in(whole: &Value, part: &Value) -> bool {
 fn count(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     let number = |value: &Value| match (value.as_whole(), value.as_text()) {
         (Some(number), _) => Ok(number),
-        (None, Some(text)) => {
-            let text = text.chars();
-            text.parse()
-                .map_err(|_| format!("strconv.ParseInt: parsing {}: invalid syntax", gotext::quote(&text)))
-        }
+        (None, Some(text)) => gotext::strconv::parse_int(&text.chars()).map_err(|error| error.to_string()),
         _ => Err(format!("loop: bad argument type: {}", value.type_name())),
     };
     match given {

@@ -18,14 +18,16 @@ pub(super) const TABLE: &[Function] = &[
     function("parseInt", &[Text], |given, _| {
         let text = string(given, 0);
         let parsed = if text.is_empty() { Ok(0) } else { text.parse() };
-        parsed.map(Value::Int64).map_err(|error: std::num::ParseIntError| number("Int", &text, error.kind()))
+        parsed
+            .map(Value::Int64)
+            .map_err(|error: std::num::ParseIntError| number("ParseInt", &text, error.kind()))
     }),
     function("parseUint", &[Text], |given, _| {
         let text = string(given, 0);
         let parsed = if text.is_empty() { Ok(0) } else { text.parse() };
         parsed
             .map(Value::Uint64)
-            .map_err(|error: std::num::ParseIntError| number("Uint", &text, error.kind()))
+            .map_err(|error: std::num::ParseIntError| number("ParseUint", &text, error.kind()))
     }),
     function("parseFloat", &[Text], parse_float),
     function("parseJSON", &[Text], |given, _| match string(given, 0) {
@@ -43,20 +45,14 @@ fn nothing() -> Value {
 }
 
 fn parse_bool(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
-    let text = string(given, 0);
-    match text.as_str() {
-        "1" | "t" | "T" | "true" | "TRUE" | "True" => Ok(Value::Bool(true)),
-        "" | "0" | "f" | "F" | "false" | "FALSE" | "False" => Ok(Value::Bool(false)),
-        _ => Err(number("Bool", &text, &IntErrorKind::InvalidDigit)),
-    }
+    gotext::strconv::parse_bool_or(&string(given, 0), false)
+        .map(Value::Bool)
+        .map_err(|error| format!("parseBool: {error}"))
 }
 
-fn number(kind: &str, text: &str, error: &IntErrorKind) -> String {
-    let what = match error {
-        IntErrorKind::PosOverflow | IntErrorKind::NegOverflow => "value out of range",
-        _ => "invalid syntax",
-    };
-    format!("parse{kind}: strconv.Parse{kind}: parsing {}: {what}", gotext::quote(text))
+fn number(function: &'static str, text: &str, error: &IntErrorKind) -> String {
+    let too_large = matches!(error, IntErrorKind::PosOverflow | IntErrorKind::NegOverflow);
+    format!("p{}: {}", &function[1..], gotext::strconv::Error::new(function, text, too_large))
 }
 
 fn parse_float(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
@@ -66,10 +62,10 @@ fn parse_float(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
     }
     match text.parse::<f64>() {
         Ok(size) if size.is_infinite() && text.contains(|letter: char| letter.is_ascii_digit()) => {
-            Err(number("Float", &text, &IntErrorKind::PosOverflow))
+            Err(number("ParseFloat", &text, &IntErrorKind::PosOverflow))
         }
         Ok(size) => Ok(Value::Float(size)),
-        Err(_) => Err(number("Float", &text, &IntErrorKind::InvalidDigit)),
+        Err(_) => Err(number("ParseFloat", &text, &IntErrorKind::InvalidDigit)),
     }
 }
 

@@ -155,7 +155,7 @@ impl Parser<'_, '_> {
                 Ok(value) => constant(value),
                 Err(problem) => return self.fail(problem),
             },
-            Kind::Quoted | Kind::Raw => match literal::unquote(text) {
+            Kind::Quoted | Kind::Raw => match gotext::unquote(text) {
                 Some(value) => constant(Value::text(value)),
                 None => return self.fail("invalid syntax".to_owned()),
             },

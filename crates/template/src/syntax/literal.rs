@@ -1,81 +1,13 @@
-//! Parses number and string literals.
+//! Parses number literals.
 
 use crate::value::Value;
-
-/// Decodes a quoted or raw string; `None` for an invalid escape.
-pub(super) fn unquote(written: &str) -> Option<Vec<u8>> {
-    if let Some(raw) = written.strip_prefix('`') {
-        return Some(raw.strip_suffix('`')?.replace('\r', "").into_bytes());
-    }
-    let mut rest = written.strip_prefix('"')?.strip_suffix('"')?;
-    let mut bytes = Vec::with_capacity(rest.len());
-    while !rest.is_empty() {
-        let (letter, after) = letter(rest, '"')?;
-        match letter {
-            Letter::Byte(byte) => bytes.push(byte),
-            Letter::Character(character) => {
-                bytes.extend_from_slice(character.encode_utf8(&mut [0; 4]).as_bytes());
-            }
-        }
-        rest = after;
-    }
-    Some(bytes)
-}
-
-/// A character constant such as `'a'`.
-fn character(written: &str) -> Option<i64> {
-    let (letter, after) = letter(written.strip_prefix('\'')?, '\'')?;
-    let number = match letter {
-        Letter::Byte(byte) => i64::from(byte),
-        Letter::Character(character) => i64::from(u32::from(character)),
-    };
-    (after == "'").then_some(number)
-}
-
-enum Letter {
-    Byte(u8),
-    Character(char),
-}
-
-/// Decodes the first character or escape and returns the rest.
-fn letter(text: &str, quote: char) -> Option<(Letter, &str)> {
-    let mut letters = text.chars();
-    let first = letters.next()?;
-    if first != '\\' {
-        return Some((Letter::Character(first), letters.as_str()));
-    }
-    let mark = letters.next()?;
-    let rest = letters.as_str();
-    let plain = match mark {
-        'a' => '\u{7}',
-        'b' => '\u{8}',
-        'f' => '\u{c}',
-        'n' => '\n',
-        'r' => '\r',
-        't' => '\t',
-        'v' => '\u{b}',
-        '\\' => '\\',
-        _ if mark == quote => quote,
-        'x' => return Some((Letter::Byte(u8::from_str_radix(rest.get(..2)?, 16).ok()?), &rest[2..])),
-        'u' | 'U' => {
-            let length = if mark == 'u' { 4 } else { 8 };
-            let number = u32::from_str_radix(rest.get(..length)?, 16).ok()?;
-            return Some((Letter::Character(char::from_u32(number)?), &rest[length..]));
-        }
-        '0'..='7' => {
-            let digits = &text[1..];
-            return Some((Letter::Byte(u8::from_str_radix(digits.get(..3)?, 8).ok()?), &digits[3..]));
-        }
-        _ => return None,
-    };
-    Some((Letter::Character(plain), rest))
-}
 
 /// Parses a number, with Go's error messages.
 pub(super) fn number(written: &str) -> Result<Value, String> {
     if written.starts_with('\'') {
-        let code = character(written).ok_or_else(|| format!("malformed character constant: {written}"))?;
-        return Ok(Value::Int(code));
+        let code = gotext::unquote_letter(written)
+            .ok_or_else(|| format!("malformed character constant: {written}"))?;
+        return Ok(Value::Int(code.into()));
     }
     if written.ends_with('i') {
         return Err(format!("complex numbers such as {written} are not supported"));
@@ -148,7 +80,5 @@ mod tests {
         ] {
             assert_eq!(number(written).unwrap_err(), problem);
         }
-        assert_eq!(unquote(r#""\x41\101\u00e9\"""#).unwrap(), "AAé\"".as_bytes());
-        assert_eq!(unquote(r#""\'""#), None);
     }
 }

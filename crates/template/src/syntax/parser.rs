@@ -6,7 +6,6 @@ use gotext::budget;
 
 use super::SyntaxError;
 use super::lexer::tokens;
-use super::literal;
 use super::node::{Branch, Node};
 use super::token::{Kind, Token};
 use crate::limits::NESTING_MAX;
@@ -170,7 +169,7 @@ impl<'s> Parser<'_, 's> {
         if !matches!(token.kind, Kind::Quoted | Kind::Raw) {
             return self.unexpected(token, context);
         }
-        match literal::unquote(token.text) {
+        match gotext::unquote(token.text) {
             Some(name) => Ok(String::from_utf8_lossy(&name).into_owned()),
             None => self.fail("invalid syntax".to_owned()),
         }

@@ -198,16 +198,11 @@ fn encoded(text: &str) -> String {
         .collect()
 }
 
-fn invalid_bool(text: &str) -> String {
-    format!("strconv.ParseBool: parsing {text:?}: invalid syntax")
-}
-
 /// Validates an exec or action request, and rewrites an action as the exec request that agents understand.
 pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
-    if request.params.flag("tty").is_err() {
-        let why = invalid_bool(request.param("tty"));
-        return Err(ApiError::Server(format!("tty value is not a boolean: {why}")));
+    if let Err(invalid) = request.params.flag("tty") {
+        return Err(ApiError::Server(format!("tty value is not a boolean: {}", invalid.why)));
     }
     let Some(job) = action_job(&path) else {
         let words = api::json::from_slice::<Vec<String>>(request.param("command").as_bytes());

@@ -1,5 +1,6 @@
 //! The handler for `/v1/event/stream`: cluster events as JSON lines.
 
+use model::node::NodeEventKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
@@ -19,7 +20,6 @@ use crate::app::access::Denial;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::events::CommandEvents;
-use crate::http::numbers::parse_int;
 use crate::message::{Body, Request, Response};
 
 /// Interval between heartbeat lines.
@@ -85,7 +85,7 @@ pub(crate) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
     let index = match request.params.get("index").unwrap_or_default() {
         "" => 0,
         text => {
-            let number = parse_int(text);
+            let number = gotext::strconv::atoi(text);
             number.map_err(|fault| ApiError::BadRequest(format!("Unable to parse index: {fault}")))?
         }
     };
@@ -168,7 +168,9 @@ fn encode_matching(command: &CommandEvents, subscription: &Subscription) -> Opti
     if events.is_empty() {
         return None;
     }
-    let mut bytes = api::json::to_vec(&Batch { events, index: command.index }, false).ok()?;
+    let mut bytes = api::json::to_vec(&Batch { events, index: command.index }, false)
+        .inspect_err(|error| tracing::error!(index = command.index, %error, "failed to encode events; the stream lacks them"))
+        .ok()?;
     bytes.push(b'\n');
     Some(bytes.into())
 }
@@ -240,12 +242,14 @@ const ORDER: [&str; 9] = [
 
 fn kind_of(event: &Event) -> &'static str {
     match event {
-        Event::Node(node) => match node.events.last().filter(|last| last.create_index == node.modify_index) {
-            None => "NodeRegistration",
-            Some(last) if last.message == "Node registered" => "NodeRegistration",
-            Some(last) if last.subsystem == "Drain" || last.message.contains("for scheduling") => "NodeDrain",
-            Some(_) => "NodeStreamEvent",
-        },
+        Event::Node(node) => {
+            let newest = node.events.last().filter(|last| last.create_index == node.modify_index);
+            match newest.map(model::node::NodeEvent::kind) {
+                None | Some(NodeEventKind::Registration) => "NodeRegistration",
+                Some(NodeEventKind::Scheduling) => "NodeDrain",
+                Some(NodeEventKind::Other) => "NodeStreamEvent",
+            }
+        }
         // The topic goes before these two.
         Event::Acl { deleted: false, .. } => "Upserted",
         Event::Acl { deleted: true, .. } => "Deleted",

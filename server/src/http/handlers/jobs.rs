@@ -17,7 +17,6 @@ use crate::app::jobs::{JobWriteResult, namespace_or_default};
 use crate::error::ApiError;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
-use crate::http::numbers;
 use crate::http::page::{self, Page, Token, seek};
 use crate::job_summary::summary_of;
 use crate::json_cache;
@@ -100,8 +99,7 @@ pub(crate) async fn deregister(app: &App, request: &Request, id: &str) -> Result
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let eval_priority = match request.params.get("eval_priority") {
         None | Some("") => 0,
-        Some(text) => text.parse::<i64>().map_err(|_| {
-            let why = format!("strconv.Atoi: parsing {text:?}: invalid syntax");
+        Some(text) => gotext::strconv::atoi(text).map_err(|why| {
             ApiError::Server(format!("Failed to parse value of \"eval_priority\" ({text}) as a int: {why}"))
         })?,
     };
@@ -153,7 +151,7 @@ pub(crate) async fn versions(app: &Arc<App>, request: &Request, id: &str) -> Res
     let diffs = request.params.flag("diffs")?;
     let base = match request.param("diff_version") {
         "" => None,
-        text => Some(numbers::parse_uint(text).map_err(ApiError::Server)?),
+        text => Some(gotext::strconv::parse_uint(text).map_err(|why| ApiError::Server(why.to_string()))?),
     };
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let found = state.job_versions(&key(options, id));

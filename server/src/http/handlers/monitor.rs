@@ -17,7 +17,6 @@ use super::client;
 use crate::app::App;
 use crate::app::forward::{ForwardResult, HOPS_MAX};
 use crate::error::ApiError;
-use crate::http::numbers::parse_bool;
 use crate::message::{Body, Request, Response};
 
 /// Idle time after which a stream sends a heartbeat frame.
@@ -124,7 +123,9 @@ fn other_server(app: &App, asked: &str) -> Result<Option<raft::Member>, ApiError
 fn flag(request: &Request, name: &str, fault: &str) -> Result<bool, ApiError> {
     match request.params.get(name).unwrap_or_default() {
         "" => Ok(false),
-        text => parse_bool(text).map_err(|why| ApiError::BadRequest(format!("{fault}: {why}"))),
+        text => {
+            gotext::strconv::parse_bool(text).map_err(|why| ApiError::BadRequest(format!("{fault}: {why}")))
+        }
     }
 }
 

@@ -97,6 +97,6 @@ pub(crate) async fn unknown_method(_: &Arc<App>, _: &Request) -> Result<Response
 /// Parses the check-and-set index.
 pub(crate) fn cas(request: &Request) -> Result<Option<u64>, ApiError> {
     let Some(text) = request.params.get("cas") else { return Ok(None) };
-    let number = crate::http::numbers::parse_uint(text);
+    let number = gotext::strconv::parse_uint(text);
     number.map(Some).map_err(|fault| ApiError::BadRequest(format!("Error parsing cas value: {fault}")))
 }

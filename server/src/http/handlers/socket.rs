@@ -155,11 +155,7 @@ async fn read_handshake(socket: &mut WebSocket, request: &mut Request) -> Result
     match request.params.flag("ws_handshake") {
         Ok(true) => {}
         Ok(false) => return Ok(()),
-        Err(_) => {
-            let value = request.param("ws_handshake");
-            let why = format!("strconv.ParseBool: parsing {value:?}: invalid syntax");
-            return Err(format!("ws_handshake value is not a boolean: {why}"));
-        }
+        Err(invalid) => return Err(format!("ws_handshake value is not a boolean: {}", invalid.why)),
     }
     let first = tokio::time::timeout(HANDSHAKE_LIMIT, socket.recv()).await;
     let text = match first {

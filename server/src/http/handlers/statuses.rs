@@ -14,7 +14,6 @@ use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::http::blocking;
 use crate::http::filter_types::{self, FilterView};
-use crate::http::numbers::parse_bool;
 use crate::http::page::{self, Page, Token, seek};
 use crate::message::{Request, Response};
 
@@ -24,7 +23,7 @@ const TABLES: [Table; 4] = [Table::Jobs, Table::JobSummaries, Table::Allocs, Tab
 pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let children = match request.params.get("include_children").unwrap_or_default() {
         "" => false,
-        text => parse_bool(text).map_err(|fault| {
+        text => gotext::strconv::parse_bool(text).map_err(|fault| {
             let head = format!("Failed to parse value of \"include_children\" ({text}) as a bool");
             ApiError::BadRequest(format!("{head}: {fault}"))
         })?,

@@ -223,7 +223,7 @@ fn lock_id(body: &VariableDecrypted) -> Result<LockId, ApiError> {
 
 fn cas(request: &Request) -> Result<Option<u64>, ApiError> {
     let Some(text) = request.params.get("cas") else { return Ok(None) };
-    let number = crate::http::numbers::parse_uint(text);
+    let number = gotext::strconv::parse_uint(text);
     number.map(Some).map_err(|fault| ApiError::BadRequest(format!("can not parse cas: {fault}")))
 }
 

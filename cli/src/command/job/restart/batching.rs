@@ -67,8 +67,7 @@ impl Size {
             Some(digits) => (digits, true),
             None => (text, false),
         };
-        let number: i64 =
-            digits.parse().map_err(|_| format!("strconv.Atoi: parsing {digits:?}: invalid syntax"))?;
+        let number = gotext::strconv::atoi(digits).map_err(|error| error.to_string())?;
         let size = usize::try_from(number).unwrap_or(0);
         match percent {
             _ if size == 0 && !percent => Err("number value must be greater than zero".to_owned()),

@@ -5,6 +5,7 @@ use http::{HeaderMap, Request};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo};
+use prost::Message;
 use tokio_util::task::AbortOnDropHandle;
 use transport::Io;
 
@@ -14,9 +15,6 @@ use crate::peers::services::CheckSpec;
 /// First byte of a message that is not compressed; its length follows in four bytes.
 const PLAIN: u8 = 0;
 const PREFIX_BYTES: usize = 5;
-/// Tag of the only field: the service name in the request, the status in the response.
-const NAME_TAG: u8 = 0x0a;
-const STATUS_TAG: u8 = 0x08;
 /// Status names by enum value.
 const STATUSES: [&str; 4] = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 const SERVING: usize = 1;
@@ -69,29 +67,16 @@ fn refusal(headers: &HeaderMap) -> Result<(), String> {
 }
 
 fn question(service: &str) -> Bytes {
-    let mut message = BytesMut::new();
-    if !service.is_empty() {
-        message.put_u8(NAME_TAG);
-        let mut length = service.len();
-        // Encode the length as a varint.
-        while length >= 0x80 {
-            message.put_u8((length & 0x7f) as u8 | 0x80);
-            length >>= 7;
-        }
-        message.put_u8(length as u8);
-        message.put_slice(service.as_bytes());
-    }
+    // Protobuf's `StringValue` has the form of the request: one text in field 1.
+    let message = service.to_owned().encode_to_vec();
     let mut framed = BytesMut::new();
     framed.put_u8(PLAIN);
     framed.put_u32(u32::try_from(message.len()).unwrap_or(u32::MAX));
-    framed.put(message);
+    framed.put_slice(&message);
     framed.freeze()
 }
 
-/// Decodes the status. Protobuf omits the field when it is 0.
+/// Decodes the status. Protobuf's `UInt32Value` has the form of the response: one number in field 1.
 fn status(answer: &[u8]) -> usize {
-    match answer.get(PREFIX_BYTES..) {
-        Some([STATUS_TAG, status, ..]) => usize::from(*status),
-        _ => 0,
-    }
+    answer.get(PREFIX_BYTES..).and_then(|message| u32::decode(message).ok()).unwrap_or(0) as usize
 }

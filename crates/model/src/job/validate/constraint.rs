@@ -1,6 +1,8 @@
 //! Validates constraints: operands, targets, regular expressions and versions.
 
-use super::{Faults, version};
+use gotext::version::{Constraints, Flavour};
+
+use super::Faults;
 use crate::job::{Constraint, Operand};
 
 /// Where constraints are declared. Each level allows less than the one before.
@@ -72,12 +74,12 @@ pub(super) fn text_fault(operand: Operand, right: &str, block: &str) -> Option<S
             let fault = gotext::regexp::compile(right).err()?;
             Some(format!("Regular expression failed to compile: error parsing regexp: {fault}"))
         }
-        Operand::Version => {
-            version::version_fault(right).map(|fault| format!("Version {block} is invalid: {fault}"))
-        }
-        Operand::Semver => {
-            version::semver_fault(right).map(|fault| format!("Semver {block} is invalid: {fault}"))
-        }
+        Operand::Version => Constraints::parse(right, Flavour::Loose)
+            .err()
+            .map(|fault| format!("Version {block} is invalid: {fault}")),
+        Operand::Semver => Constraints::parse(right, Flavour::Strict)
+            .err()
+            .map(|fault| format!("Semver {block} is invalid: {fault}")),
         _ => None,
     }
 }
@@ -98,11 +100,11 @@ fn attribute_fault(target: &str) -> Option<String> {
 
 /// Checks the limit of `distinct_property`: a positive number, or empty for 1.
 fn allowed_count_fault(text: &str) -> Option<String> {
-    match text.parse::<u64>() {
+    match gotext::strconv::parse_uint(text) {
         Ok(0) => Some("Distinct Property must have an allowed count of 1 or greater: 0 < 1".to_owned()),
-        Err(_) if !text.is_empty() => Some(format!(
-            "Failed to convert RTarget \"{text}\" to uint64: strconv.ParseUint: parsing \"{text}\": invalid syntax"
-        )),
+        Err(error) if !text.is_empty() => {
+            Some(format!("Failed to convert RTarget \"{text}\" to uint64: {error}"))
+        }
         _ => None,
     }
 }

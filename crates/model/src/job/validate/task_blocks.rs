@@ -136,9 +136,8 @@ impl Template {
         }
         let perms = self.perms.as_deref().unwrap_or_default();
         if !perms.is_empty() && u32::from_str_radix(perms, 8).is_err() {
-            faults.add(format!(
-                "Failed to parse \"{perms}\" as octal: strconv.ParseUint: parsing \"{perms}\": invalid syntax"
-            ));
+            let error = gotext::strconv::Error::new("ParseUint", perms, false);
+            faults.add(format!("Failed to parse \"{perms}\" as octal: {error}"));
         }
         if let Some(wait) = &self.wait
             && let (Some(min), Some(max)) = (wait.min, wait.max)

@@ -1,6 +1,11 @@
 //! Versions as constraints compare them: the loose form of `version`, and the strict form of `semver`.
+//!
+//! Registration and the scheduler both parse with this, so a constraint that is accepted can also match.
 
 use std::cmp::Ordering;
+use std::fmt;
+
+use crate::strconv;
 
 /// How versions are read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,17 +47,38 @@ enum Comparison {
     Pessimistic,
 }
 
+/// Why a list of constraints is invalid. It prints as Nomad's message for its flavour.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Invalid {
+    /// This constraint of the list is no operator with a version.
+    Malformed(Flavour, String),
+    /// A number does not fit 64 bits.
+    TooLarge(strconv::Error),
+}
+
+impl fmt::Display for Invalid {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Invalid::Malformed(Flavour::Loose, one) => write!(f, "malformed constraint: {one}"),
+            Invalid::Malformed(Flavour::Strict, one) => write!(f, "Malformed constraint: {one}"),
+            Invalid::TooLarge(error) => write!(f, "error parsing version: {error}"),
+        }
+    }
+}
+
+impl std::error::Error for Invalid {}
+
 impl Constraints {
-    /// Parses a list; `None` if it is invalid.
-    pub fn parse(text: &str, flavour: Flavour) -> Option<Self> {
-        let all: Option<Vec<_>> = text.split(',').map(|one| parse_one(one.trim(), flavour)).collect();
-        Some(Constraints { flavour, all: all? })
+    /// Parses a list.
+    pub fn parse(text: &str, flavour: Flavour) -> Result<Self, Invalid> {
+        let all = text.split(',').map(|one| parse_one(one, flavour)).collect::<Result<_, _>>()?;
+        Ok(Constraints { flavour, all })
     }
 
     /// True when the version can be read and satisfies all of them.
     pub fn accept(&self, version: &str) -> bool {
         // The node's version is always parsed loosely, even for `semver`.
-        let Some(version) = Version::parse(version, Flavour::Loose) else {
+        let Ok(version) = Version::parse(version, Flavour::Loose) else {
             return false;
         };
         self.all.iter().all(|(comparison, wanted)| self.accepts(&version, *comparison, wanted))
@@ -94,7 +120,8 @@ fn same_branch(version: &Version, wanted: &Version) -> bool {
         && version.part(fixed) >= wanted.part(fixed)
 }
 
-fn parse_one(text: &str, flavour: Flavour) -> Option<(Comparison, Version)> {
+fn parse_one(written: &str, flavour: Flavour) -> Result<(Comparison, Version), Invalid> {
+    let (text, malformed) = (written.trim(), || Invalid::Malformed(flavour, written.to_owned()));
     let operators = [
         ("~>", Comparison::Pessimistic),
         (">=", Comparison::GreaterOrEqual),
@@ -107,36 +134,41 @@ fn parse_one(text: &str, flavour: Flavour) -> Option<(Comparison, Version)> {
     let found = operators.iter().find_map(|(sign, comparison)| Some((*comparison, text.strip_prefix(sign)?)));
     let (comparison, rest) = found.unwrap_or((Comparison::Equal, text));
     if comparison == Comparison::Pessimistic && flavour == Flavour::Strict {
-        return None;
+        return Err(malformed());
     }
-    Some((comparison, Version::parse(rest.trim(), flavour)?))
+    match Version::parse(rest.trim(), flavour) {
+        Ok(version) => Ok((comparison, version)),
+        Err(Invalid::Malformed(..)) => Err(malformed()),
+        Err(too_large) => Err(too_large),
+    }
 }
 
 impl Version {
-    /// Parses a version; `None` if it is invalid.
-    pub fn parse(text: &str, flavour: Flavour) -> Option<Self> {
-        let text = text.strip_prefix('v').unwrap_or(text);
+    /// Parses a version.
+    pub fn parse(given: &str, flavour: Flavour) -> Result<Self, Invalid> {
+        let malformed = || Invalid::Malformed(flavour, given.to_owned());
+        let text = given.strip_prefix('v').unwrap_or(given);
         let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
         let (numbers, rest) = text.split_at(end);
         let (rest, metadata) = match rest.split_once('+') {
             Some((rest, metadata)) => (rest, Some(metadata)),
             None => (rest, None),
         };
-        if metadata.is_some_and(|metadata| !dotted(metadata)) {
-            return None;
+        if metadata.is_some_and(|metadata| !dotted(metadata)) || numbers.split('.').any(str::is_empty) {
+            return Err(malformed());
         }
         let prerelease = match rest.strip_prefix('-').filter(|after| dotted(after)) {
             Some(after) => after,
             None if rest.is_empty() => "",
             None if flavour == Flavour::Loose && dotted(rest) => rest,
-            None => return None,
+            None => return Err(malformed()),
         };
-        let parts: Option<Vec<i64>> = numbers.split('.').map(|part| part.parse().ok()).collect();
-        let mut parts = parts?;
+        let parts: Result<Vec<i64>, _> = numbers.split('.').map(strconv::parse_int).collect();
+        let mut parts = parts.map_err(Invalid::TooLarge)?;
         let written = parts.len();
         parts.resize(written.max(3), 0);
         let (prerelease, metadata) = (prerelease.to_owned(), metadata.unwrap_or_default().to_owned());
-        Some(Version { parts, written, prerelease, metadata })
+        Ok(Version { parts, written, prerelease, metadata })
     }
 
     fn part(&self, at: usize) -> i64 {
