@@ -11,12 +11,13 @@ mod wire;
 use std::collections::BTreeMap;
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 use tonic::{Code, Status};
 use transport::Transport;
@@ -74,7 +75,7 @@ struct PendingRequest {
 
 impl Shared {
     fn questions(&self) -> MutexGuard<'_, BTreeMap<u64, PendingRequest>> {
-        self.questions.lock().unwrap_or_else(PoisonError::into_inner)
+        self.questions.lock()
     }
 }
 
@@ -178,7 +179,7 @@ impl PeerConnections {
     }
 
     fn connections(&self) -> MutexGuard<'_, BTreeMap<String, Arc<PeerConnection>>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }
 

@@ -7,11 +7,12 @@ use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::hash::{Hash, Hasher};
 use std::ops::ControlFlow;
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock};
 
 use acl::Rights;
 use bytes::Bytes;
 use http::{HeaderMap, Method, StatusCode};
+use parking_lot::{Mutex, MutexGuard};
 use runtime::metrics::{Events, Gauge, Metrics};
 use tokio::sync::OnceCell;
 
@@ -85,7 +86,7 @@ impl EqualQueries {
             rights: request.caller.rights.clone(),
         });
         WAITING.add(1.0);
-        let mut groups = lock(&self.0);
+        let mut groups = self.0.lock();
         let entry = groups.entry(key);
         let key = entry.key().clone();
         let group = entry.or_default();
@@ -104,7 +105,7 @@ impl Place<'_> {
         query: impl FnOnce() -> ControlFlow<Response, Unchanged>,
     ) -> ControlFlow<Response, Unchanged> {
         let run = {
-            let mut latest = lock(&self.latest);
+            let mut latest = self.latest.lock();
             if latest.state_index <= last.state_index {
                 *latest = Arc::new(Run { state_index: newest, result: OnceCell::new() });
             }
@@ -120,7 +121,7 @@ impl Place<'_> {
 impl Drop for Place<'_> {
     fn drop(&mut self) {
         WAITING.add(-1.0);
-        if let Entry::Occupied(mut group) = lock(&self.all.0).entry(self.key.clone()) {
+        if let Entry::Occupied(mut group) = self.all.0.lock().entry(self.key.clone()) {
             group.get_mut().queries -= 1;
             if group.get().queries == 0 {
                 group.remove();
@@ -150,8 +151,4 @@ impl Answer {
             shared_gzip: Some(self.gzip.clone()),
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -3,11 +3,12 @@
 //! It holds the objects themselves, shared with the state. They are encoded as JSON only for subscribers.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use model::Job;
 use model::id::JobKey;
+use parking_lot::Mutex;
 use raft::Batch;
 use state::Event;
 use tokio::sync::watch;
@@ -60,7 +61,7 @@ impl Events {
             commands += 1;
             self.push(index, mine.iter().map(|(_, event)| event.clone()).collect());
         }
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         let mut events = 0;
         let affordable = kept.iter().rev().take(KEPT_MAX).take_while(|command| {
             events += command.events.len();
@@ -71,7 +72,7 @@ impl Events {
     }
 
     fn push(&self, index: u64, events: Vec<Event>) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         let number = *self.newest.borrow() + 1;
         kept.push_back(Arc::new(CommandEvents { number, index, events }));
         drop(kept);
@@ -80,7 +81,7 @@ impl Events {
 
     /// Clears the buffer and closes all streams. A restore rolls back earlier events without emitting any.
     pub(crate) fn end(&self) {
-        let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.kept.lock();
         kept.clear();
         let number = *self.newest.borrow() + 1;
         self.first.store(number + 1, Ordering::Release);
@@ -90,7 +91,7 @@ impl Events {
 
     /// The sequence number of the first buffered command at or after `index`. 0 selects the last `buffer` commands.
     pub(crate) fn number_at(&self, index: u64) -> u64 {
-        let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = self.kept.lock();
         let before = if index == 0 { kept.len().saturating_sub(self.buffer) } else { 0 };
         let mut from = kept.iter().skip(before);
         let found = from.find(|command| command.index >= index).map(|command| command.number);
@@ -106,7 +107,7 @@ impl Events {
                 return None;
             }
             {
-                let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
+                let kept = self.kept.lock();
                 let oldest = kept.front().map_or(number, |oldest| oldest.number);
                 let place = usize::try_from(number.checked_sub(oldest)?).ok()?;
                 if let Some(found) = kept.get(place) {

@@ -2,11 +2,12 @@
 //! contents and serves as the key.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use api::job::Job;
 use api::jobs::JobStub;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use serde::Serialize;
 use state::JobSummary;
 
@@ -111,8 +112,8 @@ impl JsonCache {
         Ok(text)
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Generations> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> parking_lot::MutexGuard<'_, Generations> {
+        self.0.lock()
     }
 }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use aes_gcm::aead::{Aead, Payload};
 use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
@@ -17,6 +17,7 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use jsonwebtoken::{Algorithm, EncodingKey};
 use model::RootKey;
+use parking_lot::Mutex;
 use rsa::pkcs1::EncodeRsaPrivateKey;
 use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
 use rsa::traits::PublicKeyParts;
@@ -67,7 +68,7 @@ impl Keystore {
 
     /// A key that this server holds.
     pub(crate) fn get(&self, key_id: &str) -> Option<Arc<Secrets>> {
-        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut loaded = self.loaded.lock();
         if let Some(secrets) = loaded.get(key_id) {
             return Some(secrets.clone());
         }
@@ -116,7 +117,7 @@ impl Keystore {
         let path = path.ok_or_else(|| io::Error::other("invalid root key id"))?;
         write_private(&path, &secrets.file)?;
         let secrets = Arc::new(secrets);
-        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut loaded = self.loaded.lock();
         loaded.insert(secrets.id.clone(), secrets.clone());
         Ok(secrets)
     }

@@ -1,11 +1,12 @@
-//! What the open pages of the web interface share within one server. `http/ui/rooms.rs` works on it.
+//! Shared state for the web interface's live updates. `http/handlers/ui/rooms.rs` works on it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use state::State;
 use tokio::sync::{Notify, watch};
 use ui::Overview;
@@ -51,7 +52,7 @@ impl OpenPages {
     }
 
     fn move_overview(&self, state: &State) -> Overview {
-        let mut last = self.overview.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.overview.last.lock();
         if last.is_none() {
             tokio::spawn(self.overview.clone().drop_when_unused());
         }
@@ -64,7 +65,7 @@ impl OpenPages {
 impl KeptOverview {
     async fn drop_when_unused(self: Arc<Self>) {
         while tokio::time::timeout(OVERVIEW_LIFETIME, self.used.notified()).await.is_ok() {}
-        self.last.lock().unwrap_or_else(PoisonError::into_inner).take();
+        self.last.lock().take();
     }
 }
 
@@ -78,7 +79,7 @@ mod tests {
         for (tenths, kept) in [(9, true), (9, true), (11, false), (9, true), (11, false)] {
             pages.overview(&State::new());
             tokio::time::sleep(OVERVIEW_LIFETIME / 10 * tenths).await;
-            assert_eq!(pages.overview.last.lock().unwrap().is_some(), kept);
+            assert_eq!(pages.overview.last.lock().is_some(), kept);
         }
     }
 }

@@ -4,10 +4,11 @@ mod pace;
 pub(crate) mod report;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use model::NodeId;
+use parking_lot::{Mutex, MutexGuard};
 use proto::v1::{
     HttpChunkFrame, HttpInputAck, HttpInputFrame, HttpRequestFrame, ServerMessage, server_message,
 };
@@ -75,7 +76,7 @@ pub(crate) struct SessionGuard {
 
 impl Sessions {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Registers a session, replacing an older one of the same node.

@@ -1,11 +1,12 @@
 //! Starts the agent layer by layer, from its stored state to its session with a server.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use drivers::network::Networks;
 use drivers::{Drivers, NodeFacts};
 use model::NodeId;
+use parking_lot::Mutex;
 use tokio::sync::{OnceCell, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;

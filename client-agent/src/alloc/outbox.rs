@@ -3,9 +3,9 @@
 //! An update holds the whole state of its allocation, so a newer one replaces an older one and nothing queues up.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::{AllocId, AllocUpdate};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 /// Updates sent in one message.
@@ -28,7 +28,7 @@ struct Inner {
 impl Outbox {
     fn lock(&self) -> MutexGuard<'_, Inner> {
         // Every change is one insertion or removal: a panic elsewhere leaves nothing half made.
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Queues an update, replacing any older one. Its state must already be flushed to the store.

@@ -1,10 +1,11 @@
 //! An index of this node's allocations for HTTP handlers, metrics and garbage collection.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use drivers::network::AllocNetwork;
 use model::{AllocId, AllocUpdate, Allocation};
+use parking_lot::RwLock;
 use tokio::sync::{mpsc, watch};
 use workdir::AllocDir;
 
@@ -47,15 +48,15 @@ pub(crate) struct AllocRegistry(RwLock<BTreeMap<AllocId, Arc<Listing>>>);
 
 impl AllocRegistry {
     pub(crate) fn get(&self, id: AllocId) -> Option<Arc<Listing>> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).get(&id).cloned()
+        self.0.read().get(&id).cloned()
     }
 
     pub(crate) fn put(&self, id: AllocId, listing: Listing) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(id, Arc::new(listing));
+        self.0.write().insert(id, Arc::new(listing));
     }
 
     pub(crate) fn remove(&self, id: AllocId) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).remove(&id);
+        self.0.write().remove(&id);
     }
 
     /// An allocation that has not ended and mounts the host volume of this name.
@@ -67,7 +68,7 @@ impl AllocRegistry {
     }
 
     pub(crate) fn all(&self) -> Vec<(AllocId, Arc<Listing>)> {
-        let listings = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let listings = self.0.read();
         listings.iter().map(|(id, listing)| (*id, Arc::clone(listing))).collect()
     }
 }

@@ -5,11 +5,12 @@ mod node;
 mod tasks;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use futures::StreamExt;
 use model::AllocId;
+use parking_lot::Mutex;
 use runtime::metrics::{Collector, Metrics, Scrape};
 use serde::Deserialize;
 use serde_json::Value;
@@ -96,7 +97,7 @@ impl ClientMetrics {
             let answer = api_client::get(&api, &token, &format!("/v1/node/{node}?stale")).await.ok()?;
             serde_json::from_slice(&answer.whole().await.ok()?).ok()
         });
-        let mut last = self.node_status.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.node_status.lock();
         if let Some(node_status) = answer.flatten() {
             *last = node_status;
         }

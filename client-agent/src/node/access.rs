@@ -4,9 +4,9 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use jsonwebtoken::{Algorithm, DecodingKey};
+use parking_lot::Mutex;
 use proto::v1::{HttpRequestFrame, SessionAccess};
 use workdir::durable_file;
 
@@ -40,7 +40,7 @@ impl Access {
         if let Err(error) = stored {
             tracing::warn!(%error, "cannot store whether the servers have ACLs on");
         }
-        *self.session.lock().unwrap_or_else(PoisonError::into_inner) = session;
+        *self.session.lock() = session;
         self.has_learned.store(true, Ordering::Release);
     }
 
@@ -68,6 +68,6 @@ impl Access {
     }
 
     fn session(&self) -> Option<SessionAccess> {
-        self.session.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.session.lock().clone()
     }
 }

@@ -1,9 +1,10 @@
 //! The node as reported to the servers: its fingerprint plus dynamic metadata.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use model::{Node, NodeId};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use crate::node::store::{Store, StoreError};
@@ -107,7 +108,7 @@ impl LiveNode {
 
     fn parts(&self) -> MutexGuard<'_, Parts> {
         // Poisoning is harmless: no change is left half done.
-        self.parts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.parts.lock()
     }
 }
 

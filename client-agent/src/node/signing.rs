@@ -1,9 +1,10 @@
 //! Queues requests for signed workload identities until a server answers them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use model::AllocId;
+use parking_lot::{Mutex, MutexGuard};
 use proto::v1::{Sign, Signed, SignedIdentity};
 use tokio::sync::{oneshot, watch};
 
@@ -40,7 +41,7 @@ impl Drop for Waiting<'_> {
 
 impl Signing {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Waits without a timeout for a task's signed identities. The error is user-facing.

@@ -8,10 +8,11 @@ pub(crate) mod read;
 pub(crate) mod sync;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::AllocId;
+use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use runtime::config::Consul as Settings;
 use serde_json::Value;
@@ -96,7 +97,7 @@ impl Consul {
     }
 
     fn wanted(&self) -> MutexGuard<'_, BTreeMap<AllocId, Arc<Wanted>>> {
-        self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
+        self.wanted.lock()
     }
 }
 

@@ -1,10 +1,11 @@
 //! Serves HTTP requests that arrive over the session and streams their responses back.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
+use parking_lot::Mutex;
 use proto::v1::agent_message::Body as AgentBody;
 use proto::{INPUT_WINDOW, v1};
 use tokio::sync::mpsc;
@@ -49,7 +50,7 @@ impl Requests {
 
     /// Takes a request or its cancellation.
     pub(super) fn take(&self, frame: v1::HttpRequestFrame) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         if frame.cancel {
             if let Some(request) = open.remove(&frame.request) {
                 request.cancel.cancel();
@@ -80,14 +81,14 @@ impl Requests {
             };
             // Cancellation drops the handler; no response is expected.
             let _ = cancel.run_until_cancelled(work).await;
-            open.lock().unwrap_or_else(PoisonError::into_inner).remove(&number);
+            open.lock().remove(&number);
         });
     }
 
     /// Queues input for a bidirectional stream. A full queue means that the sender ignored the flow control window, and
     /// ends the stream.
     pub(super) fn input(&self, frame: v1::HttpInputFrame) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         let Some(request) = open.get(&frame.request) else { return };
         let taken = request.input.as_ref().map(|input| input.try_send(frame.body));
         if matches!(taken, None | Some(Err(mpsc::error::TrySendError::Full(_))))

@@ -1,9 +1,9 @@
 //! Per-task counters since the agent started. Task states cannot provide them, because they keep only recent events.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::AllocId;
+use parking_lot::{Mutex, MutexGuard};
 
 type ByTask = BTreeMap<AllocId, BTreeMap<String, Tally>>;
 
@@ -32,6 +32,6 @@ impl Tallies {
     }
 
     fn lock(&self) -> MutexGuard<'_, ByTask> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -4,8 +4,9 @@
 //! reconnects. A result stays cached until its last subscriber is gone, even without a session.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use proto::v1::data_question::About;
 use proto::v1::{Ask, DataQuestion, Told};
 use template::{Lookup, Query};
@@ -47,7 +48,7 @@ impl Default for TemplateData {
 
 impl TemplateData {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Sets whether each task asks for variables by itself. After a change, all tasks render and subscribe again.

@@ -57,7 +57,7 @@ impl<'a> Catalog<'a> {
     /// Answers a path below `/v1/`, other than `kv/`.
     ///
     /// # Errors
-    /// The answer to a request that waiting cannot mend.
+    /// An invalid request. A blocking query returns that answer at once.
     pub fn answer(&self, path: &str, query: &Query) -> Result<Answer, Answer> {
         if query.datacenter().is_some_and(|wanted| !self.state.nodes().any(|node| node.datacenter == wanted))
         {

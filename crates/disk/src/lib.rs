@@ -5,9 +5,7 @@
 
 mod files;
 pub mod host;
-mod lock;
 #[cfg(feature = "simulation")]
 pub mod simulation;
 
 pub use files::{Disk, File, is_full};
-pub use lock::lock;

@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use model::node::DriverInfo;
+use parking_lot::Mutex;
 use tokio::process::Command;
 
 /// Timeout of the version command.
@@ -55,13 +55,13 @@ impl InstalledProgram {
     async fn ask(&self) -> Option<String> {
         let path = find(self.name)?;
         let changed = path.metadata().and_then(|metadata| metadata.modified()).ok()?;
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let known = self.known.lock().clone();
         if let Some(known) = known.filter(|known| known.path == path && known.changed == changed) {
             return Some(known.version_output);
         }
         let version_output = run(&path, self.argument).await?;
         let known = Known { path, changed, version_output: version_output.clone() };
-        *self.known.lock().unwrap_or_else(PoisonError::into_inner) = Some(known);
+        *self.known.lock() = Some(known);
         Some(version_output)
     }
 }

@@ -1,9 +1,8 @@
 //! How long this server waits for a leader before it stands for election.
 
-use std::sync::Mutex;
 use std::time::Duration;
 
-use disk::lock;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
@@ -67,12 +66,12 @@ impl ElectionTimer {
     }
 
     pub(crate) fn wait(&self, time: Duration) {
-        let mut until = lock(&self.until);
+        let mut until = self.until.lock();
         *until = (*until).max(Instant::now() + time);
     }
 
     pub(crate) fn until(&self) -> Instant {
-        *lock(&self.until)
+        *self.until.lock()
     }
 
     pub(crate) fn is_over(&self) -> bool {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use disk::{host, lock};
+use disk::host;
 use model::FeatureLevel;
 use model::injected_faults::{self, Bug};
 use proto::v1::raft_server::RaftServer;
@@ -242,7 +242,7 @@ impl Raft {
         if inner.stopping.swap(true, Ordering::AcqRel) {
             return;
         }
-        for task in lock(&inner.tasks).drain(..) {
+        for task in inner.tasks.lock().drain(..) {
             task.abort();
         }
         // A core that hangs in a sync ends once the log is closed.

@@ -6,10 +6,10 @@
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
-use disk::{Disk, host, lock};
+use disk::{Disk, host};
 use model::FeatureLevel;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::member::Member;
@@ -127,7 +127,7 @@ impl Identity {
     /// Notes that the directory may hold a state of this level. Writes only if the level is new.
     pub(crate) fn reach_level(&self, level: FeatureLevel) -> Result<(), IdentityError> {
         let format = FORMAT + level.0;
-        if lock(&self.stored).format >= format {
+        if self.stored.lock().format >= format {
             return Ok(());
         }
         self.change(|stored, _dir| Ok(std::mem::replace(&mut stored.format, format) != format))
@@ -139,7 +139,7 @@ impl Identity {
     }
 
     pub(crate) fn has_left(&self) -> bool {
-        lock(&self.stored).left
+        self.stored.lock().left
     }
 
     /// Separates this server from those that were not given the same survivors. A repeated call replaces the first.
@@ -160,30 +160,30 @@ impl Identity {
 
     /// Unlocks the directory.
     pub(crate) fn release(&self) {
-        lock(&self.in_use).take();
+        self.in_use.lock().take();
     }
 
     pub(crate) fn server_id(&self) -> u64 {
-        lock(&self.stored).server_id
+        self.stored.lock().server_id
     }
 
     pub(crate) fn cluster_id(&self) -> Option<String> {
-        lock(&self.stored).cluster_id.clone()
+        self.stored.lock().cluster_id.clone()
     }
 
     /// Whether this server is the one that initializes its cluster.
     pub(crate) fn is_initializer(&self) -> bool {
-        lock(&self.stored).minted
+        self.stored.lock().minted
     }
 
     /// The member set this server promised, sorted by id.
     pub(crate) fn promise(&self) -> Option<Vec<Member>> {
-        lock(&self.stored).promise.clone()
+        self.stored.lock().promise.clone()
     }
 
     /// Whether `id` is in the promised set.
     pub(crate) fn has_promised(&self, id: u64) -> bool {
-        lock(&self.stored).promise.as_ref().is_some_and(|set| set.iter().any(|member| member.id == id))
+        self.stored.lock().promise.as_ref().is_some_and(|set| set.iter().any(|member| member.id == id))
     }
 
     /// Makes this server part of a cluster, for good. Writes to disk and syncs.
@@ -223,7 +223,7 @@ impl Identity {
         &self,
         edit: impl FnOnce(&mut Stored, &Path) -> Result<bool, IdentityError>,
     ) -> Result<(), IdentityError> {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         let mut changed = stored.clone();
         if edit(&mut changed, &self.dir)? {
             save(&self.disk, &self.dir, &changed, self.durable)

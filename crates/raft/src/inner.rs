@@ -1,11 +1,11 @@
 //! The parts of a running consensus core, shared by its tasks and its handle.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use disk::lock;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -75,7 +75,7 @@ impl Inner {
 
     /// Aborts `task` when this server stops.
     pub(crate) fn until_stop(&self, task: JoinHandle<()>) {
-        let mut tasks = lock(&self.tasks);
+        let mut tasks = self.tasks.lock();
         tasks.retain(|task| !task.is_finished());
         // The shutdown drains the list only once.
         match self.is_stopping() {
@@ -86,7 +86,7 @@ impl Inner {
 
     /// Whether it is time to log about `peer` again.
     pub(crate) fn may_log(&self, peer: u64) -> bool {
-        let mut last_logged = lock(&self.last_logged);
+        let mut last_logged = self.last_logged.lock();
         last_logged.retain(|_, last| last.elapsed() < LOG_EVERY);
         if last_logged.contains_key(&peer) {
             return false;

@@ -1,10 +1,9 @@
 //! Servers this one has heard of: directly, or from others. Bounded, in memory only.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
-use disk::lock;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::member::Member;
@@ -44,7 +43,7 @@ pub(crate) struct KnownPeers {
 impl KnownPeers {
     /// Records a greeting and the servers that it names, except `me`.
     pub(crate) fn heard(&self, me: u64, greeting: Greeting, cluster: Option<String>) {
-        let mut peers = lock(&self.peers);
+        let mut peers = self.peers.lock();
         for member in &greeting.known {
             let taken = peers.values().any(|peer| peer.member.rpc_addr == member.rpc_addr);
             if member.id != me && !taken && peers.len() < MAX_KNOWN {
@@ -64,10 +63,10 @@ impl KnownPeers {
     }
 
     pub(crate) fn all(&self) -> Vec<Peer> {
-        lock(&self.peers).values().cloned().collect()
+        self.peers.lock().values().cloned().collect()
     }
 
     pub(crate) fn members(&self) -> Vec<Member> {
-        lock(&self.peers).values().map(|peer| peer.member.clone()).collect()
+        self.peers.lock().values().map(|peer| peer.member.clone()).collect()
     }
 }

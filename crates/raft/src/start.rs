@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use disk::host;
 use futures::future::{BoxFuture, FutureExt};
 use openraft::{Config, SnapshotPolicy};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use wal::{Opened, Wal, WalError, WalOptions};
@@ -176,7 +177,7 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
     }
     let finding = host::spawn(bootstrap::run(Arc::clone(&raft.inner)));
     let standing = host::spawn(election::run(Arc::clone(&raft.inner)));
-    disk::lock(&raft.inner.tasks).extend([finding, standing]);
+    raft.inner.tasks.lock().extend([finding, standing]);
     Ok(raft)
 }
 

@@ -14,10 +14,12 @@ pub use process::Process;
 pub use scrape::{Collector, Labels, Scrape, job_labels};
 pub use statics::{Events, Timer, Timing};
 
+use parking_lot::RwLock;
+
 use crate::config::{Config, Telemetry};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock, OnceLock, PoisonError, RwLock, Weak};
+use std::sync::{Arc, LazyLock, OnceLock, Weak};
 use std::time::{Duration, Instant};
 use summary::Window;
 
@@ -99,7 +101,7 @@ impl Metrics {
 
     /// Asks a collector at every scrape, for as long as it lives.
     pub fn register(&self, collector: &Arc<impl Collector + 'static>) {
-        let mut collectors = self.0.collectors.write().unwrap_or_else(PoisonError::into_inner);
+        let mut collectors = self.0.collectors.write();
         collectors.retain(|known| known.strong_count() > 0);
         let collector = Arc::downgrade(collector);
         collectors.push(collector);
@@ -149,7 +151,7 @@ impl Metrics {
 
     /// Forget a series, when what its labels name is gone.
     pub fn remove(&self, name: &str, labels: &[(&str, &str)]) {
-        self.0.series.write().unwrap_or_else(PoisonError::into_inner).remove(&key(name, labels));
+        self.0.series.write().remove(&key(name, labels));
     }
 
     /// A name that another kind of series uses gives a handle that is not served. That bug must not stop a running
@@ -162,12 +164,12 @@ impl Metrics {
         make: impl FnOnce() -> Series,
     ) -> Series {
         let key = key(name, labels);
-        if let Some(found) = self.0.series.read().unwrap_or_else(PoisonError::into_inner).get(&key)
+        if let Some(found) = self.0.series.read().get(&key)
             && fits(found)
         {
             return found.clone();
         }
-        let mut series = self.0.series.write().unwrap_or_else(PoisonError::into_inner);
+        let mut series = self.0.series.write();
         match series.get(&key) {
             Some(found) if fits(found) => found.clone(),
             None if series.len() < SERIES_LIMIT => {
@@ -184,7 +186,7 @@ impl Metrics {
 
     /// A copy of the registry's entries; the lock is held for the copying alone.
     fn entries(&self) -> Vec<(Key, Series)> {
-        let series = self.0.series.read().unwrap_or_else(PoisonError::into_inner);
+        let series = self.0.series.read();
         series.iter().map(|(key, series)| (key.clone(), series.clone())).collect()
     }
 

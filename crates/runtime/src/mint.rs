@@ -3,10 +3,11 @@
 //! Code that creates ids takes a `Mint`, and tests pass a seeded one. The scheduler derives allocation ids from a seed
 //! instead.
 
+use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{Rng, RngCore, SeedableRng};
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use uuid::Uuid;
 
 /// A source of ids. Cheap to clone; clones of a seeded mint draw from one sequence.
@@ -79,8 +80,8 @@ impl Mint {
 }
 
 /// A panic elsewhere leaves the generator usable, so a poisoned lock is taken all the same.
-fn locked(rng: &Mutex<StdRng>) -> std::sync::MutexGuard<'_, StdRng> {
-    rng.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+fn locked(rng: &Mutex<StdRng>) -> parking_lot::MutexGuard<'_, StdRng> {
+    rng.lock()
 }
 
 impl fmt::Debug for Mint {

@@ -54,7 +54,7 @@ pub fn stat(pid: i32) -> io::Result<Stat> {
 }
 
 fn parse_stat(text: &str) -> Option<Stat> {
-    // The command stands in brackets and may itself hold brackets and spaces.
+    // The command name is in parentheses, and may itself hold parentheses and spaces.
     let fields: Vec<&str> = text[text.rfind(')')? + 1..].split_whitespace().collect();
     Some(Stat {
         zombie: matches!(*fields.first()?, "Z" | "X"),

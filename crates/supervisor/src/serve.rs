@@ -3,12 +3,13 @@
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use workdir::Dir;
 
 use super::cores;
@@ -48,7 +49,7 @@ impl Shared {
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
         // A panic elsewhere leaves no half-made state behind: every change is one assignment.
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     pub(super) fn started(&self, start: StartRecord, pid: i32) {
@@ -71,11 +72,12 @@ impl Shared {
         inner.peers.retain_mut(|(_, peer)| peer.write_all(&line).is_ok());
     }
 
-    /// Waits for the acknowledgement; true once it is there.
+    /// Waits for the acknowledgement. Returns true once the agent has acknowledged.
     pub(super) fn wait_acknowledged(&self, timeout: Duration) -> bool {
         let waiting = |inner: &mut Inner| !inner.acknowledged;
-        let waited = self.changed.wait_timeout_while(self.lock(), timeout, waiting);
-        waited.unwrap_or_else(PoisonError::into_inner).0.acknowledged
+        let mut inner = self.lock();
+        self.changed.wait_while_for(&mut inner, waiting, timeout);
+        inner.acknowledged
     }
 
     fn signal(&self, signal: i32) {
@@ -117,8 +119,7 @@ impl Shared {
                         let pause = deadline
                             .saturating_duration_since(Instant::now())
                             .min(Duration::from_millis(100));
-                        let waited = shared.changed.wait_timeout(inner, pause);
-                        inner = waited.unwrap_or_else(PoisonError::into_inner).0;
+                        shared.changed.wait_for(&mut inner, pause);
                     }
                     drop(inner);
                     shared.end();

@@ -20,10 +20,10 @@ mod tests;
 mod writer;
 
 use std::path::PathBuf;
-use std::sync::{Arc, Condvar, Mutex};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 
-use disk::lock;
+use parking_lot::{Condvar, Mutex};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use state::State;
@@ -100,7 +100,7 @@ impl<P: Position> Tables<P> {
     }
 
     fn is_absent(&self) -> bool {
-        cfg!(feature = "simulation") && lock(&self.thread).is_none()
+        cfg!(feature = "simulation") && self.thread.lock().is_none()
     }
 
     /// Notes that `dirty` rows changed on the way to `state`.
@@ -108,7 +108,7 @@ impl<P: Position> Tables<P> {
         if self.is_absent() {
             return;
         }
-        let mut waiting = lock(&self.shared.waiting);
+        let mut waiting = self.shared.waiting.lock();
         // A rebuild needs no keys, and may wait hours for disk space.
         if !waiting.stale {
             waiting.dirty.append(dirty);
@@ -137,7 +137,7 @@ impl<P: Position> Tables<P> {
         if self.is_absent() {
             return;
         }
-        let mut waiting = lock(&self.shared.waiting);
+        let mut waiting = self.shared.waiting.lock();
         waiting.dirty = Rows::default();
         waiting.due = true;
         waiting.newest = Some(Target { state: Arc::clone(state), applied });
@@ -148,9 +148,9 @@ impl<P: Position> Tables<P> {
 
     /// Writes what waits and ends the thread. Blocks; at most a batch and a flush.
     pub fn close(&self) {
-        lock(&self.shared.waiting).closing = true;
+        self.shared.waiting.lock().closing = true;
         self.shared.wake.notify_one();
-        if let Some(thread) = lock(&self.thread).take()
+        if let Some(thread) = self.thread.lock().take()
             && thread.join().is_err()
         {
             tracing::error!(dir = %self.dir.display(), "the writer of the tables panicked");

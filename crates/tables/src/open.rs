@@ -171,7 +171,6 @@ fn decode_applied<P: Position>(bytes: &[u8]) -> Result<P, String> {
 mod tests {
     use std::sync::Arc;
 
-    use disk::lock;
     use model::Evaluation;
     use model::id::JobKey;
     use state::{Command, Envelope, RowKey};
@@ -212,7 +211,7 @@ mod tests {
         (1..=2).for_each(|number| dirty.extend(apply(&mut state, number)));
         if !together {
             follow(&state, &mut dirty);
-            while lock(&tables.shared.waiting).due {
+            while tables.shared.waiting.lock().due {
                 std::thread::yield_now();
             }
         }

@@ -1,10 +1,9 @@
 //! Loads all rows: one thread scans sled, and several decode.
 
-use std::sync::Mutex;
 use std::sync::mpsc::{self, Receiver, SyncSender};
 use std::thread;
 
-use disk::lock;
+use parking_lot::Mutex;
 use sled::{Db, IVec};
 use state::{DecodedRow, RowKey, State};
 
@@ -132,7 +131,7 @@ fn walk(database: &Db, sender: &SyncSender<Vec<Stored>>) -> Result<Share, String
 fn help(database: &Db, receiver: &Mutex<Receiver<Vec<Stored>>>) -> Share {
     let mut share = Share::default();
     loop {
-        let next = lock(receiver).recv();
+        let next = receiver.lock().recv();
         let Ok(group) = next else { return share };
         share.take(database, group);
     }

@@ -2,10 +2,8 @@
 
 use std::mem;
 use std::path::Path;
-use std::sync::PoisonError;
 use std::time::{Duration, Instant};
 
-use disk::lock;
 use model::injected_faults::{self, Bug};
 use sled::Db;
 use state::{RowKey, State};
@@ -56,7 +54,7 @@ pub(crate) fn run<P: Position>(loaded: Loaded<P>, dir: &Path, shared: &Shared<P>
             Work::Everything(target) => rewrite(&database, &mut known, &target),
             Work::Stop => break,
         };
-        let mut waiting = lock(&shared.waiting);
+        let mut waiting = shared.waiting.lock();
         waiting.rebuilding = false;
         waiting.stale |= result.is_err();
         drop(waiting);
@@ -79,10 +77,12 @@ pub(crate) fn run<P: Position>(loaded: Loaded<P>, dir: &Path, shared: &Shared<P>
 fn renew<P: Position>(failed: Db, dir: &Path, shared: &Shared<P>) -> Option<Db> {
     drop(failed);
     loop {
-        let closed = shared.wake.wait_timeout_while(lock(&shared.waiting), RETRY, |waiting| !waiting.closing);
-        if closed.unwrap_or_else(PoisonError::into_inner).0.closing {
+        let mut waiting = shared.waiting.lock();
+        shared.wake.wait_while_for(&mut waiting, |waiting| !waiting.closing, RETRY);
+        if waiting.closing {
             return None;
         }
+        drop(waiting);
         match open::empty::<P>(dir) {
             Ok(database) => return Some(database),
             Err(why) => tracing::debug!(why, "there are no new tables yet"),
@@ -92,13 +92,12 @@ fn renew<P: Position>(failed: Db, dir: &Path, shared: &Shared<P>) -> Option<Db> 
 
 /// Waits for `time`, but only while the state keeps changing and nothing has to be written at once.
 fn pause<P: Position>(shared: &Shared<P>, time: Duration) {
-    let (start, mut waiting, mut seen) = (Instant::now(), lock(&shared.waiting), None);
+    let (start, mut waiting, mut seen) = (Instant::now(), shared.waiting.lock(), None);
     while start.elapsed() < time
         && !is_urgent(&waiting)
         && seen.replace(waiting.changes) != Some(waiting.changes)
     {
-        let waited = shared.wake.wait_timeout_while(waiting, EVERY.min(time), |waiting| !is_urgent(waiting));
-        waiting = waited.unwrap_or_else(PoisonError::into_inner).0;
+        shared.wake.wait_while_for(&mut waiting, |waiting| !is_urgent(waiting), EVERY.min(time));
     }
 }
 
@@ -108,7 +107,7 @@ fn is_urgent<P>(waiting: &Waiting<P>) -> bool {
 
 /// Waits for something to do, and long enough for it to be worth a batch.
 fn next<P: Position>(shared: &Shared<P>, last: Instant) -> Work<P> {
-    let mut waiting = lock(&shared.waiting);
+    let mut waiting = shared.waiting.lock();
     let mut due = last + EVERY;
     loop {
         let now = Instant::now();
@@ -127,11 +126,7 @@ fn next<P: Position>(shared: &Shared<P>, last: Instant) -> Work<P> {
             _ => {}
         }
         let pause = if has_work { due.saturating_duration_since(now) } else { Duration::from_secs(60) };
-        waiting = shared
-            .wake
-            .wait_timeout(waiting, pause.max(Duration::from_millis(1)))
-            .unwrap_or_else(PoisonError::into_inner)
-            .0;
+        shared.wake.wait_for(&mut waiting, pause.max(Duration::from_millis(1)));
         if !has_work {
             // The planted bug shows while rows are written, and servers are killed every few seconds to find it.
             let burst = if injected_faults::is_active(Bug::AppliedOutsideBatch) { EVERY } else { BURST };

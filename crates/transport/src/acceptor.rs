@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -53,7 +54,7 @@ impl Acceptor {
     /// # Errors
     /// The address has too many. The text, which has been logged, names the limit.
     pub fn count(&self, ip: IpAddr) -> Result<ConnectionSlot, String> {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         let (count, limit) = (open.entry(ip).or_default(), self.limits.per_address);
         if limit == 0 || *count < limit {
             *count += 1;
@@ -131,7 +132,7 @@ pub async fn close_with(mut stream: impl AsyncRead + AsyncWrite + Unpin, message
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         if let Some(count) = open.get_mut(&self.ip) {
             *count -= 1;
             if *count == 0 {

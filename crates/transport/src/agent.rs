@@ -1,9 +1,10 @@
 //! An agent's current TLS settings, shared by all its listeners and outgoing connections.
 
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::{fmt, io};
 
+use parking_lot::Mutex;
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
 use tokio_util::sync::CancellationToken;
 
@@ -48,7 +49,7 @@ impl Transport {
         let load = |is_on: bool, port| is_on.then(|| Credentials::load(settings, port)).transpose();
         let (http, rpc) = (load(settings.http, Port::Http)?, load(settings.rpc, Port::Rpc)?);
         let loaded = Arc::new(Loaded { http, rpc, replaced: CancellationToken::new() });
-        let previous = std::mem::replace(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner), loaded);
+        let previous = std::mem::replace(&mut *self.0.lock(), loaded);
         previous.replaced.cancel();
         Ok(())
     }
@@ -105,7 +106,7 @@ impl Transport {
     }
 
     pub(crate) fn current(&self) -> Arc<Loaded> {
-        Arc::clone(&self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.0.lock())
     }
 }
 

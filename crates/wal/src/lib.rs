@@ -21,14 +21,15 @@ mod writer;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{SyncSender, sync_channel};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{io, thread};
 
 use bytes::Bytes;
-use disk::{Disk, File, lock};
+use disk::{Disk, File};
+use parking_lot::Mutex;
 
 use self::index::{Index, Payload};
 pub use self::record::Position;
@@ -166,7 +167,7 @@ impl Wal {
 
     /// Adds entries. They are readable at once; `done` is called when they are on disk.
     pub fn append(&self, entries: Vec<(Position, Bytes)>, done: Done) -> io::Result<()> {
-        let mut index = lock(&self.shared.index);
+        let mut index = self.shared.index.lock();
         for (at, payload) in &entries {
             if payload.len() > record::MAX_PAYLOAD {
                 return Err(io::Error::other(format!("entry {} is too large", at.index)));
@@ -186,34 +187,34 @@ impl Wal {
 
     /// Removes entries from `since` on. They are unreadable at once.
     pub fn truncate(&self, since: u64, done: Done) -> io::Result<()> {
-        lock(&self.shared.index).truncate(since);
+        self.shared.index.lock().truncate(since);
         self.send(Operation::Truncate { since, done })
     }
 
     /// Removes entries up to and including `upto`. Segments go only after that is durable.
     pub fn purge(&self, upto: Position, done: Done) -> io::Result<()> {
-        lock(&self.shared.index).purge(upto);
+        self.shared.index.lock().purge(upto);
         self.send(Operation::Purge { upto, done })
     }
 
     /// Records the commit position. It is written with the next group, or after a second.
     pub fn set_committed(&self, committed: Position) {
-        let mut slot = lock(&self.shared.committed);
+        let mut slot = self.shared.committed.lock();
         *slot = (*slot).max(Some(committed));
     }
 
     pub fn committed(&self) -> Option<Position> {
-        *lock(&self.shared.committed)
+        *self.shared.committed.lock()
     }
 
     /// The purged position and the last position. They are equal in an empty log.
     pub fn bounds(&self) -> (Option<Position>, Option<Position>) {
-        let index = lock(&self.shared.index);
+        let index = self.shared.index.lock();
         (index.purged(), index.last())
     }
 
     pub fn entry_count(&self) -> usize {
-        lock(&self.shared.index).len()
+        self.shared.index.lock().len()
     }
 
     /// The entries of `[start, end)` that exist, stopping at `limit_bytes` but never before the first.
@@ -231,7 +232,7 @@ impl Wal {
     }
 
     fn lookup(&self, start: u64, end: u64, limit_bytes: usize) -> Vec<(Position, Payload)> {
-        let index = lock(&self.shared.index);
+        let index = self.shared.index.lock();
         let first = start.max(index.first_index().unwrap_or(end));
         let mut total = 0_usize;
         let mut found = Vec::new();
@@ -252,7 +253,7 @@ impl Wal {
     }
 
     fn read_back(&self, at: Position, place: index::Place) -> io::Result<Bytes> {
-        let segment = lock(&self.shared.segments).get(&place.segment).cloned();
+        let segment = self.shared.segments.lock().get(&place.segment).cloned();
         let segment =
             segment.ok_or_else(|| io::Error::other(format!("segment {} is gone", place.segment)))?;
         let mut bytes = vec![0; place.size];

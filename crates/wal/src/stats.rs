@@ -1,11 +1,10 @@
 //! Counters of the log's writer.
 
 use std::collections::VecDeque;
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use disk::lock;
+use parking_lot::Mutex;
 use runtime::metrics::Timer;
 
 /// Writing entries to the log and syncing it.
@@ -27,7 +26,7 @@ impl WalStats {
         SYNC.observe(took);
         self.syncs.fetch_add(1, Ordering::Relaxed);
         self.entries.fetch_add(entries as u64, Ordering::Relaxed);
-        let mut recent = lock(&self.recent);
+        let mut recent = self.recent.lock();
         if recent.len() == WINDOW {
             recent.pop_front();
         }
@@ -44,7 +43,7 @@ impl WalStats {
 
     /// The median of the newest syncs in microseconds; zero before the first.
     pub fn sync_p50_us(&self) -> u64 {
-        let mut recent: Vec<u32> = lock(&self.recent).iter().copied().collect();
+        let mut recent: Vec<u32> = self.recent.lock().iter().copied().collect();
         recent.sort_unstable();
         recent.get(recent.len() / 2).copied().map_or(0, u64::from)
     }

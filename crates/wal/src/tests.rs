@@ -135,10 +135,10 @@ fn segments_roll_over_and_go_after_a_purge() {
     for start in (0..400).step_by(10) {
         append(&wal, start..start + 10, 10_000);
     }
-    assert!(lock(&wal.shared.segments).len() >= 4);
+    assert!(wal.shared.segments.lock().len() >= 4);
     finish(&begin(|done| wal.purge(at(399), done)));
     append(&wal, 400..401, 10);
-    assert_eq!(lock(&wal.shared.segments).len(), 1, "only the newest segment is needed");
+    assert_eq!(wal.shared.segments.lock().len(), 1, "only the newest segment is needed");
     close(&wal);
     let (wal, opened) = Wal::open(options(&dir)).unwrap();
     assert_eq!(opened.vote, Some(vote), "the vote outlives its segment");
@@ -260,7 +260,7 @@ fn a_failed_write_is_fatal_and_never_acknowledged() {
     let reasons = Arc::new(Mutex::new(Vec::<String>::new()));
     let seen = Arc::clone(&reasons);
     let mut options = options(&dir);
-    options.fatal = Arc::new(move |reason| lock(&seen).push(reason.to_owned()));
+    options.fatal = Arc::new(move |reason| seen.lock().push(reason.to_owned()));
     let (wal, _) = Wal::open(options).unwrap();
     append(&wal, 0..1, 10);
     // Without its directory the log cannot roll over.
@@ -280,7 +280,7 @@ fn a_failed_write_is_fatal_and_never_acknowledged() {
     };
     assert!(failed > 1);
     assert!(wal.append(vec![(at(failed + 1), Bytes::new())], Box::new(|_| {})).is_err());
-    while lock(&reasons).is_empty() {
+    while reasons.lock().is_empty() {
         assert!(Instant::now() < deadline, "nobody was told");
         std::thread::sleep(Duration::from_millis(5));
     }

@@ -15,7 +15,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use disk::{Disk, File, lock};
+use disk::{Disk, File};
 use model::injected_faults::{self, Bug};
 
 use super::index::Place;
@@ -152,7 +152,7 @@ impl Writer {
 
     /// Adds the commit position if it has advanced.
     fn add_committed(&mut self, group: &mut Group) {
-        let committed = *lock(&self.shared.committed);
+        let committed = *self.shared.committed.lock();
         if committed > self.committed
             && let Some(at) = committed
         {
@@ -205,13 +205,13 @@ impl Writer {
 
     fn remember(&self, group: &Group) {
         let body = self.offset + OVERHEAD as u64;
-        let mut index = lock(&self.shared.index);
+        let mut index = self.shared.index.lock();
         for (at, offset, size) in &group.entries {
             index.written(*at, Place { segment: self.segment, offset: body + *offset as u64, size: *size });
         }
         drop(index);
         let highest = group.entries.iter().map(|(at, _, _)| at.index).max();
-        if let Some(segment) = lock(&self.shared.segments).get_mut(&self.segment) {
+        if let Some(segment) = self.shared.segments.lock().get_mut(&self.segment) {
             segment.last_index = segment.last_index.max(highest);
         }
     }
@@ -236,7 +236,7 @@ impl Writer {
         self.offset = offset;
         self.size = spare.size;
         let opened = Segment { path, file: Arc::clone(&self.file), last_index: None };
-        lock(&self.shared.segments).insert(sequence, opened);
+        self.shared.segments.lock().insert(sequence, opened);
         Ok(())
     }
 
@@ -300,7 +300,7 @@ impl Writer {
 
     /// Deletes segments that hold nothing newer than `upto`, which is durable by now.
     fn delete_segments(&self, upto: Position) -> io::Result<()> {
-        let mut segments = lock(&self.shared.segments);
+        let mut segments = self.shared.segments.lock();
         let gone: Vec<u64> = segments
             .iter()
             .take_while(|(sequence, segment)| {

@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::os::unix::fs::MetadataExt;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use rustix::fs::{XattrFlags, getxattr, setxattr};
 use rustix::io::Errno;
 
@@ -41,7 +41,7 @@ impl TaskDirs {
         if !agent.is_root() || uid == agent.as_raw() {
             return Ok(());
         }
-        let _changing = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+        let _changing = CHANGING.lock();
         Found::itself(&self.open_secrets()?)?.set_owner(Some(uid), None)?;
         let root = self.alloc.open_plain()?;
         let mut admitted = admitted(&root)?;
@@ -59,7 +59,7 @@ pub(crate) fn close(root: &Dir) -> io::Result<()> {
 
 /// Keeps each admitted user out of the directories of tasks that run as another.
 pub(crate) fn separate(root: &Dir) -> io::Result<()> {
-    let _changing = CHANGING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _changing = CHANGING.lock();
     refuse_in_other_tasks(root, &admitted(root)?)
 }
 

@@ -1,9 +1,10 @@
 //! Cached connections to the other servers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use proto::MESSAGE_MAX;
 use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
 use proto::v1::server_client::ServerClient;
@@ -35,7 +36,7 @@ impl Peers {
 
     /// A client of the server at `address` (`ip:port`); connects when it is first used.
     pub(crate) fn client(&self, address: &str) -> Result<ServerClient<Channel>, tonic::transport::Error> {
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut channels = self.channels.lock();
         let channel = match channels.get(address) {
             Some(channel) => channel.clone(),
             None => {

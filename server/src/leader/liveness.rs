@@ -2,9 +2,9 @@
 //! long that server could not have passed on a heartbeat.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::NodeId;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 /// Servers report twice within this time. The rest of a longer gap does not count as the silence of their nodes.
@@ -73,7 +73,7 @@ impl Liveness {
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Records a server's report: nodes that sent a heartbeat, and nodes whose connection ended.

@@ -2,11 +2,12 @@
 //! its full TTL again.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::Variable;
 use model::id::LockId;
+use parking_lot::Mutex;
 use state::{Command, Operation, Table};
 use tokio::time::Instant;
 
@@ -23,13 +24,13 @@ pub(crate) struct Locks {
 
 impl Locks {
     pub(crate) fn renew(&self, id: LockId, ttl_ns: i64) {
-        let mut deadlines = self.deadlines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut deadlines = self.deadlines.lock();
         deadlines.insert(id, Instant::now() + Duration::from_nanos(ttl_ns.unsigned_abs()));
     }
 
     /// Returns the variables whose lock has expired. Starts timers for new locks and drops those of released locks.
     fn ended(&self, locked: &[Arc<Variable>]) -> Vec<Arc<Variable>> {
-        let mut deadlines = self.deadlines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut deadlines = self.deadlines.lock();
         let now = Instant::now();
         let mut known = std::mem::take(&mut *deadlines);
         let mut ended = Vec::new();
@@ -46,7 +47,7 @@ impl Locks {
     }
 
     fn clear(&self) {
-        self.deadlines.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.deadlines.lock().clear();
     }
 }
 

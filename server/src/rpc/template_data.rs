@@ -7,12 +7,13 @@ mod instances;
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use acl::{Capability, Rights};
 use model::variable::Variable;
 use model::{Allocation, NodeId, ServiceRegistration};
+use parking_lot::{Mutex, MutexGuard};
 use prost::Message;
 use proto::v1::data_question::About;
 use proto::v1::server_message::Body as ToAgent;
@@ -54,7 +55,7 @@ struct Subscription {
 
 impl Subscriptions {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Subscription>> {
-        self.subscribed.lock().unwrap_or_else(PoisonError::into_inner)
+        self.subscribed.lock()
     }
 
     /// Adds new subscriptions and removes cancelled ones.

@@ -3,9 +3,9 @@
 //! A set names all of a node's allocations. Sending it for each change would cost the square of their number, and each
 //! change would make its own request, report and commit. While sessions wait their turn here, changes add up.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// The time that one allocation in a set is charged on one processor. It is many times the real cost.
@@ -39,7 +39,7 @@ impl Pace {
         }
         let units = u32::try_from(allocs).unwrap_or(u32::MAX).saturating_add(PER_SET);
         let wait = {
-            let mut until = self.charged_until.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut until = self.charged_until.lock();
             let now = Instant::now();
             let ahead = until.saturating_duration_since(now);
             *until = now + ahead + self.per_alloc * units;

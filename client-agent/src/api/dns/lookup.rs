@@ -1,10 +1,11 @@
 //! Fetches the instances and nodes that a name stands for, over the agent's session.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::service_registration::Health;
+use parking_lot::Mutex;
 use proto::v1::{Instance, Told};
 use template::{Lookup, Query};
 use tokio::time::{Instant, timeout};
@@ -72,7 +73,7 @@ impl Lookups {
     }
 
     fn keep(&self, name: String, subscription: Subscription) {
-        let mut followed = self.followed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut followed = self.followed.lock();
         if let Some((_, used)) = followed.get_mut(&name) {
             *used = Instant::now();
             return;

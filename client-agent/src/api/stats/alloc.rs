@@ -1,11 +1,12 @@
 //! An allocation's resource usage, for `GET /v1/client/allocation/:id/stats`.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use drivers::ResourceUsage;
 use model::{AllocId, TaskRunState};
 use nix::unistd::{SysconfVar, sysconf};
+use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use supervisor::cgroups::Cgroups;
 use supervisor::files;
@@ -257,14 +258,14 @@ fn members(root: &AllocDir, task: &str) -> Option<Members> {
 impl Samples {
     /// A task's CPU time at its last sample.
     pub(crate) fn busy_seconds(&self, id: AllocId, task: &str) -> f64 {
-        let samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let samples = self.0.lock();
         let Sample { spent, .. } = samples.get(&(id, task.to_owned())).copied().unwrap_or_default();
         spent.seconds()
     }
 
     /// Stores a sample and returns the previous one.
     fn take(&self, id: AllocId, task: &str, now: Sample) -> Option<Sample> {
-        let mut samples = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut samples = self.0.lock();
         if samples.len() >= TASKS_MAX {
             samples.clear();
         }

@@ -1,10 +1,10 @@
 //! The last hour of the CPU and memory that the host and each task used. It is kept in memory only.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use model::AllocId;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 const KEPT_NS: i64 = 3_600_000_000_000;
@@ -47,7 +47,7 @@ impl Reading {
 impl History {
     /// Adds one round of readings. A known subject without one has used nothing, and is forgotten after an hour.
     pub(super) fn record(&self, time_ns: i64, mut readings: BTreeMap<Subject, Reading>, core_mhz: f64) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         all.retain(|subject, series| {
             series.add(time_ns, readings.remove(subject), core_mhz);
             series.last.is_some() || series.samples.iter().any(|sample| sample.memory_bytes > 0)
@@ -59,13 +59,13 @@ impl History {
 
     /// Forgets the tasks of the other allocations, so that many short jobs do not pile up.
     pub(super) fn keep_allocs(&self, is_kept: impl Fn(AllocId) -> bool) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         all.retain(|subject, _| !matches!(subject, Subject::Task(id, _) if !is_kept(*id)));
     }
 
     /// The samples of these subjects, added up, as the API's `History`. The oldest is first.
     pub(crate) fn sum(&self, subjects: impl IntoIterator<Item = Subject>) -> Value {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.0.lock();
         let mut sums = BTreeMap::<i64, (f64, u64)>::new();
         for sample in
             subjects.into_iter().filter_map(|subject| all.get(&subject)).flat_map(|one| &one.samples)
@@ -120,6 +120,6 @@ mod tests {
         assert_eq!(record(61, None), [0, 2_000, 0]);
         assert_eq!(record(3, None), [0, 0], "the clock was set back");
         record(70, None);
-        assert!(history.0.lock().unwrap().is_empty());
+        assert!(history.0.lock().is_empty());
     }
 }

@@ -4,9 +4,10 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use nix::sys::statvfs::statvfs;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sysinfo::{DiskRefreshKind, Disks};
 
@@ -29,7 +30,7 @@ struct Times {
 impl CpuTimes {
     /// How long a processor has been busy since boot, s.
     pub(crate) fn busy_seconds(&self, cpu: &str) -> f64 {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(cpu).map_or(0.0, Times::busy_seconds)
+        self.0.lock().get(cpu).map_or(0.0, Times::busy_seconds)
     }
 }
 
@@ -112,7 +113,7 @@ fn volume(device: &str, path: &Path) -> Value {
 /// Each CPU's utilization since the previous sample.
 fn cpus(last: &CpuTimes, mhz: f64) -> Vec<Value> {
     let now = times(&std::fs::read_to_string("/proc/stat").unwrap_or_default());
-    let before = std::mem::replace(&mut *last.0.lock().unwrap_or_else(PoisonError::into_inner), now.clone());
+    let before = std::mem::replace(&mut *last.0.lock(), now.clone());
     now.iter()
         .map(|(name, now)| {
             let before = before.get(name).copied().unwrap_or_default();

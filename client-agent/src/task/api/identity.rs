@@ -1,10 +1,9 @@
 //! Checks the token of a request on a task's socket. A server looks at none with ACLs off, or on a public route.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 use jsonwebtoken::jwk::JwkSet;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use model::{AllocId, ClientStatus};
+use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 
 use crate::peers::api_client::{self, Answer, ApiAddress};
@@ -120,7 +119,7 @@ impl Tokens {
 
     fn last(&self) -> MutexGuard<'_, Option<Admitted>> {
         // Poisoning is harmless: every change is one assignment.
-        self.last.lock().unwrap_or_else(PoisonError::into_inner)
+        self.last.lock()
     }
 }
 

@@ -1,11 +1,12 @@
 //! What one task's templates read from Consul and Vault: a reader for each distinct request.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use ::template::{Backends, ConsulRead, Remote, Secrets, VaultRead};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -49,7 +50,7 @@ impl RemoteSources {
     }
 
     fn consul_reader(&self, api: Arc<Api>, read: &ConsulRead) -> Arc<Reader> {
-        let mut readers = self.consul_readers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut readers = self.consul_readers.lock();
         readers.get(read).and_then(Weak::upgrade).unwrap_or_else(|| {
             let reader = Reader::start(|publisher| consul::read::follow(api, read.clone(), publisher));
             readers.retain(|_, reader| reader.strong_count() > 0);

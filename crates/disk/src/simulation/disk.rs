@@ -6,12 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::{fmt, io};
+
+use parking_lot::Mutex;
 
 use super::draws::Draws;
 use super::process::{current_process_is_dead, draw, spend_step, spend_sync};
-use crate::lock::lock;
 
 const SECTOR: usize = 512;
 
@@ -93,32 +94,32 @@ fn missing(path: &Path) -> io::Error {
 
 impl SimulatedDisk {
     pub fn set_full(&self, full: bool) {
-        lock(&self.contents).full = full;
+        self.contents.lock().full = full;
     }
 
     /// Makes the next sync fail after it wrote a random part.
     pub fn fail_next_sync(&self) {
-        lock(&self.contents).sync_fails = true;
+        self.contents.lock().sync_fails = true;
     }
 
     /// Ends the full disk and failing syncs. Damage stays.
     pub fn heal(&self) {
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         (contents.full, contents.sync_fails) = (false, false);
     }
 
     pub fn counts(&self) -> DiskCounts {
-        lock(&self.contents).counts
+        self.contents.lock().counts
     }
 
     /// Simulates a process crash, which keeps all writes.
     pub fn process_ended(&self) {
-        lock(&self.contents).boot += 1;
+        self.contents.lock().boot += 1;
     }
 
     /// Simulates a power loss.
     pub fn power_lost(&self, loss: PowerLoss, draws: &mut Draws) {
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         let contents = &mut *contents;
         contents.boot += 1;
         contents.sync_fails = false;
@@ -138,7 +139,7 @@ impl SimulatedDisk {
 
     /// The files that are there now, with their sizes up to the last byte that is not zero.
     pub fn files(&self) -> Vec<(PathBuf, usize)> {
-        let contents = lock(&self.contents);
+        let contents = self.contents.lock();
         let written = |id: &u64| {
             let bytes = &contents.contents[id].now;
             bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1)
@@ -148,11 +149,11 @@ impl SimulatedDisk {
 
     /// The id of the file at `path`, like an inode number.
     pub fn number_of(&self, path: &Path) -> Option<u64> {
-        lock(&self.contents).names.get(path).copied()
+        self.contents.lock().names.get(path).copied()
     }
 
     pub fn flip_bit(&self, path: &Path, offset: usize, bit: u8) {
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         let Some(id) = contents.names.get(path).copied() else { return };
         if let Some(content) = contents.contents.get_mut(&id) {
             for bytes in [&mut content.now, &mut content.durable] {
@@ -165,7 +166,7 @@ impl SimulatedDisk {
 
     /// Deletes all files.
     pub fn wipe(&self) {
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         let (boot, counts) = (contents.boot + 1, contents.counts);
         *contents = Contents { boot, counts, ..Contents::default() };
     }
@@ -177,13 +178,13 @@ impl SimulatedDisk {
 
     pub(crate) fn read_dir(&self, dir: &Path) -> io::Result<Vec<PathBuf>> {
         self.begin()?;
-        let contents = lock(&self.contents);
+        let contents = self.contents.lock();
         Ok(contents.names.keys().filter(|path| path.parent() == Some(dir)).cloned().collect())
     }
 
     pub(crate) fn create(&self, path: &Path) -> io::Result<SimulatedFile> {
         self.begin()?;
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         contents.next += 1;
         let id = contents.next;
         contents.contents.insert(id, Content::default());
@@ -193,14 +194,14 @@ impl SimulatedDisk {
 
     pub(crate) fn open(&self, path: &Path) -> io::Result<SimulatedFile> {
         self.begin()?;
-        let contents = lock(&self.contents);
+        let contents = self.contents.lock();
         let id = *contents.names.get(path).ok_or_else(|| missing(path))?;
         Ok(SimulatedFile { disk: self.clone(), id, boot: contents.boot, at: 0 })
     }
 
     pub(crate) fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.begin()?;
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         let id = *contents.names.get(from).ok_or_else(|| missing(from))?;
         // A rename is atomic: after a power loss the file has at most one of the two names.
         contents.name(to, Some(id));
@@ -210,7 +211,7 @@ impl SimulatedDisk {
 
     pub(crate) fn remove(&self, path: &Path) -> io::Result<()> {
         self.begin()?;
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         if !contents.names.contains_key(path) {
             return Err(missing(path));
         }
@@ -220,7 +221,7 @@ impl SimulatedDisk {
 
     pub(crate) fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         self.begin()?;
-        let mut contents = lock(&self.contents);
+        let mut contents = self.contents.lock();
         let (mine, rest): (Vec<_>, Vec<_>) = std::mem::take(&mut contents.pending_names)
             .into_iter()
             .partition(|(path, _)| path.parent() == Some(dir));
@@ -310,7 +311,7 @@ fn put(to: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
 impl SimulatedFile {
     fn with<T>(&self, change: impl FnOnce(&mut Contents) -> io::Result<T>) -> io::Result<T> {
         self.disk.begin()?;
-        let mut contents = lock(&self.disk.contents);
+        let mut contents = self.disk.contents.lock();
         if contents.boot != self.boot {
             return Err(gone());
         }

@@ -6,16 +6,16 @@
 use std::cell::RefCell;
 use std::fmt;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::draws::Draws;
-use crate::lock::lock;
 
 /// A simulated process. Clones share it.
 #[derive(Clone)]
@@ -78,19 +78,19 @@ impl Process {
 
     /// Slows down applies for `time`, so that followers get ahead of their leader.
     pub fn apply_slowly_for(&self, time: Duration) {
-        lock(&self.inner.slow_until).apply = Some(Instant::now() + time);
+        self.inner.slow_until.lock().apply = Some(Instant::now() + time);
     }
 
     /// Slows down syncs for `time`.
     pub fn sync_slowly_for(&self, time: Duration) {
-        lock(&self.inner.slow_until).sync = Some(Instant::now() + time);
+        self.inner.slow_until.lock().sync = Some(Instant::now() + time);
     }
 
     /// Cancels scheduled deaths and slowdowns.
     pub fn spare(&self) {
         self.die_after(0);
         self.die_in_sync(0);
-        *lock(&self.inner.slow_until) = Slow::default();
+        *self.inner.slow_until.lock() = Slow::default();
     }
 
     /// Waits until it is dead.
@@ -185,23 +185,23 @@ const SLOW_SYNC_MS: u64 = 400;
 /// Delays an apply if the current process is slow.
 pub async fn apply_delay() {
     let Some(process) = current() else { return };
-    let until = lock(&process.inner.slow_until).apply;
+    let until = process.inner.slow_until.lock().apply;
     if until.is_some_and(|until| Instant::now() < until) {
-        let wait = lock(&process.inner.draws).below(SLOW_MS);
+        let wait = process.inner.draws.lock().below(SLOW_MS);
         tokio::time::sleep(Duration::from_millis(wait)).await;
     }
 }
 
 /// Waits as long as a sync takes.
 pub async fn sync_delay() {
-    let until = current().and_then(|process| lock(&process.inner.slow_until).sync);
+    let until = current().and_then(|process| process.inner.slow_until.lock().sync);
     let longest_ms = if until.is_some_and(|until| Instant::now() < until) { SLOW_SYNC_MS } else { SYNC_MS };
     tokio::time::sleep(Duration::from_millis(draw().unwrap_or(0) % longest_ms)).await;
 }
 
 /// A random number of the current process; `None` outside a simulation.
 pub fn draw() -> Option<u64> {
-    current().map(|process| lock(&process.inner.draws).next_number())
+    current().map(|process| process.inner.draws.lock().next_number())
 }
 
 impl fmt::Debug for Process {

@@ -7,11 +7,11 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bollard::errors::Error;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::engine::{Engine, explain, status};
 use super::{image_pull, nanos};
@@ -53,7 +53,7 @@ impl ImageGc {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Downloaded>> {
-        self.images.lock().unwrap_or_else(PoisonError::into_inner)
+        self.images.lock()
     }
 
     /// Marks an image as used before a task starts, waiting for any removal in progress.

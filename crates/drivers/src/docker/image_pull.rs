@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bollard::auth::DockerCredentials;
 use bollard::query_parameters::CreateImageOptions;
 use futures::StreamExt;
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::create_request::some;
@@ -55,7 +56,7 @@ impl Images {
     ) -> Outcome {
         let key = (image.to_owned(), login.clone());
         let cell = {
-            let mut under_way = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut under_way = self.0.lock();
             under_way.retain(|_, cell| cell.strong_count() > 0);
             let known = under_way.get(&key).and_then(Weak::upgrade);
             known.unwrap_or_else(|| {

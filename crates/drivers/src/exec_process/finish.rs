@@ -1,8 +1,8 @@
 //! Runs a command without input to completion, for example a script check.
 
 use std::pin::pin;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::{DRAIN, ExecChild, ExecProcess};
@@ -44,7 +44,7 @@ pub async fn finish(process: ExecProcess, output_bytes: usize) -> (i64, Vec<u8>)
         }
     };
     command.ended = true;
-    let kept = std::mem::take(&mut *kept.lock().unwrap_or_else(PoisonError::into_inner));
+    let kept = std::mem::take(&mut *kept.lock());
     (code, kept)
 }
 
@@ -52,7 +52,7 @@ pub async fn finish(process: ExecProcess, output_bytes: usize) -> (i64, Vec<u8>)
 async fn read(mut output: Box<dyn AsyncRead + Send + Unpin>, kept: &Mutex<Vec<u8>>, most: usize) {
     let mut bytes = [0; 4096];
     while let Ok(length @ 1..) = output.read(&mut bytes).await {
-        let mut kept = kept.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = kept.lock();
         let room = most.saturating_sub(kept.len()).min(length);
         kept.extend_from_slice(bytes.get(..room).unwrap_or_default());
     }

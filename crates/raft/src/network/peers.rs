@@ -1,11 +1,11 @@
 //! Connections to peers by address, and calls over them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use disk::lock;
+use parking_lot::Mutex;
 use proto::peer_connection::{PeerConnections, Topic};
 use proto::v1::raft_client::RaftClient;
 use proto::v1::{Payload, Subject};
@@ -70,16 +70,16 @@ impl Peers {
     /// Records a member's address. The membership can commit a new address only while a majority is reachable, so
     /// without this, servers that all moved would never find each other.
     pub(crate) fn heard_at(&self, id: u64, addr: &str) {
-        lock(&self.heard).insert(id, addr.to_owned());
+        self.heard.lock().insert(id, addr.to_owned());
     }
 
     pub(crate) fn address_of(&self, id: u64) -> Option<String> {
-        lock(&self.heard).get(&id).cloned()
+        self.heard.lock().get(&id).cloned()
     }
 
     /// Forgets a reported address that does not answer, so that the membership's is used.
     pub(super) fn silent_at(&self, id: u64, addr: &str) {
-        let mut heard = lock(&self.heard);
+        let mut heard = self.heard.lock();
         if heard.get(&id).is_some_and(|heard| heard == addr) {
             heard.remove(&id);
         }
@@ -87,7 +87,7 @@ impl Peers {
 
     /// A client for `addr`. It connects when it is first used.
     pub(crate) fn client(&self, addr: &str) -> Result<RaftClient<Channel>, Status> {
-        let mut channels = lock(&self.channels);
+        let mut channels = self.channels.lock();
         let channel = match channels.get(addr) {
             Some(channel) => channel.clone(),
             None => {

@@ -1,10 +1,9 @@
 //! Tracks which log entries the followers that are catching up still need.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
-use disk::lock;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// A follower that is sent nothing for this long is no longer catching up.
@@ -17,7 +16,7 @@ pub(crate) struct SnapshotCatchup(Mutex<BTreeMap<u64, (u64, Instant)>>);
 impl SnapshotCatchup {
     /// Notes a transfer to `follower` that covers entries up to `index` and takes at most `limit`.
     pub(super) fn sending(&self, follower: u64, index: u64, limit: Duration) {
-        lock(&self.0).insert(follower, (index, Instant::now() + limit));
+        self.0.lock().insert(follower, (index, Instant::now() + limit));
     }
 
     /// Notes that the transfer has ended.
@@ -28,7 +27,7 @@ impl SnapshotCatchup {
     /// The lowest index after which a follower needs the log.
     pub(crate) fn after(&self) -> Option<u64> {
         let now = Instant::now();
-        lock(&self.0).values().filter(|(_, until)| *until > now).map(|(index, _)| *index).min()
+        self.0.lock().values().filter(|(_, until)| *until > now).map(|(index, _)| *index).min()
     }
 }
 

@@ -4,9 +4,9 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
-use disk::{Disk, host, lock};
+use disk::{Disk, host};
+use parking_lot::Mutex;
 use state::State;
 
 use crate::log_types::LogId;
@@ -58,7 +58,7 @@ impl Snapshots {
         for path in self.files()?.into_iter().rev() {
             match read(&self.disk, &path) {
                 Ok(found) => {
-                    *lock(&self.current) = Some((header(&found).clone(), path));
+                    *self.current.lock() = Some((header(&found).clone(), path));
                     return Ok(Some(found));
                 }
                 Err(error) => {
@@ -72,7 +72,7 @@ impl Snapshots {
 
     /// The newest snapshot's header and file.
     pub(crate) fn current(&self) -> Option<(Header, PathBuf)> {
-        lock(&self.current).clone()
+        self.current.lock().clone()
     }
 
     /// Writes a snapshot of `state`.
@@ -113,7 +113,7 @@ impl Snapshots {
         if self.durable {
             self.disk.sync_dir(&self.dir)?;
         }
-        let mut current = lock(&self.current);
+        let mut current = self.current.lock();
         let newer = current.as_ref().is_none_or(|(old, _)| old.last_log_id <= header.last_log_id);
         if newer {
             *current = Some((header, path.clone()));

@@ -7,13 +7,14 @@
 
 use std::io;
 use std::ops::{Bound, RangeBounds};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::{BufMut, Bytes, BytesMut};
-use disk::{host, lock};
+use disk::host;
 use model::injected_faults::{self, Bug};
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftLogReader, StorageIOError};
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use wal::{Done, Position, VoteRecord, Wal};
 
@@ -47,11 +48,11 @@ pub(crate) struct SavedVote(Arc<Mutex<Option<Vote>>>);
 
 impl SavedVote {
     pub(crate) fn get(&self) -> Option<Vote> {
-        *lock(&self.0)
+        *self.0.lock()
     }
 
     fn set(&self, vote: Vote) {
-        *lock(&self.0) = Some(vote);
+        *self.0.lock() = Some(vote);
     }
 
     /// Whether `vote` is still this server's newest vote.

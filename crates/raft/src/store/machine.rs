@@ -5,13 +5,14 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use disk::{host, lock};
+use disk::host;
 use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, StorageIOError};
+use parking_lot::Mutex;
 use state::{Event, State};
 use tables::{Rows, Tables};
 use tokio::sync::watch;
@@ -102,7 +103,7 @@ impl Machine {
     }
 
     pub(crate) fn current(&self) -> Current {
-        lock(&self.current).clone()
+        self.current.lock().clone()
     }
 
     /// Whether applying `bytes` of commands could delay heartbeats.
@@ -176,7 +177,7 @@ impl Machine {
             current.state = Arc::new(state);
         }
         self.applied_entries.fetch_add(entries.len() as u64, Ordering::Relaxed);
-        *lock(&self.current) = current.clone();
+        *self.current.lock() = current.clone();
         self.publisher.show(&current.state, current.applied.map(|applied| applied.index));
         let replies = entries.iter().zip(done.replies);
         let replies = replies.map(|(entry, reply)| self.groups.applied(entry.log_id, reply)).collect();
@@ -285,7 +286,7 @@ impl Machine {
         };
         tracing::info!(index = header.index, last = ?header.last_log_id, "installed a snapshot");
         self.installed_snapshots.fetch_add(1, Ordering::Relaxed);
-        *lock(&self.current) = current.clone();
+        *self.current.lock() = current.clone();
         self.tables.replace(&current.state, current.position());
         self.publisher.replace(&current.state, current.applied.map(|applied| applied.index));
         Ok(())

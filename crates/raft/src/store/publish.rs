@@ -1,10 +1,10 @@
 //! Publishes a new state: first a pointer swap, then, after the callers are answered, one batch of events per
 //! subscriber.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use disk::lock;
+use parking_lot::Mutex;
 use state::{Event, State};
 use tokio::sync::{mpsc, watch};
 
@@ -65,7 +65,7 @@ impl Publisher {
     /// Notifies subscribers of a visible state. A subscriber with a full queue gets `Lagged` and must start again from
     /// a state.
     pub(crate) fn publish(&self, state: &Arc<State>, events: Option<Vec<(u64, Event)>>) {
-        let mut subscribers = lock(&self.subscribers);
+        let mut subscribers = self.subscribers.lock();
         if let Some(events) = events
             && !subscribers.is_empty()
         {
@@ -84,14 +84,14 @@ impl Publisher {
     /// Replaces the state by one that no batch leads to: every subscription ends as lagged.
     pub(crate) fn replace(&self, state: &Arc<State>, applied: Option<u64>) {
         self.show(state, applied);
-        lock(&self.subscribers).clear();
+        self.subscribers.lock().clear();
         self.publish(state, None);
     }
 
     /// Batches from the state that is newest now.
     pub(crate) fn subscribe(&self, capacity: usize) -> Subscription {
         let (sender, receiver) = mpsc::channel(capacity.max(1));
-        let mut subscribers = lock(&self.subscribers);
+        let mut subscribers = self.subscribers.lock();
         let start = self.state();
         subscribers.push(Subscriber { start: start.index(), batches: sender });
         Subscription::new(start, receiver)

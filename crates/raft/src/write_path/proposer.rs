@@ -3,12 +3,13 @@
 //! One entry is in flight at a time, and the commands that arrive meanwhile share the next. Nothing is forwarded or
 //! retried: the caller learns that its command was applied, was not, or has an unknown outcome.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
-use disk::{host, lock};
+use disk::host;
 use openraft::error::ClientWriteError;
 use openraft::raft::ClientWriteResult;
+use parking_lot::Mutex;
 use state::{Envelope, Urgency};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
@@ -44,14 +45,14 @@ struct Queue {
 
 impl Queue {
     fn with<T: Default>(&self, act: impl FnOnce(&mut Lanes<Proposal>) -> T) -> T {
-        lock(&self.lanes).as_mut().map(act).unwrap_or_default()
+        self.lanes.lock().as_mut().map(act).unwrap_or_default()
     }
 
     fn push(&self, proposal: Proposal) -> Result<(), ProposeError> {
         let command = &proposal.envelope.command;
         let load = Load { commands: 1, bytes: proposal.bytes.len(), weight: command.weight() };
         let urgency = command.urgency();
-        if !lock(&self.lanes).as_mut().ok_or(ProposeError::Stopped)?.push(urgency, load, proposal) {
+        if !self.lanes.lock().as_mut().ok_or(ProposeError::Stopped)?.push(urgency, load, proposal) {
             return Err(ProposeError::Full);
         }
         self.filled.notify_one();
@@ -124,7 +125,7 @@ struct Gatherer {
 
 impl Drop for Gatherer {
     fn drop(&mut self) {
-        lock(&self.queue.lanes).take();
+        self.queue.lanes.lock().take();
     }
 }
 

@@ -4,9 +4,8 @@
 //! fast follower slows down, the next one completes the quorum and gets each entry at once.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 
-use disk::lock;
+use parking_lot::Mutex;
 
 /// The newest entry that each follower has confirmed.
 #[derive(Default)]
@@ -15,7 +14,7 @@ pub(crate) struct QuorumProgress(Mutex<BTreeMap<u64, u64>>);
 impl QuorumProgress {
     /// Records that `follower` has the entries up to `index`. Returns whether a quorum had them already.
     pub(crate) fn arrived_after_quorum(&self, follower: u64, index: u64) -> bool {
-        let mut reached = lock(&self.0);
+        let mut reached = self.0.lock();
         reached.insert(follower, index);
         let others = reached.iter().filter(|(id, theirs)| **id != follower && **theirs >= index).count();
         // The leader has them too, and is not in `reached`.
@@ -23,7 +22,7 @@ impl QuorumProgress {
     }
 
     pub(crate) fn forget(&self, follower: u64) {
-        lock(&self.0).remove(&follower);
+        self.0.lock().remove(&follower);
     }
 }
 

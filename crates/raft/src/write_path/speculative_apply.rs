@@ -3,9 +3,9 @@
 //! The leader is idle while its followers sync, so it computes the next state then, without publishing it. If the entry
 //! never commits, the result is dropped.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use disk::lock;
+use parking_lot::Mutex;
 use state::State;
 
 use crate::apply::{Commands, Done, apply_commands};
@@ -26,14 +26,14 @@ impl SpeculativeApply {
     /// has taken them.
     pub(crate) fn run(&self, at: LogId, base: Arc<State>, commands: impl FnOnce() -> Option<Commands>) {
         // Hold the lock, so that the normal apply waits for this result and does not start over.
-        let mut speculation = lock(&self.0);
+        let mut speculation = self.0.lock();
         let done = commands().and_then(|entry| apply_commands(&base, vec![entry]).ok());
         *speculation = done.map(|done| Speculation { at, base, done });
     }
 
     /// Takes the result if it is for this entry and this state, and drops it otherwise.
     pub(crate) fn take(&self, at: LogId, base: &Arc<State>) -> Option<Done> {
-        let speculation = lock(&self.0).take()?;
+        let speculation = self.0.lock().take()?;
         (speculation.at == at && Arc::ptr_eq(&speculation.base, base)).then_some(speculation.done)
     }
 }

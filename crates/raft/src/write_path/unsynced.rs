@@ -7,10 +7,10 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use disk::lock;
 use model::injected_faults::{self, Bug};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::wait_until::until;
@@ -33,7 +33,7 @@ struct Open {
 impl Unsynced {
     /// Notes an append that begins at `first`. The log has to end them in the order in which they began.
     pub(crate) fn begin(self: &Arc<Unsynced>, first: u64) -> Append {
-        lock(&self.open).firsts.push_back(first);
+        self.open.lock().firsts.push_back(first);
         Append { unsynced: Arc::clone(self), written: false }
     }
 
@@ -46,7 +46,7 @@ impl Unsynced {
             return Ok(());
         }
         until(&self.changed, || {
-            let open = lock(&self.open);
+            let open = self.open.lock();
             if open.firsts.front().is_none_or(|first| *first > upto) {
                 return Some(Ok(()));
             }
@@ -71,7 +71,7 @@ impl Append {
 
 impl Drop for Append {
     fn drop(&mut self) {
-        let mut open = lock(&self.unsynced.open);
+        let mut open = self.unsynced.open.lock();
         if self.written {
             open.firsts.pop_front();
         } else {

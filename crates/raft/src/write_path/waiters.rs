@@ -4,10 +4,10 @@
 //! and the next entry.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
-use disk::lock;
+use parking_lot::Mutex;
 use state::Envelope;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
@@ -52,7 +52,7 @@ impl Waiters {
 
     /// Sends each caller its outcome, unless the callers are already answered.
     pub(super) fn applied(&self, reply: Reply) {
-        let Some(waiting) = lock(&self.waiting).take() else { return };
+        let Some(waiting) = self.waiting.lock().take() else { return };
         let mut outcomes = reply.0.into_iter();
         for answer in waiting.answers {
             let committed = outcomes
@@ -66,7 +66,7 @@ impl Waiters {
 
     /// Sends each caller `error`, unless the callers are already answered.
     pub(super) fn refuse(&self, error: &ProposeError) {
-        if let Some(waiting) = lock(&self.waiting).take() {
+        if let Some(waiting) = self.waiting.lock().take() {
             refuse(waiting.answers, error);
         }
     }
@@ -87,19 +87,19 @@ impl WaitersByEntry {
     /// Registers the waiters of an appended entry.
     pub(crate) fn appended(&self, at: LogId, group: &Arc<Waiters>) {
         group.appended.store(true, Ordering::Release);
-        lock(&self.0).insert(at.index, (at, Arc::clone(group)));
+        self.0.lock().insert(at.index, (at, Arc::clone(group)));
     }
 
     /// Takes the commands of an entry that this server proposed.
     pub(crate) fn commands(&self, at: LogId) -> Option<Vec<Envelope>> {
-        let group = lock(&self.0).get(&at.index).filter(|(appended, _)| *appended == at)?.1.clone();
-        lock(&group.commands).take()
+        let group = self.0.lock().get(&at.index).filter(|(appended, _)| *appended == at)?.1.clone();
+        group.commands.lock().take()
     }
 
     /// Answers the entry's callers. Returns the reply for openraft, which is empty if they were answered.
     pub(crate) fn applied(&self, at: LogId, reply: Reply) -> Reply {
         let group = {
-            let mut groups = lock(&self.0);
+            let mut groups = self.0.lock();
             // Entries that another leader replaced are never applied.
             while groups.first_key_value().is_some_and(|(index, _)| *index < at.index) {
                 groups.pop_first();
@@ -151,7 +151,7 @@ mod tests {
         overtaken.refuse(&ProposeError::Unknown("lost".into()));
         answered.await.unwrap().unwrap_err();
         assert_eq!(groups.applied(at(2, 8), reply()).0.len(), 1, "what is older is forgotten");
-        assert!(lock(&groups.0).is_empty());
+        assert!(groups.0.lock().is_empty());
     }
 
     #[tokio::test]

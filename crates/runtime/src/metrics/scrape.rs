@@ -4,7 +4,7 @@ use super::summary::{Totals, quantile};
 use super::{Metrics, Series, Settings};
 use crate::config::Telemetry;
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 /// Labels by name, shared between the series that have them.
 pub type Labels = Arc<BTreeMap<String, String>>;
@@ -88,7 +88,7 @@ impl Metrics {
     fn read(&self) -> Scrape {
         let settings = self.0.settings.get().cloned().unwrap_or_default();
         let mut scrape = Scrape { settings, series: BTreeMap::new(), dropped: self.dropped() };
-        let collectors = self.0.collectors.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let collectors = self.0.collectors.read().clone();
         for collector in collectors.iter().filter_map(std::sync::Weak::upgrade) {
             collector.collect(&mut scrape);
         }

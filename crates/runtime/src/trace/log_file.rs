@@ -1,11 +1,12 @@
 //! A log file: appended to, rotated by size and age under Nomad's names, and reopened on request.
 
+use parking_lot::Mutex;
+
 use crate::clock::Clock;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 /// Age at which a file is rotated when rotation is asked for without one.
@@ -62,7 +63,7 @@ impl LogFile {
 
     /// Reopens the file by its name.
     pub fn reopen(&self) -> io::Result<()> {
-        *self.open.lock().unwrap_or_else(PoisonError::into_inner) = Open::at(&self.path, self.mode)?;
+        *self.open.lock() = Open::at(&self.path, self.mode)?;
         Ok(())
     }
 
@@ -98,7 +99,7 @@ impl LogFile {
 
 impl Write for &LogFile {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.lock();
         if self.is_due(&open) {
             let rotated = self.rotate();
             if let Err(error) = Open::at(&self.path, self.mode).map(|fresh| *open = fresh).and(rotated) {

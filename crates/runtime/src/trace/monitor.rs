@@ -3,8 +3,9 @@
 //! The layer is off without a watcher. A slow watcher misses lines, and the next line says how many.
 
 use std::fmt::{self, Write};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
+use parking_lot::Mutex;
 use serde_json::{Map, Value};
 use tokio::sync::mpsc;
 use tracing::field::{Field, Visit};
@@ -58,7 +59,7 @@ impl Monitor {
     pub fn watch(level: &str, json: bool) -> Result<Monitor, MonitorError> {
         let unknown = || MonitorError::Level(level.to_owned());
         let level = parse_level(level).filter(|level| *level != LevelFilter::OFF).ok_or_else(unknown)?;
-        let mut watchers = WATCHERS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut watchers = WATCHERS.lock();
         if watchers.len() >= WATCHERS_MAX {
             return Err(MonitorError::Many);
         }
@@ -79,7 +80,7 @@ impl Monitor {
 
 impl Drop for Monitor {
     fn drop(&mut self) {
-        let mut watchers = WATCHERS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut watchers = WATCHERS.lock();
         watchers.retain(|watcher| watcher.id != self.id);
         let wanted = widest(&watchers);
         drop(watchers);
@@ -119,7 +120,7 @@ impl<S: Subscriber> Layer<S> for HandOut {
         }
         let level = *metadata.level();
         let mut line = None;
-        let mut watchers = WATCHERS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut watchers = WATCHERS.lock();
         for watcher in watchers.iter_mut().filter(|watcher| watcher.level >= level) {
             let line = line.get_or_insert_with(|| Line::of(event));
             let mut text = if watcher.json { line.json() } else { line.text() };

@@ -5,7 +5,6 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use disk::lock;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use state::State;
 
@@ -44,7 +43,7 @@ fn tables_are_written_once_there_is_room_again() {
     tables.replace(&Arc::new(state.clone()), Applied { index: state.index() });
     let until = |is: fn(&Waiting<Applied>) -> bool| {
         let since = Instant::now();
-        while !is(&lock(&tables.shared.waiting)) {
+        while !is(&tables.shared.waiting.lock()) {
             assert!(since.elapsed() < LIMIT, "the writer has come no further");
             std::thread::sleep(Duration::from_millis(1));
         }

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use acl::Rights;
 use model::acl::Policy;
+use parking_lot::RwLock;
 use state::State;
 
 use super::Caller;
@@ -23,7 +24,7 @@ pub(crate) struct Cache {
 
 impl Cache {
     pub(super) fn caller(&self, secret: &str) -> Option<Caller> {
-        self.by_secret.read().unwrap_or_else(PoisonError::into_inner).get(secret).cloned()
+        self.by_secret.read().get(secret).cloned()
     }
 
     pub(super) fn keep_caller(&self, secret: &str, caller: &Caller) {
@@ -35,7 +36,7 @@ impl Cache {
         let names: Vec<_> = policies.iter().map(|policy| policy.name.clone()).collect();
         let index =
             policies.iter().map(|policy| policy.written.modify_index).fold(state.restored_index(), u64::max);
-        let known = self.by_policies.read().unwrap_or_else(PoisonError::into_inner).get(&names).cloned();
+        let known = self.by_policies.read().get(&names).cloned();
         if let Some((_, rights)) = known.filter(|(compiled_at, _)| *compiled_at == index) {
             return rights;
         }
@@ -56,7 +57,7 @@ impl Cache {
 }
 
 fn keep<K: Eq + Hash, V>(map: &RwLock<HashMap<K, V>>, key: K, value: V) {
-    let mut map = map.write().unwrap_or_else(PoisonError::into_inner);
+    let mut map = map.write();
     if map.len() >= ENTRIES_MAX {
         map.clear();
     }

@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use runtime::config::Limits;
 
 use crate::app::access::{Requester, RequesterKind};
@@ -77,7 +78,7 @@ impl Throttle {
         period: Duration,
         now: Instant,
     ) -> Result<(OpenRequest, usize), Duration> {
-        let mut callers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut callers = self.0.lock();
         if callers.usage.len() >= callers.sweep_at.max(SWEEP_MIN) {
             callers.usage.retain(|_, usage| usage.restored_at > now || Arc::strong_count(&usage.open) > 1);
             callers.sweep_at = 2 * callers.usage.len();
@@ -113,6 +114,6 @@ mod tests {
             [None, None, Some(ms(400)), None, Some(ms(500))]
         );
         assert!((1..10_000).all(|caller| take(caller, caller * 10).is_none()));
-        assert!(throttle.0.lock().unwrap().usage.len() <= SWEEP_MIN);
+        assert!(throttle.0.lock().usage.len() <= SWEEP_MIN);
     }
 }

@@ -2,8 +2,8 @@
 //!
 //! Rooms take turns and rest between them, so that under load updates come later and scheduling keeps its processor.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use state::Table;
@@ -47,7 +47,7 @@ fn enter(mut visit: Visit) -> watch::Receiver<Arc<Rendering>> {
     let key = (visit.url.with(&[]), visit.viewer.secret.clone());
     // Only what is in the key may shape the page that others will see.
     visit.url = ui::Url::parse(&key.0);
-    let mut rooms = app.pages.rooms.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut rooms = app.pages.rooms.lock();
     if let Some(room) = rooms.get(&key) {
         return room.subscribe();
     }
@@ -65,7 +65,7 @@ async fn keep(visit: Visit, key: RoomKey, room: Room) {
             () = room.closed() => true,
             _ = catch_panic(app.metrics, &key.0, async { Ok(update(&visit, &room).await) }) => false,
         };
-        let mut rooms = app.pages.rooms.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rooms = app.pages.rooms.lock();
         // A viewer may have entered before the lock was taken.
         if !is_empty || room.is_closed() {
             rooms.remove(&key);
