@@ -21,6 +21,7 @@ pub(crate) mod keys;
 mod login;
 pub(crate) mod nodes;
 pub(crate) mod operations;
+mod parts;
 pub(crate) mod peers;
 pub(crate) mod plan;
 mod restore;
@@ -35,6 +36,7 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch;
 
+pub(crate) use self::parts::{Access, Acls, Identities, Jobs, Keys, Logins, Variables};
 use crate::equal_queries::EqualQueries;
 use crate::error::ApiError;
 use crate::events::Events;
@@ -64,20 +66,31 @@ pub struct App {
     callers: access::Cache,
     freshness: access::Freshness,
     pub(crate) keystore: Arc<Keystore>,
+    pub(crate) events: Events,
+    pub(crate) leader: LeaderState,
+    pub(crate) answers: SharedAnswers,
+    /// Held while a snapshot is being restored.
+    pub(crate) restoring: tokio::sync::Mutex<()>,
+}
+
+/// What requests share with the tasks in `leader`. Every server has it, and only the leader's is in use.
+pub(crate) struct LeaderState {
     pub(crate) locks: Locks,
     pub(crate) workers: watch::Sender<workers::Workers>,
-    pub(crate) events: Events,
     pub(crate) liveness: Liveness,
     pub(crate) backlog: backlog::Backlog,
-    pub(crate) json_cache: JsonCache,
-    pub(crate) equal_queries: EqualQueries,
-    pub(crate) pages: OpenPages,
     /// The last raft term in which this server, as the leader, has tried to raise the feature level.
     pub(crate) level_tried_in: watch::Sender<u64>,
     /// Held by a worker from reading the state until its plan is applied; exclusively after a conflict.
     pub(crate) planning: tokio::sync::RwLock<()>,
-    /// Held while a snapshot is being restored.
-    pub(crate) restoring: tokio::sync::Mutex<()>,
+}
+
+/// Answers that are made once for many readers.
+#[derive(Default)]
+pub(crate) struct SharedAnswers {
+    pub(crate) json_cache: JsonCache,
+    pub(crate) equal_queries: EqualQueries,
+    pub(crate) pages: OpenPages,
 }
 
 /// Why a command failed or has an unknown outcome.
@@ -127,17 +140,17 @@ impl App {
             health: health::Health::default(),
             callers: access::Cache::default(),
             freshness: access::Freshness::default(),
-            locks: Locks::default(),
-            workers: watch::Sender::new(workers::Workers::new(options.workers)),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
-            liveness: Liveness::new(raft.server_id()),
-            backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
-            json_cache: JsonCache::default(),
-            equal_queries: EqualQueries::default(),
-            pages: OpenPages::default(),
-            level_tried_in: watch::Sender::new(0),
-            planning: tokio::sync::RwLock::default(),
+            leader: LeaderState {
+                locks: Locks::default(),
+                workers: watch::Sender::new(workers::Workers::new(options.workers)),
+                liveness: Liveness::new(raft.server_id()),
+                backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
+                level_tried_in: watch::Sender::new(0),
+                planning: tokio::sync::RwLock::default(),
+            },
+            answers: SharedAnswers::default(),
             restoring: tokio::sync::Mutex::default(),
             options,
             raft,
@@ -164,6 +177,10 @@ impl App {
         self.leadership.borrow().is_leader
     }
 
+    pub(crate) fn acls_enabled(&self) -> bool {
+        self.options.acl.enabled
+    }
+
     /// Monotonic milliseconds from an arbitrary origin. Used for timeouts and never stored.
     pub(crate) fn now_ms(&self) -> u64 {
         u64::try_from(self.clock.ticks().as_ns() / 1_000_000).unwrap_or(0)
@@ -177,7 +194,7 @@ impl App {
         }
         let _admitted = match command.urgency() {
             Urgency::NewWork => {
-                Some(self.backlog.admit(|| self.state().index()).await.ok_or(CommandError::Backlog)?)
+                Some(self.leader.backlog.admit(|| self.state().index()).await.ok_or(CommandError::Backlog)?)
             }
             _ => None,
         };

@@ -12,7 +12,7 @@ use std::sync::{Arc, LazyLock};
 use acl::Rights;
 use bytes::Bytes;
 use http::{HeaderMap, Method, StatusCode};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use runtime::metrics::{Events, Gauge, Metrics};
 use tokio::sync::OnceCell;
 

@@ -1,6 +1,6 @@
 //! Decides who asks and whether a route's rule allows it. See `docs/design/access-control.md`.
 //!
-//! [`App::authenticate`] turns a secret into a [`Caller`], [`App::authorize`] applies a [`Rule`], and [`App::revoked`]
+//! [`Access::authenticate`] turns a secret into a [`Caller`], [`Access::authorize`] applies a [`Rule`], and [`Access::revoked`]
 //! waits until a caller loses its rights. With ACLs off, every caller has all rights and nothing is looked up.
 
 mod cache;
@@ -15,7 +15,7 @@ pub(crate) mod signed;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::App;
+use super::{Access, App};
 use crate::message::Request;
 
 pub(crate) use cache::Cache;
@@ -36,14 +36,10 @@ pub(crate) struct Permit {
     pub(crate) subject: String,
 }
 
-impl App {
-    pub(crate) fn acls_enabled(&self) -> bool {
-        self.options.acl.enabled
-    }
-
+impl Access<'_> {
     /// Finds the caller with this token secret or workload identity. The empty secret is the anonymous caller.
-    pub(crate) async fn authenticate(&self, secret: &str) -> Result<Caller, Denial> {
-        if !self.acls_enabled() {
+    pub(crate) async fn authenticate(self, secret: &str) -> Result<Caller, Denial> {
+        if !self.app.acls_enabled() {
             return Ok(Caller::UNCHECKED);
         }
         match self.resolve(secret) {
@@ -59,17 +55,17 @@ impl App {
 
     /// Sets the request's caller and applies the rule. `subject` is the id or name in the request's path.
     pub(crate) async fn authorize(
-        &self,
+        self,
         request: &mut Request,
         rule: &Rule,
         subject: &str,
     ) -> Result<Verdict, Denial> {
         request.caller = self.authenticate(request.secret()).await?;
         request.needs = rule.capabilities();
-        let decide = |request: &Request| rule.decide(&self.state(), &request.caller, request, subject);
+        let decide = |request: &Request| rule.decide(&self.app.state(), &request.caller, request, subject);
         let mut verdict = decide(request);
         // A follower may not have the policy or the object yet.
-        if verdict != Verdict::Allowed && !self.leads() && Box::pin(self.catch_up()).await.is_ok() {
+        if verdict != Verdict::Allowed && !self.app.leads() && Box::pin(self.catch_up()).await.is_ok() {
             request.caller = self.resolve(request.secret())?;
             verdict = decide(request);
         }
@@ -77,17 +73,17 @@ impl App {
     }
 
     /// Ends within a second of the caller's expiry or deletion, or of a change of its rights.
-    pub(crate) async fn revoked(&self, caller: &Caller) {
+    pub(crate) async fn revoked(self, caller: &Caller) {
         self.until_fails(caller, || self.is_unchanged(caller)).await;
     }
 
     /// True if the caller is still valid and has the same rights.
-    pub(crate) fn is_unchanged(&self, caller: &Caller) -> bool {
+    pub(crate) fn is_unchanged(self, caller: &Caller) -> bool {
         self.current(caller).is_ok_and(|now| now.rights == caller.rights)
     }
 
-    async fn until_fails(&self, caller: &Caller, holds: impl Fn() -> bool) {
-        if !self.acls_enabled() {
+    async fn until_fails(self, caller: &Caller, holds: impl Fn() -> bool) {
+        if !self.app.acls_enabled() {
             return std::future::pending().await;
         }
         loop {
@@ -106,8 +102,9 @@ impl Permit {
     pub(crate) fn holds(&self) -> bool {
         let Permit { app, request, rule, subject } = self;
         match rule {
-            Rule::InHandler => app.is_unchanged(&request.caller),
+            Rule::InHandler => app.access().is_unchanged(&request.caller),
             _ => app
+                .access()
                 .current(&request.caller)
                 .is_ok_and(|now| rule.decide(&app.state(), &now, request, subject) == Verdict::Allowed),
         }
@@ -115,6 +112,6 @@ impl Permit {
 
     /// Ends within a second after [`Permit::holds`] has become false.
     pub(crate) async fn ended(&self) {
-        self.app.until_fails(&self.request.caller, || self.holds()).await;
+        self.app.access().until_fails(&self.request.caller, || self.holds()).await;
     }
 }

@@ -12,23 +12,23 @@ use model::name_rules::{check_description, check_name};
 use state::command::acl::AclChange;
 use state::{Answer, Command, Operation, Outcome};
 
-use super::App;
+use super::Acls;
 use super::operations::{Operated, operated};
 use crate::error::ApiError;
 
 /// The most objects that one command deletes or seals again.
 const BATCH: usize = 1_000;
 
-impl App {
+impl Acls<'_> {
     /// Deletes an object. Returns the index, and whether the object existed.
-    pub(crate) async fn delete_acl(&self, kind: Kind, id: &str) -> Result<(u64, bool), ApiError> {
+    pub(crate) async fn delete_acl(self, kind: Kind, id: &str) -> Result<(u64, bool), ApiError> {
         let done = self.change_acl(AclChange::Delete { kind, ids: vec![id.to_owned()] }).await?;
         Ok((done.index, done.answer == Answer::Deleted(1)))
     }
 
     /// Deletes expired one-time tokens, and tokens that expired at least `kept_ns` ago.
-    pub(crate) async fn collect_tokens(&self, kept_ns: i64) -> Result<(), ApiError> {
-        let (state, now_ns) = (self.state(), self.clock.now_ns());
+    pub(crate) async fn collect_tokens(self, kept_ns: i64) -> Result<(), ApiError> {
+        let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let tokens = state.acl().tokens.starting_with("").filter(|token| token.is_expired(now_ns - kept_ns));
         let tokens: Vec<_> = tokens.map(|token| token.accessor_id.clone()).collect();
         let one_time =
@@ -42,12 +42,13 @@ impl App {
         Ok(())
     }
 
-    async fn put_acl(&self, object: Object, must_exist: bool) -> Result<Operated, ApiError> {
+    async fn put_acl(self, object: Object, must_exist: bool) -> Result<Operated, ApiError> {
         self.change_acl(AclChange::Put { object, must_exist }).await
     }
 
-    async fn change_acl(&self, change: AclChange) -> Result<Operated, ApiError> {
-        let committed = self.propose(Command::Operate { operation: Operation::ChangeAcl { change } }).await?;
+    async fn change_acl(self, change: AclChange) -> Result<Operated, ApiError> {
+        let committed =
+            self.app.propose(Command::Operate { operation: Operation::ChangeAcl { change } }).await?;
         match committed.outcome {
             Outcome::Refused(refusal) => Err(ApiError::BadRequest(refusal.to_string())),
             outcome => operated(committed.index, outcome),

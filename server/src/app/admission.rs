@@ -11,7 +11,7 @@ use model::job::validate::Faults;
 use model::job::warnings::warnings_text;
 use model::{Job, JobType};
 
-use super::App;
+use super::Jobs;
 use super::jobs::namespace_or_default;
 use crate::app::access::{Caller, require};
 use crate::error::ApiError;
@@ -24,10 +24,10 @@ pub(super) struct Registration {
     pub(super) warnings: String,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
     pub(super) fn admit_registration(
-        &self,
+        self,
         caller: &Caller,
         request: RegisterRequest,
         path_id: &str,
@@ -54,9 +54,10 @@ impl App {
         self.admit_canonical(caller, &mut job)?;
         caller.may_submit(&job, Capability::RegisterJob, request.policy_override)?;
         caller.may_mount(&job)?;
-        self.accepts_jobs_from(caller)?;
+        self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
-        let (submission, too_large) = limit_submission(request.submission, self.options.limits.source_max);
+        let (submission, too_large) =
+            limit_submission(request.submission, self.app.options.limits.source_max);
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(too_large);
         let eval_priority = if request.eval_priority == 0 { job.priority } else { request.eval_priority };
@@ -65,7 +66,7 @@ impl App {
 
     /// Checks the job of a plan or a what-if request and returns it as it would be stored.
     pub(super) fn admit_dry_run(
-        &self,
+        self,
         caller: &Caller,
         job: api::job::Job,
         namespace: Option<&str>,
@@ -74,19 +75,19 @@ impl App {
         self.admit_canonical(caller, &mut job)?;
         // A dry run shows no change that only comes from who asks.
         job.nomad_token_id =
-            self.state().job(&job.key()).map(|old| old.nomad_token_id.clone()).unwrap_or_default();
+            self.app.state().job(&job.key()).map(|old| old.nomad_token_id.clone()).unwrap_or_default();
         Ok(job)
     }
 
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
     /// since it was registered.
-    pub(super) fn admit_stored(&self, job: &Job) -> Result<(), ApiError> {
+    pub(super) fn admit_stored(self, job: &Job) -> Result<(), ApiError> {
         refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat())
     }
 
     /// Returns a job's validation errors and warnings without registering it.
     pub(crate) fn validate_job(
-        &self,
+        self,
         caller: &Caller,
         job: Option<api::job::Job>,
         namespace: Option<&str>,
@@ -100,7 +101,7 @@ impl App {
         require(caller.rights.namespace(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
         let region_is_empty = job.region.as_deref() == Some("");
         let named = job.namespace.is_some();
-        let mut job = match self.options.limits.with_priority(job).into_model() {
+        let mut job = match self.app.options.limits.with_priority(job).into_model() {
             Ok(job) => job,
             Err(faults) => return Ok((faults, Vec::new())),
         };
@@ -118,8 +119,8 @@ impl App {
     }
 
     /// Fills in defaults. `namespace` overrides the job's own.
-    fn canonicalize(&self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
-        let mut job = self.options.limits.with_priority(job);
+    fn canonicalize(self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+        let mut job = self.app.options.limits.with_priority(job);
         if let Some(namespace) = namespace {
             job.namespace = Some(namespace.to_owned());
         }
@@ -127,8 +128,8 @@ impl App {
     }
 
     /// Sets the job's region, validates the job and adds its implied constraints.
-    fn admit_canonical(&self, caller: &Caller, job: &mut Job) -> Result<(), ApiError> {
-        let region = &self.options.raft.region;
+    fn admit_canonical(self, caller: &Caller, job: &mut Job) -> Result<(), ApiError> {
+        let region = &self.app.options.raft.region;
         if job.region == model::job::defaults::DEFAULT_REGION {
             job.region.clone_from(region);
         } else if job.region != *region {
@@ -138,12 +139,12 @@ impl App {
             return Err(ApiError::Server(text));
         }
         refuse(self.faults(caller, job))?;
-        self.add_vault_identities(job);
+        self.app.identities().add_vault_identities(job);
         job.add_implied_constraints();
         Ok(())
     }
 
-    fn faults(&self, caller: &Caller, job: &Job) -> Vec<String> {
+    fn faults(self, caller: &Caller, job: &Job) -> Vec<String> {
         // Nomad validates before it checks rights. A caller without any must not learn which namespaces exist.
         let is_user = caller.rights.anything_in(Scope::Namespace, "*");
         let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
@@ -151,20 +152,20 @@ impl App {
         lines
     }
 
-    fn own_faults(&self, job: &Job) -> Vec<String> {
-        let limits = &self.options.limits;
+    fn own_faults(self, job: &Job) -> Vec<String> {
+        let limits = &self.app.options.limits;
         let faults = job.validate_up_to(limits.priority_max, limits.count_max).err().unwrap_or_default();
         faults.lines().iter().cloned().chain(job.needs_consul()).collect()
     }
 
     /// True if memory oversubscription is enabled, which affects a job's warnings.
-    pub(crate) fn oversubscribes(&self) -> bool {
-        self.state().scheduler_configuration().memory_oversubscription
+    pub(crate) fn oversubscribes(self) -> bool {
+        self.app.state().scheduler_configuration().memory_oversubscription
     }
 
     /// Checks the job against its namespace and node pool.
-    fn namespace_and_pool_faults(&self, job: &Job) -> Vec<String> {
-        let state = self.state();
+    fn namespace_and_pool_faults(self, job: &Job) -> Vec<String> {
+        let state = self.app.state();
         let mut faults = Vec::new();
         match state.namespace(&job.namespace) {
             Some(namespace) => faults.extend(namespace.forbidden(job)),

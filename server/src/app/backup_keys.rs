@@ -5,23 +5,23 @@ use std::io;
 
 use state::State;
 
-use super::App;
+use super::Keys;
 use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 
-impl App {
+impl Keys<'_> {
     /// The root keys of a state that this server holds, sealed with each of the operator's keys.
-    pub(crate) fn seal_root_keys(&self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
-        let held = state.root_keys().filter_map(|root_key| self.keystore.get(&root_key.id));
+    pub(crate) fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
+        let held = state.root_keys().filter_map(|root_key| self.app.keystore.get(&root_key.id));
         let sealed: Option<_> =
-            held.flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.mint, &secrets))).collect();
+            held.flat_map(|secrets| keys.iter().map(move |key| key.seal(&self.app.mint, &secrets))).collect();
         sealed.ok_or_else(|| io::Error::other("a root key could not be sealed"))
     }
 
     /// Distributes a backup's root keys to a majority of servers. Returns the number of variables that remain
     /// unreadable, or an error if there are any and the operator's key is wrong.
     pub(super) async fn take_root_keys(
-        &self,
+        self,
         saved: State,
         sealed: &[String],
         keys: &[SnapshotKey],
@@ -30,8 +30,8 @@ impl App {
             sealed.iter().filter_map(|sealed| keys.iter().find_map(|key| key.open(sealed))).collect();
         let wrong_key = !keys.is_empty() && !sealed.is_empty() && opened.is_empty();
         for file in opened {
-            let failed = |error| ApiError::Server(format!("{}: {error}", self.keystore.dir().display()));
-            self.share_key(&*self.keystore.receive(file).await.map_err(failed)?).await?;
+            let failed = |error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display()));
+            self.share_key(&*self.app.keystore.receive(file).await.map_err(failed)?).await?;
         }
         let mut by_key: BTreeMap<&str, usize> = BTreeMap::new();
         for variable in saved.variables_with_prefix(None, "") {

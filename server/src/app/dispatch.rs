@@ -7,7 +7,7 @@ use model::id::{EvalId, JobKey};
 use model::{Job, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
-use super::App;
+use super::Jobs;
 use crate::error::ApiError;
 
 /// Largest payload of a dispatch, bytes.
@@ -24,16 +24,16 @@ pub(crate) struct ChildJob {
     pub(crate) eval_id: EvalId,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Launches a child of a parameterized job.
     pub(crate) async fn dispatch_job(
-        &self,
+        self,
         key: &JobKey,
         request: DispatchRequest,
         idempotency_token: &str,
     ) -> Result<ChildJob, ApiError> {
         let refuse = |text: String| Err(ApiError::Server(text));
-        let state = self.state();
+        let state = self.app.state();
         let Some(parent) = state.job(key) else {
             return refuse("parameterized job not found".to_owned());
         };
@@ -45,12 +45,12 @@ impl App {
         }
         self.admit_stored(parent)?;
         check_dispatch(parent, &request).map_err(ApiError::Server)?;
-        let most = self.options.limits.priority_max;
+        let most = self.app.options.limits.priority_max;
         if !(0..=most).contains(&request.priority) {
             return refuse(format!("dispatch job priority must be between [1, {most}]"));
         }
-        let stamp = self.clock.now_ns() / 1_000_000_000;
-        let random = &self.mint.uuid().to_string()[..8];
+        let stamp = self.app.clock.now_ns() / 1_000_000_000;
+        let random = &self.app.mint.uuid().to_string()[..8];
         let id = match request.id_prefix_template.as_str() {
             "" => format!("{}/dispatch-{stamp}-{random}", parent.id),
             prefix => format!("{}/dispatch-{prefix}-{stamp}-{random}", parent.id),
@@ -67,9 +67,9 @@ impl App {
     }
 
     /// Launches a child of a periodic job now, regardless of its schedule.
-    pub(crate) async fn force_periodic(&self, key: &JobKey) -> Result<ChildJob, ApiError> {
+    pub(crate) async fn force_periodic(self, key: &JobKey) -> Result<ChildJob, ApiError> {
         let refuse = |text: &str| Err(ApiError::Server(text.to_owned()));
-        let state = self.state();
+        let state = self.app.state();
         let Some(parent) = state.job(key) else {
             return refuse("job not found");
         };
@@ -83,19 +83,19 @@ impl App {
             ));
         }
         self.admit_stored(parent)?;
-        let launch_ns = self.clock.now_ns();
+        let launch_ns = self.app.clock.now_ns();
         let id = parent.periodic_child(launch_ns).id;
         let operation = JobOperation::LaunchPeriodic {
             tenure: None,
             job: key.clone(),
             launch_ns,
-            eval_id: EvalId(self.mint.uuid()),
+            eval_id: EvalId(self.app.mint.uuid()),
         };
-        let committed = self.propose(Command::OperateJob { operation }).await?;
+        let committed = self.app.propose(Command::OperateJob { operation }).await?;
         launched(id, committed.index, committed.outcome)
     }
 
-    async fn launch(&self, child: Job) -> Result<ChildJob, ApiError> {
+    async fn launch(self, child: Job) -> Result<ChildJob, ApiError> {
         let id = child.id.clone();
         let eval = self.new_eval(&child.key(), child.kind.clone(), child.priority, Trigger::JobRegister);
         let command = Command::RegisterJob {
@@ -105,7 +105,7 @@ impl App {
             preserve_counts: false,
             submission: None,
         };
-        let committed = self.propose(command).await?;
+        let committed = self.app.propose(command).await?;
         launched(id, committed.index, committed.outcome)
     }
 }

@@ -35,7 +35,7 @@ pub(crate) struct ExecStream {
 pub(crate) fn next_hop(app: &App, node: NodeId, hops: u32) -> Option<Member> {
     let to = match app.leads() {
         _ if hops >= HOPS_MAX => None,
-        true => app.liveness.holder(node),
+        true => app.leader.liveness.holder(node),
         false => app.leadership.borrow().leader.as_ref().map(|leader| leader.id),
     };
     let members = app.raft.members();

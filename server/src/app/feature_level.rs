@@ -66,7 +66,7 @@ impl App {
         if !self.raft.members_below(self.options.raft.feature_level).is_empty() {
             return;
         }
-        let mut tried_in = self.level_tried_in.subscribe();
+        let mut tried_in = self.leader.level_tried_in.subscribe();
         tokio::select! {
             _ = tried_in.wait_for(|tried_in| *tried_in >= term) => {}
             _ = leadership.wait_for(|now| !now.is_leader || now.term != term) => {}

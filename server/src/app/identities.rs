@@ -9,11 +9,11 @@ use model::{AllocId, Allocation, NodeId};
 use proto::v1::{Sign, Signed, SignedIdentity};
 use serde_json::{Map, Value, json};
 
-use super::App;
+use super::Identities;
 
-impl App {
+impl Identities<'_> {
     /// Signs every identity of a task on `node`, or the node's own. On failure, the reply carries the error.
-    pub(crate) async fn sign_identities(&self, node: NodeId, asked: &Sign) -> Signed {
+    pub(crate) async fn sign_identities(self, node: NodeId, asked: &Sign) -> Signed {
         let mut signed = Signed { number: asked.number, ..Signed::default() };
         match self.try_sign(node, asked).await {
             Ok(identities) => signed.identities = identities,
@@ -22,20 +22,20 @@ impl App {
         signed
     }
 
-    async fn try_sign(&self, node: NodeId, asked: &Sign) -> Result<Vec<SignedIdentity>, String> {
+    async fn try_sign(self, node: NodeId, asked: &Sign) -> Result<Vec<SignedIdentity>, String> {
         // The agent may have received the allocation from a server that is ahead of this one.
-        self.raft.read_barrier().await.map_err(|error| error.to_string())?;
+        self.app.raft.read_barrier().await.map_err(|error| error.to_string())?;
         if asked.alloc_id.is_empty() {
             return Ok(vec![self.node_identity(node).await?]);
         }
         let id: AllocId = asked.alloc_id.parse().map_err(|_| "invalid allocation id".to_owned())?;
-        let state = self.state();
+        let state = self.app.state();
         let alloc = state.alloc(id).filter(|alloc| alloc.node_id == node);
         let alloc = alloc.ok_or("the node has no such allocation")?;
         let task = alloc.group().and_then(|group| group.tasks.iter().find(|task| task.name == asked.task));
         let task = task.ok_or("the allocation has no such task")?;
-        let key = self.active_key().await.map_err(|error| format!("{error:?}"))?;
-        let now = self.clock.now_ns() / 1_000_000_000;
+        let key = self.app.keys().active_key().await.map_err(|error| format!("{error:?}"))?;
+        let now = self.app.clock.now_ns() / 1_000_000_000;
         let sign = |identity: &WorkloadIdentity| {
             let claims = self.claims(alloc, task, identity, now);
             let expires = claims.get("exp").and_then(Value::as_i64).unwrap_or(0);
@@ -51,13 +51,13 @@ impl App {
     }
 
     fn claims(
-        &self,
+        self,
         alloc: &Arc<Allocation>,
         task: &Task,
         identity: &WorkloadIdentity,
         now: i64,
     ) -> Map<String, Value> {
-        let (job, region) = (&alloc.job, &self.options.raft.region);
+        let (job, region) = (&alloc.job, &self.app.options.raft.region);
         let audience = match identity.audience.as_slice() {
             [one] => json!(one),
             several => json!(several),
@@ -69,7 +69,7 @@ impl App {
         claim("aud", audience);
         claim("iat", now.into());
         claim("nbf", now.into());
-        claim("jti", self.mint.id().into());
+        claim("jti", self.app.mint.id().into());
         claim("sub", subject.join(":").into());
         claim("nomad_namespace", alloc.namespace.clone().into());
         // A child job is identified by its parent's id.

@@ -6,7 +6,7 @@ use model::{Node, NodeId};
 use proto::v1::SignedIdentity;
 use serde_json::{Value, json};
 
-use super::App;
+use super::Identities;
 use crate::error::ApiError;
 
 const INTRODUCTION: &str = "node-introduction";
@@ -14,15 +14,15 @@ const IDENTITY: &str = "node";
 /// An agent has an identity and an introduction token at most.
 const TOKENS_MAX: usize = 2;
 
-impl App {
+impl Identities<'_> {
     /// A token that lets nodes of this name join this pool. Without a name it lets any node join the pool.
     pub(crate) async fn introduction_token(
-        &self,
+        self,
         name: &str,
         pool: &str,
         ttl: Duration,
     ) -> Result<String, ApiError> {
-        let config = &self.options.introduction;
+        let config = &self.app.options.introduction;
         if ttl > config.max_identity_ttl {
             tracing::warn!("shortened an introduction token to server.client_introduction.max_identity_ttl");
         }
@@ -32,8 +32,8 @@ impl App {
     }
 
     /// The identity of a registered node, valid for its pool's `node_identity_ttl`.
-    pub(super) async fn node_identity(&self, id: NodeId) -> Result<SignedIdentity, String> {
-        let state = self.state();
+    pub(super) async fn node_identity(self, id: NodeId) -> Result<SignedIdentity, String> {
+        let state = self.app.state();
         let node = state.node(id).ok_or("the node is not registered")?;
         let ttl_ns =
             state.node_pool(&node.node_pool).map(|pool| pool.node_identity_ttl_ns).filter(|ttl| *ttl > 0);
@@ -49,16 +49,16 @@ impl App {
 
     /// Checks that a node is registered under this name and pool, or has a token for them. The error is for the agent;
     /// the reason is logged. Registration itself compares the node's secret.
-    pub(crate) async fn check_introduction(&self, node: &Node, tokens: &[String]) -> Result<(), String> {
-        let is_strict = match self.options.introduction.enforcement.as_str() {
+    pub(crate) async fn check_introduction(self, node: &Node, tokens: &[String]) -> Result<(), String> {
+        let is_strict = match self.app.options.introduction.enforcement.as_str() {
             "none" => return Ok(()),
-            "" if !self.acls_enabled() => return Ok(()),
+            "" if !self.app.acls_enabled() => return Ok(()),
             enforcement => enforcement == "strict",
         };
         // A lagging server may lack the node or the signing key, or still have a purged node.
-        self.raft.read_barrier().await.map_err(|error| error.to_string())?;
+        self.app.raft.read_barrier().await.map_err(|error| error.to_string())?;
         let is_same = |known: &Node| known.name == node.name && known.node_pool == node.node_pool;
-        if self.state().node(node.id).is_some_and(|known| is_same(known)) {
+        if self.app.state().node(node.id).is_some_and(|known| is_same(known)) {
             return Ok(());
         }
         let mut reason = "it has no introduction token".to_owned();
@@ -77,8 +77,9 @@ impl App {
         Ok(())
     }
 
-    fn check_node_token(&self, node: &Node, token: &str) -> Result<(), String> {
-        let (_, claims) = self.verify_claims(&self.state(), token).map_err(|denial| denial.to_string())?;
+    fn check_node_token(self, node: &Node, token: &str) -> Result<(), String> {
+        let (_, claims) =
+            self.app.access().verify_claims(&self.app.state(), token).map_err(|denial| denial.to_string())?;
         let name = claims.text("nomad_node_name");
         let is_for_node = match claims.text("sub").split(':').next() {
             // A job can add any claim to its tasks' identities, but cannot remove this one.
@@ -93,25 +94,28 @@ impl App {
                 claims.text("nomad_node_pool") == or_default(&node.node_pool),
                 "the token is for another node pool",
             ),
-            (claims.time("exp").is_some_and(|expiry| expiry > self.now_seconds()), "the token has expired"),
+            (
+                claims.time("exp").is_some_and(|expiry| expiry > self.app.access().now_seconds()),
+                "the token has expired",
+            ),
         ];
         checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, reason)| Err(reason.to_owned()))
     }
 
     async fn sign_for_node(
-        &self,
+        self,
         kind: &str,
         pool: &str,
         node: &str,
         ttl: Duration,
         mut claims: Value,
     ) -> Result<SignedIdentity, ApiError> {
-        let key = self.active_key().await?;
-        let (now, pool) = (self.now_seconds(), or_default(pool));
+        let key = self.app.keys().active_key().await?;
+        let (now, pool) = (self.app.access().now_seconds(), or_default(pool));
         let expires_at = now.saturating_add_unsigned(ttl.as_secs());
-        claims["sub"] = format!("{kind}:{}:{pool}:{node}:default", self.options.raft.region).into();
+        claims["sub"] = format!("{kind}:{}:{pool}:{node}:default", self.app.options.raft.region).into();
         claims["aud"] = "nomadproject.io".into();
-        claims["jti"] = self.mint.id().into();
+        claims["jti"] = self.app.mint.id().into();
         claims["nomad_node_pool"] = pool.into();
         for (name, time) in [("iat", now), ("nbf", now), ("exp", expires_at)] {
             claims[name] = time.into();

@@ -11,7 +11,7 @@ use model::job::warnings::warnings_text;
 use model::{Allocation, ClientStatus, Job, JobType, Trigger};
 use state::{Command, JobOperation, Outcome, Refusal};
 
-use super::App;
+use super::Jobs;
 use super::jobs::{JobWriteResult, written};
 use crate::app::access::Caller;
 use crate::error::ApiError;
@@ -19,15 +19,15 @@ use crate::error::ApiError;
 /// Maximum number of attempts to revert a job that changes concurrently.
 const REVERT_TRIES: u32 = 8;
 
-impl App {
-    async fn operate_job(&self, operation: JobOperation) -> Result<JobWriteResult, ApiError> {
-        let committed = self.propose(Command::OperateJob { operation }).await?;
+impl Jobs<'_> {
+    async fn operate_job(self, operation: JobOperation) -> Result<JobWriteResult, ApiError> {
+        let committed = self.app.propose(Command::OperateJob { operation }).await?;
         written(committed.index, committed.outcome, String::new())
     }
 
     /// Registers an older version of a job as its newest.
     pub(crate) async fn revert_job(
-        &self,
+        self,
         caller: &Caller,
         key: &JobKey,
         request: &RevertRequest,
@@ -35,12 +35,12 @@ impl App {
         for _ in 0..REVERT_TRIES {
             let (mut job, current) = self.version_to_revert_to(key, request)?;
             caller.may_mount(&job)?;
-            self.accepts_jobs_from(caller)?;
+            self.app.access().accepts_jobs_from(caller)?;
             self.admit_stored(&job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
-                self.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
+                self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
             let warnings = warnings_text(&job.warnings(self.oversubscribes()));
             let command = Command::RegisterJob {
                 job: Box::new(job),
@@ -49,7 +49,7 @@ impl App {
                 preserve_counts: false,
                 submission,
             };
-            let committed = self.propose(command).await?;
+            let committed = self.app.propose(command).await?;
             if !matches!(committed.outcome, Outcome::Refused(Refusal::JobChanged { .. })) {
                 return written(committed.index, committed.outcome, warnings);
             }
@@ -58,8 +58,8 @@ impl App {
     }
 
     /// Returns the target version and the current version's `job_modify_index`.
-    fn version_to_revert_to(&self, key: &JobKey, request: &RevertRequest) -> Result<(Job, u64), ApiError> {
-        let state = self.state();
+    fn version_to_revert_to(self, key: &JobKey, request: &RevertRequest) -> Result<(Job, u64), ApiError> {
+        let state = self.app.state();
         let refuse = |text: String| Err(ApiError::Server(text));
         let Some(current) = state.job(key) else {
             return refuse(format!("job \"{}\" not found", key.id()));
@@ -96,7 +96,7 @@ impl App {
     }
 
     pub(crate) async fn mark_stable(
-        &self,
+        self,
         job: JobKey,
         version: u64,
         stable: bool,
@@ -106,7 +106,7 @@ impl App {
 
     /// Tags a job version. The default is the latest version, as Nomad documents.
     pub(crate) async fn tag_job(
-        &self,
+        self,
         job: JobKey,
         name: &str,
         request: TagRequest,
@@ -116,13 +116,13 @@ impl App {
         self.operate_job(JobOperation::Tag { job, name, version, description }).await
     }
 
-    pub(crate) async fn untag_job(&self, job: JobKey, name: &str) -> Result<JobWriteResult, ApiError> {
+    pub(crate) async fn untag_job(self, job: JobKey, name: &str) -> Result<JobWriteResult, ApiError> {
         self.operate_job(JobOperation::Untag { job, name: name.to_owned() }).await
     }
 
     /// Creates an evaluation for a job. `force` reschedules failed allocations regardless of their reschedule policy.
-    pub(crate) async fn evaluate_job(&self, key: &JobKey, force: bool) -> Result<JobWriteResult, ApiError> {
-        let state = self.state();
+    pub(crate) async fn evaluate_job(self, key: &JobKey, force: bool) -> Result<JobWriteResult, ApiError> {
+        let state = self.app.state();
         let refuse = |text: &str| ApiError::Server(text.to_owned());
         let job = state.job(key).ok_or_else(|| refuse("job not found"))?;
         if job.periodic.is_some() {
@@ -140,29 +140,30 @@ impl App {
             let transitions: Vec<_> =
                 state.allocs_of_job(key).filter(failed).map(|alloc| (alloc.id, transition)).collect();
             if !transitions.is_empty() {
-                self.propose(Command::TransitionAllocs { transitions, evals: Vec::new() }).await?;
+                self.app.propose(Command::TransitionAllocs { transitions, evals: Vec::new() }).await?;
             }
         }
         let eval = Box::new(self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister));
-        let committed = self.propose(Command::EvaluateJob { eval }).await?;
+        let committed = self.app.propose(Command::EvaluateJob { eval }).await?;
         written(committed.index, committed.outcome, String::new())
     }
 
     /// Changes a group's count, or only records a scaling event if the request has no count.
     pub(crate) async fn scale_job(
-        &self,
+        self,
         key: JobKey,
         request: ScaleRequest,
     ) -> Result<JobWriteResult, ApiError> {
-        let state = self.state();
+        let state = self.app.state();
         let group = request.target.get("Group").cloned().unwrap_or_default();
         let Some(job) = state.job(&key) else {
             return Err(ApiError::NotFound(format!("job \"{}\" not found", key.id())));
         };
         check_scaling(job, &group, &request).map_err(ApiError::BadRequest)?;
         let others = job.task_groups.iter().filter(|other| other.name != group).map(|other| other.count);
-        if let Some(fault) =
-            request.count.and_then(|count| count_fault(others.chain([count]), self.options.limits.count_max))
+        if let Some(fault) = request
+            .count
+            .and_then(|count| count_fault(others.chain([count]), self.app.options.limits.count_max))
         {
             return Err(ApiError::Server(fault));
         }

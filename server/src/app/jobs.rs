@@ -6,7 +6,7 @@ use model::injected_faults::{self, Bug};
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
 use state::{Command, Outcome, Refusal};
 
-use super::App;
+use super::Jobs;
 use super::admission::Registration;
 use crate::app::access::Caller;
 use crate::error::ApiError;
@@ -24,10 +24,10 @@ pub(crate) struct JobWriteResult {
     pub(crate) warnings: String,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Checks a job (see `admission`) and registers it. `path_id` and `namespace` come from the URL.
     pub(crate) async fn register_job(
-        &self,
+        self,
         caller: &Caller,
         request: RegisterRequest,
         path_id: &str,
@@ -37,10 +37,10 @@ impl App {
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
         let Registration { job, submission, eval_priority, warnings } =
             self.admit_registration(caller, request, path_id, namespace)?;
-        self.require_level_for(&job).await?;
+        self.app.require_level_for(&job).await?;
         let eval = self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister);
         if injected_faults::is_active(Bug::EnforceIndexEarly) {
-            let now = self.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
+            let now = self.app.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
             enforce_index = enforce_index.filter(|wanted| *wanted != now);
         }
         let command = move |job, enforce_index| Command::RegisterJob {
@@ -51,15 +51,15 @@ impl App {
             submission,
         };
         if !preserve_resources {
-            let committed = self.propose(command(job, enforce_index)).await?;
+            let committed = self.app.propose(command(job, enforce_index)).await?;
             return written(committed.index, committed.outcome, warnings);
         }
         // Enforcing the index ensures that the resources come from the version being replaced.
         for _ in 0..PRESERVE_TRIES {
-            let current = self.state().job(&job.key()).cloned();
+            let current = self.app.state().job(&job.key()).cloned();
             let index = enforce_index.unwrap_or(current.as_ref().map_or(0, |job| job.job_modify_index));
             let job = with_resources_of(current.as_deref(), job.clone());
-            let committed = self.propose(command.clone()(job, Some(index))).await?;
+            let committed = self.app.propose(command.clone()(job, Some(index))).await?;
             match committed.outcome {
                 Outcome::Refused(
                     Refusal::JobChanged { .. } | Refusal::JobExists | Refusal::JobMissing { .. },
@@ -72,20 +72,22 @@ impl App {
 
     /// Stops or purges a job. An unknown job is not an error.
     pub(crate) async fn deregister_job(
-        &self,
+        self,
         key: JobKey,
         purge: bool,
         eval_priority: i64,
     ) -> Result<JobWriteResult, ApiError> {
         let priority = match eval_priority {
-            0 => self.state().job(&key).map_or(model::job::defaults::DEFAULT_PRIORITY, |job| job.priority),
+            0 => {
+                self.app.state().job(&key).map_or(model::job::defaults::DEFAULT_PRIORITY, |job| job.priority)
+            }
             priority => priority,
         };
-        let launcher = self.state().job(&key).is_some_and(|job| job.launches_children());
-        let kind = self.state().job(&key).map_or(JobType::Service, |job| job.kind.clone());
+        let launcher = self.app.state().job(&key).is_some_and(|job| job.launches_children());
+        let kind = self.app.state().job(&key).map_or(JobType::Service, |job| job.kind.clone());
         let eval = self.new_eval(&key, kind, priority, Trigger::JobDeregister);
         let command = Command::DeregisterJob { job: key, purge, eval: Box::new(eval) };
-        let committed = self.propose(command).await?;
+        let committed = self.app.propose(command).await?;
         if committed.outcome == Outcome::Refused(Refusal::UnknownJob) {
             return Ok(JobWriteResult {
                 index: 0,
@@ -100,14 +102,14 @@ impl App {
     }
 
     pub(super) fn new_eval(
-        &self,
+        self,
         key: &JobKey,
         kind: JobType,
         priority: i64,
         triggered_by: Trigger,
     ) -> Evaluation {
         Evaluation {
-            id: EvalId(self.mint.uuid()),
+            id: EvalId(self.app.mint.uuid()),
             namespace: key.namespace().to_owned(),
             priority,
             kind,

@@ -10,7 +10,7 @@ use proto::v1::{RootKeyMaterial, RootKeyRequest};
 use state::{Command, Table};
 use tokio_util::sync::CancellationToken;
 
-use super::App;
+use super::{App, Keys};
 use crate::error::ApiError;
 use crate::keystore::Secrets;
 
@@ -25,7 +25,7 @@ const POLL: Duration = Duration::from_millis(50);
 /// Fetches missing keys until the server stops.
 pub(crate) async fn replicate(app: Arc<App>, cancel: CancellationToken) {
     loop {
-        app.fetch_missing_keys().await;
+        app.keys().fetch_missing_keys().await;
         let seen = app.state().table_index(Table::RootKeys);
         let deadline = tokio::time::Instant::now() + REPLICATE_EVERY;
         tokio::select! {
@@ -35,12 +35,12 @@ pub(crate) async fn replicate(app: Arc<App>, cancel: CancellationToken) {
     }
 }
 
-impl App {
+impl Keys<'_> {
     /// The key for new signatures and encryption. Waits for it in a new cluster.
-    pub(crate) async fn active_key(&self) -> Result<Arc<Secrets>, ApiError> {
+    pub(crate) async fn active_key(self) -> Result<Arc<Secrets>, ApiError> {
         let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
         loop {
-            let active = self.state().root_keys().find(|key| key.active).map(|key| key.id.clone());
+            let active = self.app.state().root_keys().find(|key| key.active).map(|key| key.id.clone());
             if let Some(id) = active
                 && let Some(secrets) = self.key(&id).await
             {
@@ -54,24 +54,24 @@ impl App {
     }
 
     /// Waits up to [`FIRST_KEY_LIMIT`] for the first key of a new cluster.
-    pub(crate) async fn await_root_key(&self) {
+    pub(crate) async fn await_root_key(self) {
         let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
-        let none = || self.state().root_keys().next().is_none();
+        let none = || self.app.state().root_keys().next().is_none();
         while none() && tokio::time::Instant::now() < deadline {
             tokio::time::sleep(POLL).await;
         }
     }
 
     /// Returns a key from the local keystore, or fetches it from another server.
-    pub(crate) async fn key(&self, id: &str) -> Option<Arc<Secrets>> {
-        if let Some(secrets) = self.keystore.get(id) {
+    pub(crate) async fn key(self, id: &str) -> Option<Arc<Secrets>> {
+        if let Some(secrets) = self.app.keystore.get(id) {
             return Some(secrets);
         }
         let mut answers: FuturesUnordered<_> = self
             .other_servers()
             .into_iter()
             .map(|address| async move {
-                let mut client = self.peers.client(&address).ok()?;
+                let mut client = self.app.peers.client(&address).ok()?;
                 let request = client.fetch_root_key(RootKeyRequest { key_id: id.to_owned() });
                 let reply = tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()?;
                 Some(reply.into_inner().file).filter(|file| !file.is_empty())
@@ -79,8 +79,8 @@ impl App {
             .collect();
         while let Some(answer) = answers.next().await {
             let Some(file) = answer else { continue };
-            match self.keystore.receive(file.to_vec()).await {
-                Ok(_) => return self.keystore.get(id),
+            match self.app.keystore.receive(file.to_vec()).await {
+                Ok(_) => return self.app.keystore.get(id),
                 Err(error) => self.log_store_failure(&error),
             }
         }
@@ -88,32 +88,32 @@ impl App {
     }
 
     /// Fetches every key of the cluster that this server lacks.
-    pub(crate) async fn fetch_missing_keys(&self) {
-        let ids: Vec<String> = self.state().root_keys().map(|key| key.id.clone()).collect();
+    pub(crate) async fn fetch_missing_keys(self) {
+        let ids: Vec<String> = self.app.state().root_keys().map(|key| key.id.clone()).collect();
         for id in ids {
-            if self.keystore.get(&id).is_none() {
+            if self.app.keystore.get(&id).is_none() {
                 self.key(&id).await;
             }
         }
     }
 
     /// Generates a key, stores it on a majority of servers and activates it. Fails on a follower.
-    pub(crate) async fn rotate_key(self: &Arc<Self>) -> Result<(u64, String), ApiError> {
-        let app = self.clone();
-        let made = tokio::task::spawn_blocking(move || app.keystore.make(&app.mint)).await;
+    pub(crate) async fn rotate_key(self) -> Result<(u64, String), ApiError> {
+        let (keystore, mint) = (Arc::clone(&self.app.keystore), self.app.mint.clone());
+        let made = tokio::task::spawn_blocking(move || keystore.make(&mint)).await;
         let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;
-        let secrets =
-            made.map_err(|error| ApiError::Server(format!("{}: {error}", self.keystore.dir().display())))?;
+        let secrets = made
+            .map_err(|error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display())))?;
         self.share_key(&secrets).await?;
         let key = secrets.public();
         let id = key.id.clone();
-        let committed = self.propose(Command::PutRootKey { key }).await?;
+        let committed = self.app.propose(Command::PutRootKey { key }).await?;
         Ok((committed.index, id))
     }
 
     /// Sends a key to the other servers. Fails unless a majority then has it.
-    pub(super) async fn share_key(&self, secrets: &Secrets) -> Result<(), ApiError> {
-        let voters = self.raft.members().iter().filter(|member| member.voter).count();
+    pub(super) async fn share_key(self, secrets: &Secrets) -> Result<(), ApiError> {
+        let voters = self.app.raft.members().iter().filter(|member| member.voter).count();
         let mut holders = 1;
         let mut stored: FuturesUnordered<_> = self
             .other_servers()
@@ -121,7 +121,7 @@ impl App {
             .map(|address| {
                 let file = secrets.file().to_vec();
                 async move {
-                    let mut client = self.peers.client(&address).ok()?;
+                    let mut client = self.app.peers.client(&address).ok()?;
                     let request = client.store_root_key(RootKeyMaterial { file: file.into() });
                     tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()
                 }
@@ -138,12 +138,13 @@ impl App {
         Ok(())
     }
 
-    fn other_servers(&self) -> Vec<String> {
-        let others = self.raft.members().into_iter().filter(|member| member.id != self.raft.server_id());
+    fn other_servers(self) -> Vec<String> {
+        let others =
+            self.app.raft.members().into_iter().filter(|member| member.id != self.app.raft.server_id());
         others.map(|member| member.rpc_addr).collect()
     }
 
-    fn log_store_failure(&self, error: &io::Error) {
-        tracing::warn!(dir = %self.keystore.dir().display(), %error, "failed to store root key");
+    fn log_store_failure(self, error: &io::Error) {
+        tracing::warn!(dir = %self.app.keystore.dir().display(), %error, "failed to store root key");
     }
 }

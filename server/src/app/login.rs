@@ -12,7 +12,7 @@ use api::acl::{AuthMethodConfig, LoginRequest};
 use jsonwebtoken::DecodingKey;
 use model::acl::AuthMethod;
 
-use super::App;
+use super::Logins;
 use super::acl::{check, fault};
 use super::jwt::Claims;
 use super::operations::Operated;
@@ -25,20 +25,21 @@ struct Method {
     config: AuthMethodConfig,
 }
 
-impl App {
-    pub(crate) async fn login(&self, asked: &LoginRequest) -> Result<Operated, ApiError> {
+impl Logins<'_> {
+    pub(crate) async fn login(self, asked: &LoginRequest) -> Result<Operated, ApiError> {
         require_fields(
             "login",
             &[("auth method name", &asked.auth_method_name), ("login token", &asked.login_token)],
         )?;
         let method = self.auth_method(&asked.auth_method_name, "JWT")?;
         let keys = method.keys().await.map_err(|reason| method.unavailable(&reason))?;
-        let claims = verify::verify(asked.login_token.trim(), &keys, &method.config, self.now_seconds());
+        let claims =
+            verify::verify(asked.login_token.trim(), &keys, &method.config, self.app.access().now_seconds());
         self.issue_token(&method, &claims.map_err(|reason| method.refuse(&reason))?).await
     }
 
-    fn auth_method(&self, name: &str, kind: &str) -> Result<Method, ApiError> {
-        match self.state().acl().auth_methods.get(name).cloned() {
+    fn auth_method(self, name: &str, kind: &str) -> Result<Method, ApiError> {
+        match self.app.state().acl().auth_methods.get(name).cloned() {
             None => Err(ApiError::BadRequest(format!("auth-method {name:?} not found"))),
             Some(other) if other.kind != kind => {
                 Err(ApiError::BadRequest(format!("unsupported auth-method type: {}", other.kind)))
@@ -47,15 +48,15 @@ impl App {
         }
     }
 
-    async fn issue_token(&self, method: &Method, claims: &Claims) -> Result<Operated, ApiError> {
+    async fn issue_token(self, method: &Method, claims: &Claims) -> Result<Operated, ApiError> {
         if method.config.verbose_logging {
             tracing::debug!(method = method.stored.name, claims = %claims.0, "verified the claims of a login");
         }
-        let token = bind::token(&self.state(), method, &claims.0).map_err(|reason| {
+        let token = bind::token(&self.app.state(), method, &claims.0).map_err(|reason| {
             method.log_refusal(&reason);
             ApiError::BadRequest(reason)
         })?;
-        self.put_token(token).await
+        self.app.acls().put_token(token).await
     }
 }
 

@@ -12,7 +12,7 @@ use model::{Allocation, Job, Trigger};
 use scheduler::{Context, Decision, process};
 use state::State;
 
-use super::App;
+use super::Jobs;
 use super::admission::require_job;
 use crate::app::access::Caller;
 use crate::error::ApiError;
@@ -51,25 +51,25 @@ fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
     schedule.next(now_ns).map(|at_ns| schedule.local_text(at_ns))
 }
 
-impl App {
+impl Jobs<'_> {
     /// Computes what would change if the job were registered now.
     pub(crate) fn plan_job(
-        &self,
+        self,
         caller: &Caller,
         request: PlanRequest,
         namespace: Option<&str>,
     ) -> Result<PlanResponse, ApiError> {
         let job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
-        let snapshot = self.state();
+        let snapshot = self.app.state();
         let key: JobKey = job.key();
         let existing = snapshot.job(&key).cloned();
         let warnings = warnings_text(&job.warnings(self.oversubscribes()));
-        let next_launch = next_launch(&job, self.clock.now_ns());
+        let next_launch = next_launch(&job, self.app.clock.now_ns());
         let shown = api::job::Job::from(&job);
         let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
         let eval = self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobRegister);
-        let now_ns = self.clock.now_ns();
+        let now_ns = self.app.clock.now_ns();
         // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
         let mut state = (*snapshot).clone();
         let simulated = state.simulate_registration(&job, &eval, now_ns);
@@ -77,7 +77,7 @@ impl App {
         let began = Instant::now();
         // A periodic or parameterized job stores no evaluation, but is planned like any other.
         let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
-        let mut decision = process(&state, &eval, &Context { now_ns, seed: self.seed() });
+        let mut decision = process(&state, &eval, &Context { now_ns, seed: self.app.seed() });
         stamp(&mut decision, now_ns, began.elapsed());
         let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
         let mut diff = request.diff.then(|| api::diff::job(old.as_ref(), &shown));

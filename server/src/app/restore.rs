@@ -52,7 +52,7 @@ impl App {
         let (saved, sealed) =
             check.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
         self.require_level(saved.feature_level(), "this snapshot").await?;
-        let unreadable = self.take_root_keys(saved, &sealed, keys).await?;
+        let unreadable = self.keys().take_root_keys(saved, &sealed, keys).await?;
         let app = self.clone();
         let work = tokio::spawn(async move { app.restore_checked(archive).await });
         let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;

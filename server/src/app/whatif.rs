@@ -11,7 +11,7 @@ use model::{DrainStrategy, EvalStatus, Evaluation, JobType, Node, NodeStatus, Tr
 use scheduler::{Context, process};
 use state::{Command, Envelope, Operation, Outcome, State};
 
-use super::App;
+use super::{App, Jobs};
 use crate::app::access::Caller;
 use crate::error::ApiError;
 
@@ -31,14 +31,14 @@ struct Simulation<'a> {
     unplaced: BTreeMap<(String, String), Evaluation>,
 }
 
-impl App {
+impl Jobs<'_> {
     /// Simulates the requested changes without affecting the cluster.
-    pub(crate) fn what_if(&self, request: WhatIfRequest) -> Result<WhatIf, ApiError> {
-        let snapshot = self.state();
+    pub(crate) fn what_if(self, request: WhatIfRequest) -> Result<WhatIf, ApiError> {
+        let snapshot = self.app.state();
         let mut simulation = Simulation {
-            app: self,
+            app: self.app,
             state: (*snapshot).clone(),
-            now_ns: self.clock.now_ns(),
+            now_ns: self.app.clock.now_ns(),
             evaluations: 0,
             stopped: BTreeMap::new(),
             placed: Vec::new(),
@@ -129,15 +129,15 @@ impl Simulation<'_> {
         let transitions = allocs.iter().map(|alloc| (alloc.id, transition)).collect();
         let jobs: BTreeMap<_, _> = allocs.iter().map(|alloc| (alloc.job_key(), alloc.job.clone())).collect();
         let evals = jobs.iter().map(|(key, job)| {
-            self.app.new_eval(key, JobType::clone(&job.kind), job.priority, Trigger::NodeDrain)
+            self.app.jobs().new_eval(key, JobType::clone(&job.kind), job.priority, Trigger::NodeDrain)
         });
         let evals = evals.collect();
         self.apply(Command::TransitionAllocs { transitions, evals }).map(drop)
     }
 
     fn register(&mut self, job: api::job::Job) -> Result<(), ApiError> {
-        let job = self.app.admit_dry_run(&Caller::UNCHECKED, job, None)?;
-        let eval = self.app.new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
+        let job = self.app.jobs().admit_dry_run(&Caller::UNCHECKED, job, None)?;
+        let eval = self.app.jobs().new_eval(&job.key(), job.kind.clone(), job.priority, Trigger::JobRegister);
         self.apply(Command::RegisterJob {
             job: Box::new(job),
             eval: Box::new(eval),

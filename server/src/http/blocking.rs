@@ -97,7 +97,7 @@ async fn read_as<T>(
         ControlFlow::Break(response) => return Ok(response),
         ControlFlow::Continue(unchanged) => unchanged,
     };
-    let place = app.equal_queries.join(request);
+    let place = app.answers.equal_queries.join(request);
     loop {
         app.tables.changed(tables, unchanged.tables_index, deadline).await;
         let newest = app.state().index();

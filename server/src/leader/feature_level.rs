@@ -13,7 +13,7 @@ const EVERY: Duration = Duration::from_millis(250);
 /// Makes the first attempt of a term, before anything is scheduled. The writes of a new cluster wait for it.
 pub(super) async fn begin(app: &App, term: u64, tenure: u64) -> Result<(), CommandError> {
     attempt(app, tenure).await?;
-    app.level_tried_in.send_replace(term);
+    app.leader.level_tried_in.send_replace(term);
     Ok(())
 }
 

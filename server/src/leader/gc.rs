@@ -17,7 +17,7 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
         interval.tick().await;
         ages.advance(app.state().index(), app.clock.now_ns(), app.clock.ticks().as_ns());
         while collect_once(&app, tenure, ages.clone()).await {}
-        if let Err(error) = app.collect_tokens(app.options.token_gc_ns).await {
+        if let Err(error) = app.acls().collect_tokens(app.options.token_gc_ns).await {
             tracing::debug!(?error, "failed to delete expired tokens");
         }
     }

@@ -13,11 +13,11 @@ pub(crate) async fn run(app: Arc<App>) {
     loop {
         let active = app.state().root_keys().find(|key| key.active).cloned();
         if let Some(key) = active
-            && app.key(&key.id).await.is_some()
+            && app.keys().key(&key.id).await.is_some()
         {
             return;
         }
-        match app.rotate_key().await {
+        match app.keys().rotate_key().await {
             Ok((_, id)) => tracing::info!(key = id, "generated root key"),
             Err(error) => {
                 tracing::warn!(?error, "failed to generate root key; will retry");

@@ -53,14 +53,14 @@ impl Locks {
 
 /// Runs until it is dropped with its tenure.
 pub(crate) async fn run(app: Arc<App>, tenure: u64) {
-    app.locks.clear();
+    app.leader.locks.clear();
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
         interval.tick().await;
         let index = app.state().index();
         let locked: Vec<_> = app.state().locked_variables().cloned().collect();
-        for variable in app.locks.ended(&locked) {
+        for variable in app.leader.locks.ended(&locked) {
             let Some(lock) = &variable.lock else { continue };
             let operation = Operation::ExpireLock {
                 tenure,

@@ -1,6 +1,6 @@
 //! Marks nodes down when they have been silent for too long, and ready when they are heard again.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use controllers::heartbeat::{HeartbeatEffect, Heartbeats};
 use model::node::NodeEvent;
 use model::{Node, NodeId, NodeStatus};
 use state::{Command, State};
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 
 use crate::app::App;
 use crate::metrics::timers;
@@ -24,13 +24,13 @@ pub(super) struct NodeStatuses {
     /// The quorum was lost for a while, and the deadlines have not yet been extended.
     cut_off: bool,
     /// Nodes with a write under way. Each has one at most, so slow commits do not make more commands.
-    writing: BTreeSet<NodeId>,
-    writes: JoinSet<NodeId>,
+    writing: BTreeMap<NodeId, AbortHandle>,
+    writes: JoinSet<()>,
 }
 
 impl NodeStatuses {
     pub(super) fn new(app: Arc<App>, tenure: u64, state: &State) -> Self {
-        app.liveness.clear();
+        app.leader.liveness.clear();
         let ids =
             |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
         let heartbeats = Heartbeats::new(app.options.heartbeats, ids(false), ids(true), app.now_ms());
@@ -39,7 +39,7 @@ impl NodeStatuses {
             tenure,
             heartbeats,
             cut_off: false,
-            writing: BTreeSet::new(),
+            writing: BTreeMap::new(),
             writes: JoinSet::new(),
         }
     }
@@ -55,14 +55,14 @@ impl NodeStatuses {
 
     /// Takes in the servers' reports, and writes the changes that they call for.
     pub(super) fn tick(&mut self, now_ms: u64) {
-        while let Some(Ok(node)) = self.writes.try_join_next() {
-            self.writing.remove(&node);
-        }
-        let signs = self.app.liveness.take(now_ms);
+        while self.writes.try_join_next().is_some() {}
+        self.writing.retain(|_, write| !write.is_finished());
+        let signs = self.app.leader.liveness.take(now_ms);
         if signs.deaf_ms > 0 {
             let state = self.app.state();
-            let absent =
-                |node: &NodeId| self.app.liveness.holder(*node).is_none() && !signs.ended.contains_key(node);
+            let absent = |node: &NodeId| {
+                self.app.leader.liveness.holder(*node).is_none() && !signs.ended.contains_key(node)
+            };
             for node in state.nodes().map(|node| node.id).filter(absent) {
                 self.heartbeats.excuse(node, signs.deaf_ms);
             }
@@ -95,7 +95,7 @@ impl NodeStatuses {
             self.heartbeats.postpone(now_ms);
         }
         for node in self.heartbeats.overdue(now_ms) {
-            self.heartbeats.excuse(node, self.app.liveness.excuse(node, now_ms));
+            self.heartbeats.excuse(node, self.app.leader.liveness.excuse(node, now_ms));
         }
         let doubted = self.doubts_itself();
         let silent = self.heartbeats.tick(now_ms);
@@ -115,14 +115,14 @@ impl NodeStatuses {
             HeartbeatEffect::Down(node) => (node, NodeStatus::Down, "Node heartbeat missed"),
             HeartbeatEffect::Back(node) => (node, NodeStatus::Ready, "Node reregistered by heartbeat"),
         };
-        if !self.writing.insert(node_id) {
+        if self.writing.contains_key(&node_id) {
             return;
         }
         let (subsystem, seed) = ("Cluster".to_owned(), self.app.seed());
         let event = NodeEvent { message: message.to_owned(), subsystem, ..NodeEvent::default() };
         let command = Command::SetNodeStatus { tenure: self.tenure, node_id, status, event, seed };
         let app = self.app.clone();
-        self.writes.spawn(async move {
+        let write = self.writes.spawn(async move {
             // Without a quorum, the command could wait in the log and commit when it is outdated. The controller
             // retries.
             if let Ok(Ok(_)) = tokio::time::timeout(CUT_OFF, app.raft.read_barrier()).await {
@@ -134,7 +134,7 @@ impl NodeStatuses {
                 let _timing = (status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
                 super::tenure::commit(app, command, "write a node's status").await;
             }
-            node_id
         });
+        self.writing.insert(node_id, write);
     }
 }

@@ -128,7 +128,7 @@ struct Tenure<'a> {
 
 impl Drop for Tenure<'_> {
     fn drop(&mut self) {
-        self.app.backlog.forget();
+        self.app.leader.backlog.forget();
     }
 }
 
@@ -170,11 +170,11 @@ impl<'a> Tenure<'a> {
                     tenure.on_tick();
                     is_idle = tenure.is_idle();
                 }
-                () = app.liveness.reported(), if !is_ticking => {}
+                () = app.leader.liveness.reported(), if !is_ticking => {}
             }
             tenure.settle_evals();
             tenure.deliver();
-            app.backlog.note(tenure.seen.index(), tenure.broker.ready_count());
+            app.leader.backlog.note(tenure.seen.index(), tenure.broker.ready_count());
             while tenure.work.try_join_next().is_some() {}
         }
     }
@@ -292,7 +292,7 @@ impl<'a> Tenure<'a> {
         if self.app.state().scheduler_configuration().pause_eval_broker {
             return;
         }
-        let workers = self.app.workers.borrow();
+        let workers = self.app.leader.workers.borrow();
         while self.busy < workers.count {
             let Some(delivery) =
                 self.broker.deliver_if(self.now_ms(), |eval| workers.take(eval.kind.as_str()))
@@ -326,7 +326,7 @@ impl<'a> Tenure<'a> {
     fn is_idle(&self) -> bool {
         self.broker.known_count() + self.blocked.count() + self.deployments.count() == 0
             && self.seen.nodes().next().is_none()
-            && self.app.liveness.is_empty()
+            && self.app.leader.liveness.is_empty()
     }
 
     fn end_deployments(&mut self) {

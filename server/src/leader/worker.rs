@@ -44,7 +44,7 @@ pub(crate) async fn process(app: Arc<App>, tenure: u64, eval: Arc<Evaluation>) -
 }
 
 async fn attempt_all(app: &App, tenure: u64, eval: &Evaluation) -> Result<(), CommandError> {
-    let (mut _beside_others, mut alone) = (Some(app.planning.read().await), None);
+    let (mut _beside_others, mut alone) = (Some(app.leader.planning.read().await), None);
     for _ in 0..evaluations::attempts(&eval.kind) {
         let state = app.state();
         // The evaluation may have ended since it was delivered.
@@ -57,7 +57,7 @@ async fn attempt_all(app: &App, tenure: u64, eval: &Evaluation) -> Result<(), Co
         // Workers that plan on one snapshot choose the same nodes, and would do so again. So the loser plans alone.
         _beside_others = None;
         if alone.is_none() {
-            alone = Some(app.planning.write().await);
+            alone = Some(app.leader.planning.write().await);
         }
     }
     let evals = evaluations::given_up(eval, app.seed().eval_id(0), app.state().index());

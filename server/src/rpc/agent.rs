@@ -89,8 +89,11 @@ async fn run_session(
             return send(&to_agent, ToAgent::Refused(refused)).await;
         }
     };
-    let signer =
-        app.session_signer(agent.node_id).await.map_err(|error| Status::unavailable(format!("{error:?}")))?;
+    let signer = app
+        .access()
+        .session_signer(agent.node_id)
+        .await
+        .map_err(|error| Status::unavailable(format!("{error:?}")))?;
     let welcome = Welcome {
         consul_url: app.options.consul_url.clone(),
         access: signer.as_ref().map(|signer| signer.access.clone()),
@@ -116,7 +119,7 @@ async fn run_session(
         ended = pushing => ended,
         ended = answering => ended,
         ended = reading => ended,
-        () = app.signer_removed(signer.as_deref()) => Err(Status::unavailable("the session's key was removed")),
+        () = app.access().signer_removed(signer.as_deref()) => Err(Status::unavailable("the session's key was removed")),
         () = session_guard.ended.cancelled() => Err(Status::unavailable("the agent must reconnect")),
     };
     tracing::info!(node = %agent.node_id, "agent session closed");

@@ -176,7 +176,7 @@ impl Server for PeerService {
 
     async fn identify(&self, request: Request<HttpRequest>) -> Result<Response<Payload>, Status> {
         let peer = peer_of(&request)?;
-        let requester = self.app.requester(incoming(request.into_inner(), peer)?.secret()).await;
+        let requester = self.app.access().requester(incoming(request.into_inner(), peer)?.secret()).await;
         Ok(Response::new(Payload { body: serde_json::json!(requester).to_string().into() }))
     }
 
@@ -188,7 +188,7 @@ impl Server for PeerService {
                 |texts: &[String]| -> Vec<NodeId> { texts.iter().filter_map(|id| id.parse().ok()).collect() };
             let (heard, ended) = (ids(&batch.node_ids), ids(&batch.reset_node_ids));
             let now_ms = self.app.now_ms();
-            self.app.liveness.note(batch.server_id, heard.into_iter(), ended.into_iter(), now_ms);
+            self.app.leader.liveness.note(batch.server_id, heard.into_iter(), ended.into_iter(), now_ms);
         }
         Ok(Response::new(AliveReply { accepted, condition: Some(self.app.condition()) }))
     }

@@ -146,7 +146,7 @@ fn rights_of(app: &App, state: &State, node: NodeId, question: &DataQuestion) ->
     };
     asker(state, node, question)
         .filter(has_task)
-        .map(|alloc| app.rights_of_task(state, alloc, &question.task))
+        .map(|alloc| app.access().rights_of_task(state, alloc, &question.task))
         .unwrap_or_default()
 }
 
@@ -208,8 +208,8 @@ async fn run_query(app: &Arc<App>, state: &State, rights: &Rights, question: &Da
         }
         Some(About::Variable(path)) => {
             if let Some(found) = state.variable(namespace, path) {
-                app.fetch_missing_keys().await;
-                match app.open(found) {
+                app.keys().fetch_missing_keys().await;
+                match app.variables().open(found) {
                     Ok(items) => {
                         let items = items.into_iter().collect();
                         result.variables.push(VariableFound { items, ..variable(found) });

@@ -29,7 +29,7 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
             _ = interval.tick() => {}
         }
         if !is_needed(&app) {
-            app.liveness.pause_own_reports();
+            app.leader.liveness.pause_own_reports();
             if cancel.run_until_cancelled(until_needed(&app)).await.is_none() {
                 return;
             }
@@ -85,7 +85,12 @@ async fn report_to_leader(app: &App, unreported: &BTreeMap<NodeId, SessionEvent>
     };
     let server_id = app.raft.server_id();
     if app.leads() {
-        app.liveness.note(server_id, of(SessionEvent::Heartbeat), of(SessionEvent::Ended), app.now_ms());
+        app.leader.liveness.note(
+            server_id,
+            of(SessionEvent::Heartbeat),
+            of(SessionEvent::Ended),
+            app.now_ms(),
+        );
         return true;
     }
     let Some(mut leader) = app.leader_client() else {

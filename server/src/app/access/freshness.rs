@@ -9,7 +9,7 @@ use std::time::Duration;
 use runtime::config::Acl;
 
 use super::{Caller, Denial};
-use crate::app::App;
+use crate::app::{Access, App};
 
 const CONFIRM_EVERY: Duration = Duration::from_secs(1);
 
@@ -23,25 +23,25 @@ pub(crate) struct Freshness {
 pub(crate) async fn keep_fresh(app: Arc<App>) {
     while app.acls_enabled() {
         // Requests report the failure once it has lasted too long.
-        let _ = app.catch_up().await;
+        let _ = app.access().catch_up().await;
         tokio::time::sleep(CONFIRM_EVERY).await;
     }
 }
 
-impl App {
+impl Access<'_> {
     /// Waits until this server has applied every acknowledged write.
-    pub(super) async fn catch_up(&self) -> Result<(), Denial> {
-        let began_ms = self.now_ms();
-        self.raft.read_barrier().await.map_err(|_| Denial::CutOff)?;
-        self.freshness.confirmed_ms.fetch_max(began_ms, Ordering::Relaxed);
+    pub(super) async fn catch_up(self) -> Result<(), Denial> {
+        let began_ms = self.app.now_ms();
+        self.app.raft.read_barrier().await.map_err(|_| Denial::CutOff)?;
+        self.app.freshness.confirmed_ms.fetch_max(began_ms, Ordering::Relaxed);
         Ok(())
     }
 
-    pub(super) fn is_fresh_for(&self, caller: &Caller) -> bool {
-        let confirmed_ms = self.freshness.confirmed_ms.load(Ordering::Relaxed);
-        let age = Duration::from_millis(self.now_ms().saturating_sub(confirmed_ms));
+    pub(super) fn is_fresh_for(self, caller: &Caller) -> bool {
+        let confirmed_ms = self.app.freshness.confirmed_ms.load(Ordering::Relaxed);
+        let age = Duration::from_millis(self.app.now_ms().saturating_sub(confirmed_ms));
         let (config, within) =
-            (&self.options.acl, |ttl: Option<Duration>| age < ttl.unwrap_or(Acl::DEFAULT_TTL));
+            (&self.app.options.acl, |ttl: Option<Duration>| age < ttl.unwrap_or(Acl::DEFAULT_TTL));
         confirmed_ms > 0
             && within(config.token_ttl)
             && (within(config.policy_ttl) || caller.rights.is_management())

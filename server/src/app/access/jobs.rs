@@ -5,7 +5,7 @@ use acl::Scope;
 use model::Job;
 
 use super::{Caller, require};
-use crate::app::App;
+use crate::app::Access;
 use crate::error::ApiError;
 
 impl Caller {
@@ -52,10 +52,12 @@ impl Caller {
     }
 }
 
-impl App {
+impl Access<'_> {
     /// Enforces the scheduler's `RejectJobRegistration`, from which management tokens are exempt.
-    pub(crate) fn accepts_jobs_from(&self, caller: &Caller) -> Result<(), ApiError> {
-        if caller.rights.is_management() || !self.state().scheduler_configuration().reject_job_registration {
+    pub(crate) fn accepts_jobs_from(self, caller: &Caller) -> Result<(), ApiError> {
+        if caller.rights.is_management()
+            || !self.app.state().scheduler_configuration().reject_job_registration
+        {
             return Ok(());
         }
         Err(ApiError::Forbidden(

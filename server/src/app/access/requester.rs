@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Caller, Denial, Identity};
-use crate::app::App;
+use crate::app::Access;
 
 /// The `auth` object of an audit line. The default stands for a caller while ACLs are off.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -47,10 +47,10 @@ impl Requester {
     }
 }
 
-impl App {
+impl Access<'_> {
     /// Waits for a leader only if this server does not know the secret, so that health checks work without one.
-    pub(crate) async fn requester(&self, secret: &str) -> Requester {
-        if !self.acls_enabled() {
+    pub(crate) async fn requester(self, secret: &str) -> Requester {
+        if !self.app.acls_enabled() {
             return Requester::default();
         }
         let found = match self.resolve(secret) {

@@ -9,22 +9,22 @@ use state::{State, Table};
 
 use super::caller::Signature;
 use super::{Caller, Denial, Identity};
-use crate::app::App;
+use crate::app::Access;
 use crate::app::acl::secrets::{hash_of, is_uuid};
 
 const NO_TOKEN: Denial = Denial::Unknown("ACL token not found");
 pub(super) const NO_KEY: Denial = Denial::Unknown("the signing key is not in this cluster's keyring");
 pub(super) const NO_ALLOC: Denial = Denial::Unknown("the identity's allocation has ended or is unknown");
 
-impl App {
-    pub(super) fn resolve(&self, secret: &str) -> Result<Caller, Denial> {
-        let cached = self.callers.caller(secret);
+impl Access<'_> {
+    pub(super) fn resolve(self, secret: &str) -> Result<Caller, Denial> {
+        let cached = self.app.callers.caller(secret);
         let caller = match cached.as_ref().map(|cached| self.current(cached)) {
             Some(Ok(Cow::Borrowed(_))) => return cached.ok_or(NO_TOKEN),
             Some(Ok(Cow::Owned(caller))) => caller,
             Some(Err(denial)) => return Err(denial),
             None => {
-                let state = self.state();
+                let state = self.app.state();
                 let identity = match secret {
                     "" => Identity::Anonymous,
                     _ if is_uuid(secret) => token(&state, &hash_of(secret))?,
@@ -34,13 +34,13 @@ impl App {
                 self.caller_of(&state, identity)
             }
         };
-        self.callers.keep_caller(secret, &caller);
+        self.app.callers.keep_caller(secret, &caller);
         Ok(caller)
     }
 
     /// The same caller with the rights that it has now.
-    pub(super) fn current<'a>(&self, caller: &'a Caller) -> Result<Cow<'a, Caller>, Denial> {
-        let state = self.state();
+    pub(super) fn current<'a>(self, caller: &'a Caller) -> Result<Cow<'a, Caller>, Denial> {
+        let state = self.app.state();
         let now = match &caller.identity {
             Identity::Unchecked => Cow::Borrowed(caller),
             _ if caller.index == state.table_index(Table::Acl) => Cow::Borrowed(caller),
@@ -52,15 +52,15 @@ impl App {
     }
 
     /// What a task's workload identity allows.
-    pub(crate) fn rights_of_task(&self, state: &State, alloc: &Allocation, task: &str) -> Rights {
+    pub(crate) fn rights_of_task(self, state: &State, alloc: &Allocation, task: &str) -> Rights {
         let workload = workload(alloc, task);
         let policies =
             state.acl().policies_of_task(&workload.namespace, &workload.job, &workload.group, task);
-        self.callers.rights(state, &policies).with_workload(workload)
+        self.app.callers.rights(state, &policies).with_workload(workload)
     }
 
-    fn caller_of(&self, state: &State, identity: Identity) -> Caller {
-        let of_policies = || self.callers.rights(state, &identity.policies(state));
+    fn caller_of(self, state: &State, identity: Identity) -> Caller {
+        let of_policies = || self.app.callers.rights(state, &identity.policies(state));
         let rights = match &identity {
             Identity::Token(token) if token.management => Rights::MANAGEMENT,
             Identity::Task { workload, .. } => of_policies().with_workload(workload.clone()),
@@ -70,9 +70,9 @@ impl App {
     }
 
     /// Checks what can change without a write to the ACL tables.
-    fn check_validity(&self, state: &State, identity: &Identity) -> Result<(), Denial> {
+    fn check_validity(self, state: &State, identity: &Identity) -> Result<(), Denial> {
         match identity {
-            Identity::Token(token) if token.expires_ns != 0 && token.is_expired(self.clock.now_ns()) => {
+            Identity::Token(token) if token.expires_ns != 0 && token.is_expired(self.app.clock.now_ns()) => {
                 Err(Denial::Invalid("ACL token expired"))
             }
             Identity::Task { alloc, .. }
@@ -87,7 +87,7 @@ impl App {
         }
     }
 
-    fn check_signature(&self, state: &State, signature: &Signature) -> Result<(), Denial> {
+    fn check_signature(self, state: &State, signature: &Signature) -> Result<(), Denial> {
         if signature.expires.is_some_and(|expires| expires <= self.now_seconds()) {
             return Err(Denial::Invalid("the signed token has expired"));
         }

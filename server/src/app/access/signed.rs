@@ -13,7 +13,7 @@ use state::{State, Table};
 use super::caller::Signature;
 use super::resolve::{NO_ALLOC, NO_KEY, workload};
 use super::{Denial, Identity};
-use crate::app::App;
+use crate::app::Access;
 use crate::app::jwt::{Claims, Jwt};
 use crate::error::ApiError;
 use crate::keystore::Secrets;
@@ -40,14 +40,15 @@ impl SessionSigner {
     }
 }
 
-impl App {
+impl Access<'_> {
     /// `None` with ACLs off.
-    pub(crate) async fn session_signer(&self, node: NodeId) -> Result<Option<Arc<SessionSigner>>, ApiError> {
-        if !self.acls_enabled() {
+    pub(crate) async fn session_signer(self, node: NodeId) -> Result<Option<Arc<SessionSigner>>, ApiError> {
+        if !self.app.acls_enabled() {
             return Ok(None);
         }
-        let key = self.active_key().await?;
-        let agent_token = sign(&key, &json!({ "sub": AGENT, "node": node.text(), "jti": self.mint.id() }))?;
+        let key = self.app.keys().active_key().await?;
+        let agent_token =
+            sign(&key, &json!({ "sub": AGENT, "node": node.text(), "jti": self.app.mint.id() }))?;
         let public = key.public();
         let access =
             SessionAccess { modulus: public.modulus.into(), exponent: public.exponent.into(), agent_token };
@@ -55,36 +56,37 @@ impl App {
     }
 
     /// Waits until the session's key has left the keyring.
-    pub(crate) async fn signer_removed(&self, signer: Option<&SessionSigner>) {
+    pub(crate) async fn signer_removed(self, signer: Option<&SessionSigner>) {
         let Some(id) = signer.map(|signer| signer.key.public().id) else {
             return std::future::pending().await;
         };
         loop {
-            let seen = self.state().table_index(Table::RootKeys);
-            if !self.state().root_keys().any(|key| key.id == id) {
+            let seen = self.app.state().table_index(Table::RootKeys);
+            if !self.app.state().root_keys().any(|key| key.id == id) {
                 return;
             }
-            self.tables
+            self.app
+                .tables
                 .changed(&[Table::RootKeys], seen, tokio::time::Instant::now() + Duration::from_secs(3_600))
                 .await;
         }
     }
 
     /// A short-lived token for the routes that only servers use.
-    pub(crate) async fn server_token(&self) -> Result<String, ApiError> {
+    pub(crate) async fn server_token(self) -> Result<String, ApiError> {
         sign(
-            &*self.active_key().await?,
+            &*self.app.keys().active_key().await?,
             &json!({ "sub": SERVER, "exp": self.now_seconds() + 2 * CLOCK_SKEW }),
         )
     }
 
-    pub(crate) fn now_seconds(&self) -> i64 {
-        self.clock.now_ns() / 1_000_000_000
+    pub(crate) fn now_seconds(self) -> i64 {
+        self.app.clock.now_ns() / 1_000_000_000
     }
 
     /// Verifies that this cluster has signed a token and that its validity has begun. The caller checks the expiry.
     pub(in crate::app) fn verify_claims(
-        &self,
+        self,
         state: &State,
         secret: &str,
     ) -> Result<(Arc<Signature>, Claims), Denial> {
@@ -99,7 +101,7 @@ impl App {
         Ok((Arc::new(Signature { key_id: key_id.to_owned(), expires: claims.time("exp") }), claims))
     }
 
-    pub(super) fn verify_signed(&self, state: &State, secret: &str) -> Result<Identity, Denial> {
+    pub(super) fn verify_signed(self, state: &State, secret: &str) -> Result<Identity, Denial> {
         let (signature, claims) = self.verify_claims(state, secret)?;
         match claims.text("sub") {
             SERVER => Ok(Identity::Server { signature }),

@@ -5,7 +5,7 @@ use model::acl::{AuthMethod, BindingRule, Object, Sealed};
 use model::go_duration::format as duration;
 
 use super::{cannot_find, check, description_fault, fault, name_fault};
-use crate::app::App;
+use crate::app::Acls;
 use crate::app::operations::Operated;
 use crate::error::ApiError;
 
@@ -13,9 +13,9 @@ use crate::error::ApiError;
 const REDACTED: &str = "redacted";
 const TOKEN_NAME_FORMAT: &str = "${auth_method_type}-${auth_method_name}";
 
-impl App {
-    pub(crate) async fn put_auth_method(&self, asked: api::acl::AuthMethod) -> Result<Operated, ApiError> {
-        let old = self.state().acl().auth_methods.get(&asked.name).cloned().unwrap_or_default();
+impl Acls<'_> {
+    pub(crate) async fn put_auth_method(self, asked: api::acl::AuthMethod) -> Result<Operated, ApiError> {
+        let old = self.app.state().acl().auth_methods.get(&asked.name).cloned().unwrap_or_default();
         let mut method = AuthMethod {
             name: asked.name,
             kind: given_or(asked.kind, &old.kind),
@@ -49,7 +49,7 @@ impl App {
     }
 
     fn check_auth_method(
-        &self,
+        self,
         method: &AuthMethod,
         config: Option<&AuthMethodConfig>,
     ) -> Result<(), ApiError> {
@@ -73,15 +73,15 @@ impl App {
     }
 
     /// Creates a binding rule, or updates the one with the given id.
-    pub(crate) async fn put_binding_rule(&self, asked: api::acl::BindingRule) -> Result<Operated, ApiError> {
-        let (state, is_update) = (self.state(), !asked.id.is_empty());
+    pub(crate) async fn put_binding_rule(self, asked: api::acl::BindingRule) -> Result<Operated, ApiError> {
+        let (state, is_update) = (self.app.state(), !asked.id.is_empty());
         let old = match state.acl().binding_rules.get(&asked.id) {
             None if is_update => return Err(cannot_find("binding rule", &asked.id)),
             old => old.cloned().unwrap_or_default(),
         };
         let bind_type = given_or(asked.bind_type, &old.bind_type);
         let rule = BindingRule {
-            id: given_or(asked.id, &self.mint.id()),
+            id: given_or(asked.id, &self.app.mint.id()),
             description: asked.description,
             auth_method: given_or(asked.auth_method, &old.auth_method),
             selector: asked.selector,

@@ -5,16 +5,16 @@ use model::acl::{Kind, Object, OneTimeToken, Token};
 use state::command::acl::{AclChange, Resealed};
 
 use super::secrets::hash_of;
-use crate::app::App;
+use crate::app::Acls;
 use crate::app::access::Denial;
 use crate::error::ApiError;
 
 const LIFETIME_NS: i64 = 600_000_000_000;
 
-impl App {
+impl Acls<'_> {
     /// Creates a one-time token for `token`, whose secret the caller has presented.
     pub(crate) async fn create_one_time_token(
-        &self,
+        self,
         token: &Token,
         presented: &str,
     ) -> Result<OneTimeTokenCreated, ApiError> {
@@ -26,7 +26,7 @@ impl App {
                 Resealed { kind: Some(Kind::Token), id: accessor_id.clone(), old: token.secret.clone(), new };
             self.change_acl(AclChange::Reseal { secrets: vec![secret] }).await?;
         }
-        let (secret, expires_ns) = (self.mint.id(), self.clock.now_ns() + LIFETIME_NS);
+        let (secret, expires_ns) = (self.app.mint.id(), self.app.clock.now_ns() + LIFETIME_NS);
         let stored = OneTimeToken {
             secret_hash: hash_of(&secret),
             accessor_id: accessor_id.clone(),
@@ -45,12 +45,12 @@ impl App {
     }
 
     /// Uses up a one-time token. Of concurrent exchanges, the one whose deletion is applied first succeeds.
-    pub(crate) async fn exchange_one_time_token(&self, secret: &str) -> Result<Exchanged, ApiError> {
+    pub(crate) async fn exchange_one_time_token(self, secret: &str) -> Result<Exchanged, ApiError> {
         let refuse = |reason| {
             tracing::warn!(reason, "refused a one-time token");
             ApiError::from(Denial::Forbidden)
         };
-        let (state, now_ns) = (self.state(), self.clock.now_ns());
+        let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let one_time = state
             .acl()
             .one_time_tokens
@@ -61,7 +61,7 @@ impl App {
         }
         let token = state.acl().tokens.get(&one_time.accessor_id).filter(|token| !token.is_expired(now_ns));
         let token = token.ok_or_else(|| refuse("its token has expired or was deleted"))?;
-        self.fetch_missing_keys().await;
+        self.app.keys().fetch_missing_keys().await;
         match self.delete_acl(Kind::OneTimeToken, &one_time.secret_hash).await? {
             (index, true) => Ok(Exchanged { index, token: self.reveal_token(&state, token) }),
             (_, false) => Err(refuse("it was used before")),

@@ -6,12 +6,12 @@ use api::acl::JobAcl;
 use model::acl::{Attachment, Object, Policy, Role};
 
 use super::{cannot_find, check, description_fault, fault, name_fault};
-use crate::app::App;
+use crate::app::Acls;
 use crate::app::operations::Operated;
 use crate::error::ApiError;
 
-impl App {
-    pub(crate) async fn put_policy(&self, asked: api::acl::Policy) -> Result<Operated, ApiError> {
+impl Acls<'_> {
+    pub(crate) async fn put_policy(self, asked: api::acl::Policy) -> Result<Operated, ApiError> {
         let api::acl::Policy { name, description, rules, job_acl, .. } = asked;
         let JobAcl { namespace, job_id, group, task } = job_acl.clone().unwrap_or_default();
         let faults = [
@@ -32,11 +32,11 @@ impl App {
     }
 
     /// Creates a role, or replaces the one with the given id.
-    pub(crate) async fn put_role(&self, asked: api::acl::Role) -> Result<Operated, ApiError> {
+    pub(crate) async fn put_role(self, asked: api::acl::Role) -> Result<Operated, ApiError> {
         let api::acl::Role { id, name, description, policies, .. } = asked;
         let no_policy = fault(policies.is_empty(), "at least one policy should be specified");
         check("role 0 invalid", [name_fault(&name), description_fault(&description), no_policy])?;
-        let (state, is_update) = (self.state(), !id.is_empty());
+        let (state, is_update) = (self.app.state(), !id.is_empty());
         if is_update && state.acl().roles.get(&id).is_none() {
             return Err(cannot_find("role", &id));
         }
@@ -44,7 +44,7 @@ impl App {
         if let Some(unknown) = policies.iter().find(|name| state.acl().policies.get(name).is_none()) {
             return Err(cannot_find("policy", unknown));
         }
-        let id = if is_update { id } else { self.mint.id() };
+        let id = if is_update { id } else { self.app.mint.id() };
         self.put_acl(
             Object::Role(Role { id, name, description, policies, ..Role::default() }.into()),
             is_update,

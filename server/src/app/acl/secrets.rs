@@ -3,7 +3,7 @@
 use model::acl::Sealed;
 use state::command::acl::{AclChange, Resealed};
 
-use crate::app::App;
+use crate::app::Acls;
 use crate::app::nodes::secret_hash;
 use crate::error::ApiError;
 
@@ -16,25 +16,25 @@ pub(crate) fn hash_of(secret: &str) -> String {
     secret_hash(&secret.to_ascii_lowercase())
 }
 
-impl App {
+impl Acls<'_> {
     /// Encrypts a secret. It opens only for the same `owner`.
-    pub(crate) async fn seal_secret(&self, owner: &str, secret: &str) -> Result<Sealed, ApiError> {
-        let key = self.active_key().await?;
-        let data = key.seal(&self.mint, secret.as_bytes(), owner.as_bytes());
+    pub(crate) async fn seal_secret(self, owner: &str, secret: &str) -> Result<Sealed, ApiError> {
+        let key = self.app.keys().active_key().await?;
+        let data = key.seal(&self.app.mint, secret.as_bytes(), owner.as_bytes());
         Ok(Sealed {
             key_id: key.public().id,
             data: data.ok_or_else(|| ApiError::Internal("failed to encrypt secret".into()))?,
         })
     }
 
-    /// `None` if this server lacks the root key, as after a restore without it. See [`App::fetch_missing_keys`].
-    pub(crate) fn open_secret(&self, owner: &str, sealed: &Sealed) -> Option<String> {
-        String::from_utf8(self.keystore.get(&sealed.key_id)?.open(&sealed.data, owner.as_bytes())?).ok()
+    /// `None` if this server lacks the root key, as after a restore without it. See [`Keys::fetch_missing_keys`].
+    pub(crate) fn open_secret(self, owner: &str, sealed: &Sealed) -> Option<String> {
+        String::from_utf8(self.app.keystore.get(&sealed.key_id)?.open(&sealed.data, owner.as_bytes())?).ok()
     }
 
     /// Seals again what uses another key than `key_id`, so that old keys can be removed.
-    pub(crate) async fn reseal_secrets(&self, key_id: &str) -> Result<(), ApiError> {
-        let state = self.state();
+    pub(crate) async fn reseal_secrets(self, key_id: &str) -> Result<(), ApiError> {
+        let state = self.app.state();
         let outdated: Vec<_> = state.acl().secrets().filter(|(.., sealed)| sealed.key_id != key_id).collect();
         for batch in outdated.chunks(super::BATCH) {
             let mut secrets = Vec::new();

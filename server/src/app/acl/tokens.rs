@@ -11,7 +11,7 @@ use state::{Refusal, State};
 
 use super::secrets::{hash_of, is_uuid};
 use super::{cannot_find, check, fault};
-use crate::app::App;
+use crate::app::Acls;
 use crate::app::operations::Operated;
 use crate::error::ApiError;
 
@@ -19,10 +19,10 @@ use crate::error::ApiError;
 const RESET_FILE: &str = "acl-bootstrap-reset";
 const NAME_MAX: usize = 256;
 
-impl App {
+impl Acls<'_> {
     /// Creates the first management token, with the given secret unless that is empty.
-    pub(crate) async fn bootstrap_acls(&self, secret: &str) -> Result<Operated, ApiError> {
-        let reset_index = self.state().acl().bootstrap_index;
+    pub(crate) async fn bootstrap_acls(self, secret: &str) -> Result<Operated, ApiError> {
+        let reset_index = self.app.state().acl().bootstrap_index;
         if reset_index > 0 {
             self.check_reset_file(reset_index).await.map_err(ApiError::BadRequest)?;
         }
@@ -32,16 +32,17 @@ impl App {
         let token =
             Token { name: "Bootstrap Token".to_owned(), management: true, global: true, ..Token::default() };
         let token = self
-            .with_secret(token, &if secret.is_empty() { self.mint.id() } else { secret.to_owned() })
+            .with_secret(token, &if secret.is_empty() { self.app.mint.id() } else { secret.to_owned() })
             .await?;
         let done = self.change_acl(AclChange::Bootstrap { token, reset_index }).await?;
         tracing::warn!(index = done.index, "ACLs were bootstrapped");
         Ok(done)
     }
 
-    async fn check_reset_file(&self, reset_index: u64) -> Result<(), String> {
-        let text =
-            tokio::fs::read_to_string(self.options.raft.data_dir.join(RESET_FILE)).await.unwrap_or_default();
+    async fn check_reset_file(self, reset_index: u64) -> Result<(), String> {
+        let text = tokio::fs::read_to_string(self.app.options.raft.data_dir.join(RESET_FILE))
+            .await
+            .unwrap_or_default();
         match text.trim_start_matches('\u{feff}').trim().parse::<u64>() {
             Ok(specified) if specified == reset_index => Ok(()),
             Ok(specified) => Err(format!(
@@ -52,8 +53,8 @@ impl App {
     }
 
     /// Creates a token, or updates the one with the given accessor id.
-    pub(crate) async fn put_token(&self, asked: api::acl::Token) -> Result<Operated, ApiError> {
-        let (state, now_ns) = (self.state(), self.clock.now_ns());
+    pub(crate) async fn put_token(self, asked: api::acl::Token) -> Result<Operated, ApiError> {
+        let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let old = match asked.accessor_id.to_ascii_lowercase().as_str() {
             "" => None,
             id => Some(state.acl().tokens.get(id).ok_or_else(|| cannot_find("token", id))?),
@@ -93,22 +94,22 @@ impl App {
             ..old.map_or(new, |old| (**old).clone())
         };
         let token =
-            if old.is_some() { token.into() } else { self.with_secret(token, &self.mint.id()).await? };
+            if old.is_some() { token.into() } else { self.with_secret(token, &self.app.mint.id()).await? };
         self.put_acl(Object::Token(token), old.is_some()).await
     }
 
     /// A token with its secret, which is empty if its root key is lost.
-    pub(crate) fn reveal_token(&self, state: &State, token: &Token) -> api::acl::Token {
+    pub(crate) fn reveal_token(self, state: &State, token: &Token) -> api::acl::Token {
         let secret_id = self.open_secret(&token.accessor_id, &token.secret).unwrap_or_default();
         api::acl::Token { secret_id, ..without_secret(state, token) }
     }
 
     /// The shortest and the longest lifetime of a token.
-    pub(super) fn lifetimes_ns(&self) -> [i64; 2] {
-        self.options.acl.lifetimes().map(|limit| i64::try_from(limit.as_nanos()).unwrap_or(i64::MAX))
+    pub(super) fn lifetimes_ns(self) -> [i64; 2] {
+        self.app.options.acl.lifetimes().map(|limit| i64::try_from(limit.as_nanos()).unwrap_or(i64::MAX))
     }
 
-    fn lifetime_faults(&self, ttl_ns: i64, left_ns: i64) -> [Option<String>; 4] {
+    fn lifetime_faults(self, ttl_ns: i64, left_ns: i64) -> [Option<String>; 4] {
         let [min_ns, max_ns] = self.lifetimes_ns();
         let beyond = |side, limit_ns| {
             format!(
@@ -125,8 +126,8 @@ impl App {
         ]
     }
 
-    async fn with_secret(&self, token: Token, secret: &str) -> Result<Arc<Token>, ApiError> {
-        let accessor_id = self.mint.id();
+    async fn with_secret(self, token: Token, secret: &str) -> Result<Arc<Token>, ApiError> {
+        let accessor_id = self.app.mint.id();
         let sealed = self.seal_secret(&accessor_id, secret).await?;
         Ok(Arc::new(Token { accessor_id, secret_hash: hash_of(secret), secret: sealed, ..token }))
     }

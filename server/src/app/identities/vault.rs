@@ -5,20 +5,20 @@ use model::wire::Ns;
 use model::{Allocation, Job};
 use serde_json::{Map, Value, json};
 
-use crate::app::App;
+use crate::app::Identities;
 
-impl App {
+impl Identities<'_> {
     /// Gives the configured identity to each task that uses Vault and declares none.
-    pub(in crate::app) fn add_vault_identities(&self, job: &mut Job) {
+    pub(in crate::app) fn add_vault_identities(self, job: &mut Job) {
         for task in job.task_groups.iter_mut().flat_map(|group| &mut group.tasks) {
-            let identity = self.missing_vault_identity(task).filter(|_| self.options.vault.enabled);
+            let identity = self.missing_vault_identity(task).filter(|_| self.app.options.vault.enabled);
             task.identities.0.extend(identity);
         }
     }
 
     /// The configured identity, if the task lacks one: its job may be older than the `vault` block of the servers.
-    pub(super) fn missing_vault_identity(&self, task: &Task) -> Option<WorkloadIdentity> {
-        let configured = &self.options.vault.default_identity;
+    pub(super) fn missing_vault_identity(self, task: &Task) -> Option<WorkloadIdentity> {
+        let configured = &self.app.options.vault.default_identity;
         let missing = task.vault.is_some() && !task.identities.iter().any(|own| own.name == VAULT_IDENTITY);
         missing.then(|| WorkloadIdentity {
             name: VAULT_IDENTITY.to_owned(),
@@ -31,10 +31,10 @@ impl App {
     }
 
     /// The claims that only this identity has.
-    pub(super) fn vault_claims(&self, alloc: &Allocation, task: &Task) -> Map<String, Value> {
+    pub(super) fn vault_claims(self, alloc: &Allocation, task: &Task) -> Map<String, Value> {
         let (job, block) = (&alloc.job, task.vault.clone().unwrap_or_default());
         let (node, namespace) = (
-            self.state().node(alloc.node_id).cloned().unwrap_or_default(),
+            self.app.state().node(alloc.node_id).cloned().unwrap_or_default(),
             block.namespace.unwrap_or_default(),
         );
         let known = [
@@ -53,7 +53,7 @@ impl App {
             ("vault.namespace", &namespace),
             ("vault.role", &block.role),
         ];
-        let configured = self.options.vault.default_identity.extra_claims.iter();
+        let configured = self.app.options.vault.default_identity.extra_claims.iter();
         let extra: Value = configured.map(|(name, text)| (name, interpolate(text, &known))).collect();
         let claims = [
             ("vault_role", json!(block.role)),

@@ -12,16 +12,16 @@ use url::Url;
 
 use super::provider::Provider;
 use super::{require_fields, verify};
-use crate::app::App;
+use crate::app::Logins;
 use crate::app::operations::Operated;
 use crate::error::ApiError;
 
 /// How long a person may take at the provider, seconds.
 const LOGIN_LIMIT: i64 = 600;
 
-impl App {
+impl Logins<'_> {
     /// The address at the provider where the login starts.
-    pub(crate) async fn oidc_auth_url(&self, asked: &AuthUrlRequest) -> Result<String, ApiError> {
+    pub(crate) async fn oidc_auth_url(self, asked: &AuthUrlRequest) -> Result<String, ApiError> {
         let AuthUrlRequest { auth_method_name: name, client_nonce: nonce, redirect_uri } = asked;
         require_fields(
             "OIDC auth-url",
@@ -46,9 +46,9 @@ impl App {
             .filter(|url| ["http", "https"].contains(&url.scheme()));
         let mut url =
             url.ok_or_else(|| method.unavailable("the provider names no authorization_endpoint"))?;
-        let verifier = self.mint.id() + &self.mint.id();
-        let login = format!("{} {verifier}", self.now_seconds() + LOGIN_LIMIT);
-        let sealed = self.seal_secret(&owner(name, nonce, redirect_uri), &login).await?;
+        let verifier = self.app.mint.id() + &self.app.mint.id();
+        let login = format!("{} {verifier}", self.app.access().now_seconds() + LOGIN_LIMIT);
+        let sealed = self.app.acls().seal_secret(&owner(name, nonce, redirect_uri), &login).await?;
         let scopes = config.oidc_scopes.iter().filter(|scope| *scope != "openid");
         url.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
@@ -67,7 +67,7 @@ impl App {
     }
 
     /// Redeems the provider's code and creates the token.
-    pub(crate) async fn oidc_complete_auth(&self, asked: &CompleteAuthRequest) -> Result<Operated, ApiError> {
+    pub(crate) async fn oidc_complete_auth(self, asked: &CompleteAuthRequest) -> Result<Operated, ApiError> {
         let CompleteAuthRequest {
             auth_method_name: name,
             client_nonce: nonce,
@@ -101,7 +101,7 @@ impl App {
             tokens["id_token"].as_str().unwrap_or_default(),
             &keys,
             config,
-            self.now_seconds(),
+            self.app.access().now_seconds(),
         );
         let mut claims = claims.map_err(|reason| method.refuse(&reason))?;
         let for_us = claims.is_for(&config.oidc_client_id)
@@ -124,15 +124,15 @@ impl App {
     }
 
     /// The PKCE verifier in a `state` that this cluster made for this very login.
-    fn verifier(&self, asked: &CompleteAuthRequest) -> Option<String> {
+    fn verifier(self, asked: &CompleteAuthRequest) -> Option<String> {
         let (key_id, data) = asked.state.split_once('.')?;
         let sealed = Sealed { key_id: key_id.to_owned(), data: URL_SAFE_NO_PAD.decode(data).ok()? };
-        let login = self.open_secret(
+        let login = self.app.acls().open_secret(
             &owner(&asked.auth_method_name, &asked.client_nonce, &asked.redirect_uri),
             &sealed,
         )?;
         let (expires, verifier) = login.split_once(' ')?;
-        (expires.parse::<i64>().ok()? > self.now_seconds()).then(|| verifier.to_owned())
+        (expires.parse::<i64>().ok()? > self.app.access().now_seconds()).then(|| verifier.to_owned())
     }
 }
 

@@ -8,14 +8,14 @@ use url::form_urlencoded::{Serializer, byte_serialize};
 
 use super::Method;
 use super::provider::{Endpoints, Provider};
-use crate::app::App;
+use crate::app::Logins;
 use crate::error::ApiError;
 
-impl App {
+impl Logins<'_> {
     /// A provider may want the client's secret in the header or in the form. It registers the way for each client, and
     /// its discovery document lists the ways of all clients. So the second way is tried if the first one fails.
     pub(super) async fn redeem(
-        &self,
+        self,
         method: &Method,
         provider: &Provider,
         endpoints: &Endpoints,
@@ -23,7 +23,7 @@ impl App {
         verifier: &str,
     ) -> Result<Value, ApiError> {
         let Method { stored, config } = method;
-        let secret = self.open_secret(&stored.name, &stored.secret);
+        let secret = self.app.acls().open_secret(&stored.name, &stored.secret);
         if secret.is_none() && !stored.secret.data.is_empty() {
             return Err(
                 method.unavailable("the root key of OIDCClientSecret is lost; write the secret again")

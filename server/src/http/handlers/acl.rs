@@ -32,7 +32,7 @@ enum Shown {
 
 fn shown(app: &App, state: &State, object: &Object) -> Shown {
     match object {
-        Object::Token(token) => Shown::Token(app.reveal_token(state, token).into()),
+        Object::Token(token) => Shown::Token(app.acls().reveal_token(state, token).into()),
         _ => Shown::Other(event(object).map(|(_, value)| value).unwrap_or_default()),
     }
 }
@@ -85,7 +85,7 @@ fn written(app: &App, request: &Request, done: Operated) -> Answered {
 }
 
 async fn delete(app: &App, kind: Kind, id: &str, unknown: ApiError) -> Answered {
-    let (index, existed) = app.delete_acl(kind, id).await?;
+    let (index, existed) = app.acls().delete_acl(kind, id).await?;
     if existed { Ok(Response::written(index)) } else { Err(unknown) }
 }
 

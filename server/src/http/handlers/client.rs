@@ -255,6 +255,7 @@ pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Resul
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;
     let request = &mut request.clone();
     if app
+        .access()
         .authorize(request, &Rule::Exec, id)
         .await
         .inspect_err(|denial| guard::log_refusal(request, *denial))?

@@ -95,12 +95,13 @@ async fn read_keys(
     key: &str,
     query: &Query,
 ) -> Result<Answer, ApiError> {
-    app.fetch_missing_keys().await;
+    app.keys().fetch_missing_keys().await;
     let namespace = namespace_or_default(request.namespace());
     let candidates = keys::candidates(state, namespace, key, query).into_iter();
     let readable =
         candidates.filter(|found| request.caller.rights.variable(namespace, &found.path, Capability::Read));
-    let opened: Result<Vec<_>, ApiError> = readable.map(|found| Ok((found, app.open(found)?))).collect();
+    let opened: Result<Vec<_>, ApiError> =
+        readable.map(|found| Ok((found, app.variables().open(found)?))).collect();
     Ok(keys::answer(&opened?, key, query))
 }
 

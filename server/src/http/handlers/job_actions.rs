@@ -50,7 +50,7 @@ pub(crate) async fn submission(app: &Arc<App>, request: &Request, id: &str) -> R
 pub(crate) async fn revert(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: RevertRequest = api::json::from_slice(&request.body)?;
     same_job(&body.job_id, id)?;
-    let written = app.revert_job(&request.caller, &key_of(request, id), &body).await?;
+    let written = app.jobs().revert_job(&request.caller, &key_of(request, id), &body).await?;
     let answer = answer(request, &register_response(&written), written.index);
     Ok(answer.with_header("x-nomad-knownleader", false))
 }
@@ -67,7 +67,7 @@ fn same_job(named: &str, id: &str) -> Result<(), ApiError> {
 pub(crate) async fn stable(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: StableRequest = api::json::from_slice(&request.body)?;
     same_job(&body.job_id, id)?;
-    let written = app.mark_stable(key_of(request, id), body.job_version, body.stable).await?;
+    let written = app.jobs().mark_stable(key_of(request, id), body.job_version, body.stable).await?;
     let body = StableResponse { index: written.index, job_modify_index: written.job_modify_index };
     Ok(answer(request, &body, written.index))
 }
@@ -78,7 +78,7 @@ pub(crate) async fn plan(app: &App, request: &Request, id: &str) -> Result<Respo
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }
-    let plan = app.plan_job(&request.caller, body, request.namespace())?;
+    let plan = app.jobs().plan_job(&request.caller, body, request.namespace())?;
     Ok(answer(request, &plan, plan.index))
 }
 
@@ -92,15 +92,15 @@ pub(crate) async fn evaluate(app: &App, request: &Request, id: &str) -> Result<R
             _ => force = body.eval_options.force_reschedule,
         }
     }
-    let written = app.evaluate_job(&key_of(request, id), force).await?;
+    let written = app.jobs().evaluate_job(&key_of(request, id), force).await?;
     Ok(answer(request, &register_response(&written), written.index))
 }
 
 pub(crate) async fn scale(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
     check_scaling_request(&body).map_err(ApiError::BadRequest)?;
-    app.accepts_jobs_from(&request.caller)?;
-    let written = app.scale_job(key_of(request, id), body).await?;
+    app.access().accepts_jobs_from(&request.caller)?;
+    let written = app.jobs().scale_job(key_of(request, id), body).await?;
     let body = RegisterResponse { known_leader: true, ..register_response(&written) };
     Ok(answer(request, &body, written.index))
 }
@@ -110,15 +110,15 @@ pub(crate) async fn dispatch(app: &App, request: &Request, id: &str) -> Result<R
     if !body.job_id.is_empty() {
         same_job(&body.job_id, id)?;
     }
-    app.accepts_jobs_from(&request.caller)?;
-    launched(request, app.dispatch_job(&key_of(request, id), body, token(request)).await?)
+    app.access().accepts_jobs_from(&request.caller)?;
+    launched(request, app.jobs().dispatch_job(&key_of(request, id), body, token(request)).await?)
 }
 
 /// The body is the payload itself.
 pub(crate) async fn dispatch_payload(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body = DispatchRequest { payload: request.body.to_vec().into(), ..DispatchRequest::default() };
-    app.accepts_jobs_from(&request.caller)?;
-    launched(request, app.dispatch_job(&key_of(request, id), body, token(request)).await?)
+    app.access().accepts_jobs_from(&request.caller)?;
+    launched(request, app.jobs().dispatch_job(&key_of(request, id), body, token(request)).await?)
 }
 
 fn token(request: &Request) -> &str {
@@ -137,7 +137,7 @@ fn launched(request: &Request, child: ChildJob) -> Result<Response, ApiError> {
 }
 
 pub(crate) async fn force_periodic(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
-    let child = app.force_periodic(&key_of(request, id)).await?;
+    let child = app.jobs().force_periodic(&key_of(request, id)).await?;
     let body = PeriodicForceResponse {
         eval_id: child.eval_id.text(),
         eval_create_index: if child.eval_id.is_nil() { 0 } else { child.index },
@@ -152,7 +152,7 @@ pub(crate) async fn tag(app: &App, request: &Request, id: &str, name: &str) -> R
         false => api::json::from_slice(&request.body)?,
     };
     let description = body.description.clone();
-    let written = app.tag_job(key_of(request, id), name, body).await?;
+    let written = app.jobs().tag_job(key_of(request, id), name, body).await?;
     let tagged_time = tagged_time(app, &key_of(request, id), name);
     let index = written.index;
     let body =
@@ -167,7 +167,7 @@ fn tagged_time(app: &App, key: &JobKey, name: &str) -> i64 {
 }
 
 pub(crate) async fn untag(app: &App, request: &Request, id: &str, name: &str) -> Result<Response, ApiError> {
-    let written = app.untag_job(key_of(request, id), name).await?;
+    let written = app.jobs().untag_job(key_of(request, id), name).await?;
     Ok(answer(request, &TagResponse { index: written.index, ..TagResponse::default() }, written.index))
 }
 

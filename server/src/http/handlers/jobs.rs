@@ -26,7 +26,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
     blocking::read_encoded(app, request, &tables, |state, options| {
-        let show = |(job, summary): Listed<'_>| app.json_cache.stub(job, summary, meta);
+        let show = |(job, summary): Listed<'_>| app.answers.json_cache.stub(job, summary, meta);
         let found = Page::found(listed(state, request, options), state.last_index(&tables), show);
         let stubs = found.value.and_then(|stubs| stubs.into_iter().collect::<Result<Vec<_>, _>>());
         let value = stubs.map(|stubs| json_cache::list(&stubs));
@@ -72,7 +72,7 @@ pub(crate) async fn register(app: &App, request: &Request) -> Result<Response, A
 /// Registers the job in the body. Its id must equal `path_id`, unless that is empty.
 pub(crate) async fn update(app: &App, request: &Request, path_id: &str) -> Result<Response, ApiError> {
     let body: RegisterRequest = api::json::from_slice(&request.body)?;
-    let written = app.register_job(&request.caller, body, path_id, request.namespace()).await?;
+    let written = app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?;
     let answer = register_response(&written);
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
@@ -115,7 +115,7 @@ pub(crate) async fn deregister(app: &App, request: &Request, id: &str) -> Result
     if no_shutdown_delay {
         app.skip_shutdown_delays(&key).await?;
     }
-    let written = app.deregister_job(key, purge, eval_priority).await?;
+    let written = app.jobs().deregister_job(key, purge, eval_priority).await?;
     let answer = DeregisterResponse {
         eval_id: written.eval_id.text(),
         eval_create_index: written.index,
@@ -129,7 +129,9 @@ pub(crate) async fn deregister(app: &App, request: &Request, id: &str) -> Result
 pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
         match state.job(&key(options, id)) {
-            Some(job) => Found { value: app.json_cache.job(job), index: job.modify_index, next_token: None },
+            Some(job) => {
+                Found { value: app.answers.json_cache.job(job), index: job.modify_index, next_token: None }
+            }
             None => Found::missing("job not found", state.table_index(Table::Jobs)),
         }
     })

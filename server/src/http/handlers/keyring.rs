@@ -16,7 +16,7 @@ use crate::message::{Request, Response};
 const TABLES: [Table; 1] = [Table::RootKeys];
 
 pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    app.await_root_key().await;
+    app.keys().await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
         let keys: Vec<RootKey> = state.root_keys().map(|key| shown(key)).collect();
         Found::new(keys, state.table_index(Table::RootKeys))
@@ -33,9 +33,10 @@ pub(crate) async fn rotate(app: &Arc<App>, request: &Request) -> Result<Response
             return Err(ApiError::NotImplemented(format!("the {parameter} parameter")));
         }
     }
-    let (index, id) = app.rotate_key().await?;
+    let (index, id) = app.keys().rotate_key().await?;
     if full {
-        tokio::spawn(app.clone().reencrypt_all(id.clone()));
+        let (app, id) = (Arc::clone(app), id.clone());
+        tokio::spawn(async move { app.variables().reencrypt_all(id).await });
     }
     let state = app.state();
     let key = state.root_keys().find(|key| key.id == id).map(|key| shown(key));
@@ -66,7 +67,7 @@ fn shown(key: &model::RootKey) -> RootKey {
 
 /// Returns the public keys. Waits until a leader has created one, so clients also use this as a readiness check.
 pub(crate) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    app.await_root_key().await;
+    app.keys().await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
         let key = |key: &Arc<model::RootKey>| Jwk {
             algorithm: "RS256".to_owned(),
@@ -93,6 +94,7 @@ pub(crate) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Re
     let ttl_ns =
         u64::try_from(body.ttl.0).map_err(|_| ApiError::BadRequest("TTL must not be negative".to_owned()))?;
     let jwt = app
+        .identities()
         .introduction_token(&body.node_name, &body.node_pool, std::time::Duration::from_nanos(ttl_ns))
         .await?;
     Ok(Response::json(&Introduction { jwt }, request.params.pretty()))

@@ -33,9 +33,9 @@ pub(crate) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
             "a snapshot is saved without root keys; set server.snapshot_key_file to back up variables"
         );
     } else {
-        app.fetch_missing_keys().await;
+        app.keys().fetch_missing_keys().await;
     }
-    let saved = app.raft.save_snapshot(move |state| holder.seal_root_keys(state, &keys)).await;
+    let saved = app.raft.save_snapshot(move |state| holder.keys().seal_root_keys(state, &keys)).await;
     let saved = saved.map_err(|error| ApiError::Internal(format!("failed to write snapshot: {error}")))?;
     let parts = ReaderStream::with_capacity(tokio::fs::File::from_std(saved.file), PART);
     let mut response = Response::typed(StatusCode::OK, "application/octet-stream", Bytes::new())

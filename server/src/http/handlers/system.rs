@@ -17,7 +17,7 @@ const ROUNDS_MAX: usize = 64;
 /// Garbage-collects all terminal objects now.
 pub(crate) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let _ = request;
-    app.collect_tokens(0).await?;
+    app.acls().collect_tokens(0).await?;
     let mut before = Collect::default();
     for _ in 0..ROUNDS_MAX {
         let (state, now_ns) = (app.state(), app.clock.now_ns());

@@ -11,7 +11,7 @@ use crate::message::{Request, Response};
 
 pub(crate) async fn job(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let body: JobValidateRequest = api::json::from_slice(&request.body)?;
-    let (faults, warnings) = app.validate_job(&request.caller, body.job, request.namespace())?;
+    let (faults, warnings) = app.jobs().validate_job(&request.caller, body.job, request.namespace())?;
     let answer = JobValidateResponse {
         driver_config_validated: true,
         error: if faults.is_empty() { String::new() } else { faults.to_string() },

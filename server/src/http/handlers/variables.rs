@@ -51,12 +51,12 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Resul
     if path.is_empty() {
         return Err(ApiError::BadRequest("missing variable path".into()));
     }
-    app.fetch_missing_keys().await;
+    app.keys().fetch_missing_keys().await;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         match state.variable(namespace, path) {
             Some(variable) => {
-                let value = app.open(variable).map(|items| {
+                let value = app.variables().open(variable).map(|items| {
                     VariableDecrypted::new(&without_foreign_lock(request, variable), Some(items))
                 });
                 Found { value, index: variable.modify_index, next_token: None }
@@ -126,7 +126,7 @@ async fn write(
         }
         variable.lock = Some(lock);
     }
-    app.seal(&mut variable, &items).await?;
+    app.variables().seal(&mut variable, &items).await?;
     let done = app.operate(Operation::PutVariable { variable: Box::new(variable), cas, acquire }).await?;
     match done.answer {
         Answer::Variable(variable) => {
@@ -150,7 +150,7 @@ fn renew(app: &App, request: &Request, variable: &Variable, id: LockId) -> Resul
     if lock.id != id {
         return Ok(Response::text(StatusCode::CONFLICT, "attempting to modify locked variable"));
     }
-    app.locks.renew(id, lock.ttl_ns);
+    app.leader.locks.renew(id, lock.ttl_ns);
     Ok(Response::json(&VariableDecrypted::new(held, None), request.params.pretty()))
 }
 
@@ -251,8 +251,8 @@ async fn opened(
     if !may(request, variable, Capability::Read) {
         return Ok(Default::default());
     }
-    app.fetch_missing_keys().await;
-    app.open(variable)
+    app.keys().fetch_missing_keys().await;
+    app.variables().open(variable)
 }
 
 fn shown(

@@ -10,7 +10,7 @@ use crate::error::ApiError;
 use crate::message::{Request, Response};
 
 pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let (busy, workers) = (app.leads(), app.workers.borrow());
+    let (busy, workers) = (app.leads(), app.leader.workers.borrow());
     let worker = |number: usize| Worker {
         enabled_schedulers: workers.kinds.clone(),
         id: format!("{}-{number}", app.raft.server_id()),
@@ -23,7 +23,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 pub(crate) async fn config(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let workers = app.workers.borrow();
+    let workers = app.leader.workers.borrow();
     let answer = SchedulersConfig {
         enabled_schedulers: workers.kinds.clone(),
         num_schedulers: i64::try_from(workers.count).unwrap_or(i64::MAX),
@@ -48,7 +48,7 @@ pub(crate) async fn set_config(app: &Arc<App>, request: &Request) -> Result<Resp
             "only the leader schedules: while this server leads, evaluations without a worker wait"
         );
     }
-    app.workers.send_replace(workers);
+    app.leader.workers.send_replace(workers);
     config(app, request).await
 }
 

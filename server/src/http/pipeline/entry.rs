@@ -40,7 +40,7 @@ impl Receiver for App {
     }
 
     async fn identify(&self, request: &Request) -> Requester {
-        self.requester(&crate::http::handlers::ui::secret(self, request).await).await
+        self.access().requester(&crate::http::handlers::ui::secret(self, request).await).await
     }
 }
 

@@ -33,20 +33,21 @@ pub(super) async fn answer(
     }
     let reads = route.row.access == Access::Read;
     let mut response = loop {
-        if let Err(denial) = app.authorize(request, rule, subject).await.and_then(|_| may_send(request, rule))
+        if let Err(denial) =
+            app.access().authorize(request, rule, subject).await.and_then(|_| may_send(request, rule))
         {
             return refusal::answer(app, request, route, denial);
         }
         let answered = if reads && request.params.get("index").is_some() {
             tokio::select! {
                 answered = route.answer(app, request) => answered,
-                () = Box::pin(app.revoked(&request.caller)) => continue,
+                () = Box::pin(app.access().revoked(&request.caller)) => continue,
             }
         } else {
             router::run(app, request, route).await
         };
         // A read may have seen a newer state than the one that allowed it.
-        if !reads || app.is_unchanged(&request.caller) {
+        if !reads || app.access().is_unchanged(&request.caller) {
             break answered?;
         }
     };

@@ -33,7 +33,10 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
     let node: Node = decode(&hello.node).map_err(|error| refuse(error.to_string(), true))?;
     let node = Node { id: node_id, secret_hash: secret_hash.clone(), ..node };
     // Not fatal: the agent finds a token that is placed in its directory later.
-    app.check_introduction(&node, &hello.tokens).await.map_err(|reason| refuse(reason, false))?;
+    app.identities()
+        .check_introduction(&node, &hello.tokens)
+        .await
+        .map_err(|reason| refuse(reason, false))?;
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
     match app.register_node(node).await {

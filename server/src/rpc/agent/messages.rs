@@ -87,7 +87,8 @@ impl Handler<'_> {
                 Some(FromAgent::Sign(asked)) if asked.alloc_id.is_empty() => {
                     let (app, node, to_agent) = (self.app.clone(), self.agent.node_id, self.to_agent.clone());
                     let answer = async move {
-                        send(&to_agent, ToAgent::Signed(app.sign_identities(node, &asked).await)).await
+                        send(&to_agent, ToAgent::Signed(app.identities().sign_identities(node, &asked).await))
+                            .await
                     };
                     signing.replace(tokio_util::task::AbortOnDropHandle::new(tokio::spawn(answer)));
                 }
@@ -113,7 +114,11 @@ impl Handler<'_> {
             FromAgent::Node(update) => re_register(app, agent, &update.node).await?,
             FromAgent::Ask(ask) => subscriptions.take(ask)?,
             FromAgent::Sign(asked) => {
-                send(to_agent, ToAgent::Signed(app.sign_identities(agent.node_id, &asked).await)).await?;
+                send(
+                    to_agent,
+                    ToAgent::Signed(app.identities().sign_identities(agent.node_id, &asked).await),
+                )
+                .await?;
             }
             FromAgent::Http(frame) => app.sessions.frame(agent.node_id, frame).await,
             FromAgent::Heartbeat(_) | FromAgent::Hello(_) => {}

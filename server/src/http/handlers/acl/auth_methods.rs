@@ -33,7 +33,7 @@ pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, name: &str)
 pub(in crate::http) async fn put(app: &App, request: &Request, name: &str) -> Answered {
     let body: AuthMethod = from_slice(&request.body)?;
     same(name, &body.name, "auth-method name")?;
-    written(app, request, app.put_auth_method(body).await?)
+    written(app, request, app.acls().put_auth_method(body).await?)
 }
 
 pub(in crate::http) async fn delete(app: &App, _: &Request, name: &str) -> Answered {
@@ -62,7 +62,7 @@ pub(in crate::http) async fn put_rule(app: &App, request: &Request, id: &str) ->
         id.clone_into(&mut body.id);
     }
     same(id, &body.id, "binding rule ID")?;
-    written(app, request, app.put_binding_rule(body).await?)
+    written(app, request, app.acls().put_binding_rule(body).await?)
 }
 
 pub(in crate::http) async fn delete_rule(app: &App, _: &Request, id: &str) -> Answered {
@@ -72,14 +72,14 @@ pub(in crate::http) async fn delete_rule(app: &App, _: &Request, id: &str) -> An
 
 /// Nomad reports no index for a login.
 pub(in crate::http) async fn login(app: &App, request: &Request) -> Answered {
-    written(app, request, Operated { index: 0, ..app.login(&from_slice(&request.body)?).await? })
+    written(app, request, Operated { index: 0, ..app.logins().login(&from_slice(&request.body)?).await? })
 }
 
 pub(in crate::http) async fn auth_url(app: &App, request: &Request) -> Answered {
-    let auth_url = app.oidc_auth_url(&from_slice(&request.body)?).await?;
+    let auth_url = app.logins().oidc_auth_url(&from_slice(&request.body)?).await?;
     Ok(Response::json(&AuthUrl { auth_url }, request.params.pretty()))
 }
 
 pub(in crate::http) async fn complete_auth(app: &App, request: &Request) -> Answered {
-    written(app, request, app.oidc_complete_auth(&from_slice(&request.body)?).await?)
+    written(app, request, app.logins().oidc_complete_auth(&from_slice(&request.body)?).await?)
 }

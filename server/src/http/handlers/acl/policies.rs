@@ -43,7 +43,7 @@ pub(in crate::http) async fn put(app: &App, request: &Request, name: &str) -> An
     not_empty(name, NO_NAME)?;
     let body: Policy = api::json::from_slice(&request.body)?;
     super::same(name, &body.name, "policy name")?;
-    let refusal = match app.put_policy(body.clone()).await {
+    let refusal = match app.acls().put_policy(body.clone()).await {
         Ok(done) => return Ok(Response::written(done.index)),
         Err(refusal) => refusal,
     };
@@ -57,7 +57,7 @@ pub(in crate::http) async fn put(app: &App, request: &Request, name: &str) -> An
 /// Deleting an unknown policy is not an error.
 pub(in crate::http) async fn delete(app: &App, _: &Request, name: &str) -> Answered {
     not_empty(name, NO_NAME)?;
-    Ok(Response::written(app.delete_acl(Kind::Policy, name).await?.0))
+    Ok(Response::written(app.acls().delete_acl(Kind::Policy, name).await?.0))
 }
 
 pub(in crate::http) async fn add_slash(_: &App, _: &Request) -> Answered {

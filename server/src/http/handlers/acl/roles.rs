@@ -43,7 +43,7 @@ pub(in crate::http) async fn read_by_name(app: &Arc<App>, request: &Request, nam
 pub(in crate::http) async fn put(app: &App, request: &Request, id: &str) -> Answered {
     let body: Role = api::json::from_slice(&request.body)?;
     super::same(id, &body.id, "role ID")?;
-    super::written(app, request, app.put_role(body).await?)
+    super::written(app, request, app.acls().put_role(body).await?)
 }
 
 pub(in crate::http) async fn delete(app: &App, _: &Request, id: &str) -> Answered {

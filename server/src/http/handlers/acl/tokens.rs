@@ -28,7 +28,7 @@ pub(in crate::http) async fn bootstrap(app: &App, request: &Request) -> Answered
             body.map_err(|error| ApiError::BadRequest(format!("failed to decode request body: {error}")))?
         }
     };
-    written(app, request, app.bootstrap_acls(&body.bootstrap_secret).await?)
+    written(app, request, app.acls().bootstrap_acls(&body.bootstrap_secret).await?)
 }
 
 pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered {
@@ -58,7 +58,7 @@ pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, id: &str) -
     not_empty(id, NO_ACCESSOR)?;
     require(request.caller.rights.is_management() || request.caller.accessor_id() == id)?;
     let id = lookup::id(id, "acl token")?.to_string();
-    app.fetch_missing_keys().await;
+    app.keys().fetch_missing_keys().await;
     super::read(app, request, "token", |state| state.acl().get(Kind::Token, &id)).await
 }
 
@@ -89,7 +89,7 @@ pub(in crate::http) async fn put(app: &App, request: &Request, id: &str) -> Answ
     if !body.accessor_id.is_empty() {
         lookup::id(&body.accessor_id, LOOKUP_FOR_WRITE)?;
     }
-    written(app, request, app.put_token(body).await?)
+    written(app, request, app.acls().put_token(body).await?)
 }
 
 pub(in crate::http) async fn delete(app: &App, _: &Request, id: &str) -> Answered {
@@ -112,6 +112,7 @@ pub(in crate::http) async fn create_one_time(app: &App, request: &Request) -> An
         return Err(ApiError::Server("acl token lookup failed: missing secret id".to_owned()));
     }
     let created = app
+        .acls()
         .create_one_time_token(request.caller.token().ok_or_else(super::not_a_token)?, request.secret())
         .await?;
     Ok(Response::json(&created, request.params.pretty()).with_header("x-nomad-index", created.index))
@@ -123,6 +124,6 @@ pub(in crate::http) async fn exchange(app: &App, request: &Request) -> Answered 
         return Err(ApiError::Server("one-time token lookup failed: missing secret".to_owned()));
     }
     lookup::id(&secret, "one-time token")?;
-    let exchanged = app.exchange_one_time_token(&secret).await?;
+    let exchanged = app.acls().exchange_one_time_token(&secret).await?;
     Ok(Response::json(&exchanged, request.params.pretty()).with_header("x-nomad-index", exchanged.index))
 }

@@ -38,7 +38,7 @@ impl Cookie {
     /// The same with the value encrypted by the cluster's root key, so that any server can open it.
     pub(super) async fn seal(&self, viewer: &Viewer, value: &str, next: &str) -> Result<Response, Interrupt> {
         let no_key = || Interrupt::Refused(503, "This server has no root key yet. Try again.".to_owned());
-        let key = viewer.app.active_key().await.map_err(|_| no_key())?;
+        let key = viewer.app.keys().active_key().await.map_err(|_| no_key())?;
         let sealed = key.seal(&viewer.app.mint, value.as_bytes(), self.name.as_bytes()).ok_or_else(no_key)?;
         Ok(self.set(viewer, &format!("{}.{}", key.public().id, BASE64_URL_SAFE_NO_PAD.encode(sealed)), next))
     }
@@ -48,7 +48,7 @@ impl Cookie {
         let (key_id, sealed) = self.get(request)?.split_once('.')?;
         app.state().root_keys().find(|key| key.id == key_id)?;
         let sealed = BASE64_URL_SAFE_NO_PAD.decode(sealed).ok()?;
-        String::from_utf8(app.key(key_id).await?.open(&sealed, self.name.as_bytes())?).ok()
+        String::from_utf8(app.keys().key(key_id).await?.open(&sealed, self.name.as_bytes())?).ok()
     }
 }
 

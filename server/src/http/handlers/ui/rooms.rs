@@ -47,7 +47,7 @@ fn enter(mut visit: Visit) -> watch::Receiver<Arc<Rendering>> {
     let key = (visit.url.with(&[]), visit.viewer.secret.clone());
     // Only what is in the key may shape the page that others will see.
     visit.url = ui::Url::parse(&key.0);
-    let mut rooms = app.pages.rooms.lock();
+    let mut rooms = app.answers.pages.rooms.lock();
     if let Some(room) = rooms.get(&key) {
         return room.subscribe();
     }
@@ -65,7 +65,7 @@ async fn keep(visit: Visit, key: RoomKey, room: Room) {
             () = room.closed() => true,
             _ = catch_panic(app.metrics, &key.0, async { Ok(update(&visit, &room).await) }) => false,
         };
-        let mut rooms = app.pages.rooms.lock();
+        let mut rooms = app.answers.pages.rooms.lock();
         // A viewer may have entered before the lock was taken.
         if !is_empty || room.is_closed() {
             rooms.remove(&key);
@@ -91,8 +91,9 @@ async fn update(visit: &Visit, room: &Room) -> Option<()> {
                 break;
             }
         }
-        let turn = app.pages.turn.lock().await;
-        sleep(Duration::from_nanos(app.pages.worked_ns.swap(0, Ordering::Relaxed) * REST_FACTOR)).await;
+        let turn = app.answers.pages.turn.lock().await;
+        sleep(Duration::from_nanos(app.answers.pages.worked_ns.swap(0, Ordering::Relaxed) * REST_FACTOR))
+            .await;
         drop(turn);
         before = circumstances().await;
         asks_api = metered(app, render(visit, room)).await?;
@@ -117,7 +118,7 @@ async fn metered<T>(app: &App, work: impl Future<Output = T>) -> T {
     std::future::poll_fn(|context| {
         let began = Instant::now();
         let polled = work.as_mut().poll(context);
-        app.pages.worked_ns.fetch_add(began.elapsed().as_nanos() as u64, Ordering::Relaxed);
+        app.answers.pages.worked_ns.fetch_add(began.elapsed().as_nanos() as u64, Ordering::Relaxed);
         polled
     })
     .await

@@ -40,7 +40,7 @@ impl Viewer {
 
     /// What the viewer may do now. A token that is not valid has no rights, not even the anonymous ones.
     pub(super) async fn rights(&self) -> Rights {
-        let caller = self.app.authenticate(&self.secret).await;
+        let caller = self.app.access().authenticate(&self.secret).await;
         let session = match caller {
             Ok(_) if !self.app.acls_enabled() => Session::Open,
             Ok(_) if self.secret.is_empty() => Session::Anonymous,

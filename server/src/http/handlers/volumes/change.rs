@@ -115,7 +115,7 @@ async fn ask(
     let mut headers = cause.headers.clone();
     // The server that holds the node's session must not judge this request by the caller's token.
     if app.acls_enabled()
-        && let Ok(token) = app.server_token().await?.try_into()
+        && let Ok(token) = app.access().server_token().await?.try_into()
     {
         headers.insert("x-nomad-token", token);
     }

@@ -1,0 +1,76 @@
+//! The parts of [`App`]. Each is a handle with the use cases of one subject, as in `app.keys().rotate_key()`, and its
+//! methods are in the module of its name.
+
+use super::App;
+
+/// Who a caller is, and what it may do.
+#[derive(Clone, Copy)]
+pub(crate) struct Access<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Changes to tokens, policies, roles, auth methods and binding rules.
+#[derive(Clone, Copy)]
+pub(crate) struct Acls<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The signed identities of tasks and nodes.
+#[derive(Clone, Copy)]
+pub(crate) struct Identities<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Checking, planning, registering and changing jobs.
+#[derive(Clone, Copy)]
+pub(crate) struct Jobs<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The root keys, and their way between servers.
+#[derive(Clone, Copy)]
+pub(crate) struct Keys<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Signing in through an auth method.
+#[derive(Clone, Copy)]
+pub(crate) struct Logins<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The encryption of variables.
+#[derive(Clone, Copy)]
+pub(crate) struct Variables<'a> {
+    pub(super) app: &'a App,
+}
+
+impl App {
+    pub(crate) fn access(&self) -> Access<'_> {
+        Access { app: self }
+    }
+
+    pub(crate) fn acls(&self) -> Acls<'_> {
+        Acls { app: self }
+    }
+
+    pub(crate) fn identities(&self) -> Identities<'_> {
+        Identities { app: self }
+    }
+
+    pub(crate) fn jobs(&self) -> Jobs<'_> {
+        Jobs { app: self }
+    }
+
+    pub(crate) fn keys(&self) -> Keys<'_> {
+        Keys { app: self }
+    }
+
+    pub(crate) fn logins(&self) -> Logins<'_> {
+        Logins { app: self }
+    }
+
+    pub(crate) fn variables(&self) -> Variables<'_> {
+        Variables { app: self }
+    }
+}
