@@ -8,8 +8,8 @@ use tests::cluster::Cluster;
 use tests::eventually::eventually;
 use tokio::task::JoinSet;
 
-use crate::job::unplaceable;
 use crate::report::Figure;
+use tests::job::unplaceable;
 
 /// Concurrent writers during a kill.
 const WRITERS: usize = 8;

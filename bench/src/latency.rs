@@ -2,11 +2,11 @@
 
 use std::time::Instant;
 
-use crate::job::unplaceable;
 use crate::machine::Disk;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
+use tests::job::unplaceable;
 
 /// Registers `count` jobs one by one.
 pub(crate) async fn run(address: &str, count: usize, disk: &Disk) -> anyhow::Result<Vec<Figure>> {

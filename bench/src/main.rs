@@ -11,7 +11,6 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 mod acl;
 mod chaos;
 mod failover;
-mod job;
 mod latency;
 mod machine;
 mod pages;

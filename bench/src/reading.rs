@@ -8,11 +8,11 @@ use anyhow::ensure;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::job::unplaceable;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::waking;
 use crate::wire::Wire;
+use tests::job::unplaceable;
 
 /// Connections that register the jobs that are read.
 const WRITERS: usize = 64;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::job::unplaceable;
 use crate::machine;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
+use tests::job::unplaceable;
 
 /// Placeholder for the job ID in the request body.
 const ID: &str = "id-of-the-job";

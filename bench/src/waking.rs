@@ -6,11 +6,11 @@ use anyhow::{Context, ensure};
 use futures::future::try_join_all;
 use serde_json::json;
 
-use crate::job::unplaceable;
 use crate::reading::settle;
 use crate::report::Figure;
 use crate::statistics::{Times, ms};
 use crate::wire::Wire;
+use tests::job::unplaceable;
 
 const ROUNDS: usize = 5;
 /// How long the queries get to reach the server. A later one is answered at once, and counts as woken.

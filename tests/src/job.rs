@@ -9,7 +9,7 @@ pub fn raw_exec(id: &str, kind: &str, count: u64, command: &str, args: &[&str]) 
         "TaskGroups": [{
             "Name": "g", "Count": count,
             "EphemeralDisk": { "SizeMB": 10 },
-            "Update": if kind == "service" { json!({ "MinHealthyTime": "50ms" }) } else { Value::Null },
+            "Update": if kind == "service" { json!({ "MinHealthyTime": 50_000_000 }) } else { Value::Null },
             "Tasks": [{
                 "Name": "main", "Driver": "raw_exec", "Config": { "command": command, "args": args },
                 "Resources": { "CPU": 20, "MemoryMB": 10 },
