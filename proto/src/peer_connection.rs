@@ -50,7 +50,7 @@ pub struct RequestError {
     pub sent: bool,
 }
 
-type Answer = Result<Bytes, RequestError>;
+type RequestResult = Result<Bytes, RequestError>;
 
 /// The client side of a connection.
 pub struct PeerConnection {
@@ -70,7 +70,7 @@ struct Shared {
 struct PendingRequest {
     /// `None` once the request has been sent.
     question: Option<Question>,
-    answer: oneshot::Sender<Answer>,
+    answer: oneshot::Sender<RequestResult>,
 }
 
 impl Shared {
@@ -127,7 +127,7 @@ impl PeerConnection {
     ///
     /// # Errors
     /// The peer's error status, or the failure of the connection.
-    pub async fn ask(&self, subject: Subject, body: Bytes) -> Answer {
+    pub async fn ask(&self, subject: Subject, body: Bytes) -> RequestResult {
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let question = Question { number, subject: subject.into(), body };
         let (answer, answered) = oneshot::channel();

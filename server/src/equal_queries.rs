@@ -65,10 +65,10 @@ struct Group {
 struct Run {
     /// The run reads a state at least as new as this.
     state_index: u64,
-    result: OnceCell<ControlFlow<Answer, Unchanged>>,
+    result: OnceCell<ControlFlow<SharedResponse, Unchanged>>,
 }
 
-struct Answer {
+struct SharedResponse {
     status: StatusCode,
     headers: HeaderMap,
     body: Bytes,
@@ -111,7 +111,7 @@ impl Place<'_> {
             }
             latest.clone()
         };
-        match run.result.get_or_init(|| async { query().map_break(Answer::new) }).await {
+        match run.result.get_or_init(|| async { query().map_break(SharedResponse::new) }).await {
             ControlFlow::Break(answer) => ControlFlow::Break(answer.response()),
             ControlFlow::Continue(unchanged) => ControlFlow::Continue(*unchanged),
         }
@@ -136,11 +136,11 @@ impl Hash for Key {
     }
 }
 
-impl Answer {
+impl SharedResponse {
     fn new(Response { status, headers, body, .. }: Response) -> Self {
         ANSWERS.add(1);
         let Body::Full(body) = body else { unreachable!("a blocking query answers with a whole body") };
-        Answer { status, headers, body, gzip: SharedGzip::default() }
+        SharedResponse { status, headers, body, gzip: SharedGzip::default() }
     }
 
     fn response(&self) -> Response {

@@ -17,7 +17,7 @@ use crate::alloc::command::AllocCommand;
 use crate::clock::now_ns;
 use crate::peers::consul::CheckResults;
 use crate::peers::services::CheckSpec;
-use probe::Answer;
+use probe::ProbeResult;
 pub(crate) use probe::script::ScriptTargets;
 use status::{Status, Tally};
 
@@ -215,11 +215,12 @@ impl Watch {
         let mut tally = Tally::of(check);
         let (mut since_ns, mut failures) = (now_ns(), 0);
         loop {
-            let answer =
-                match tokio::time::timeout(timeout, probe::ask(&self.spec, &self.script_targets)).await {
-                    Ok(answer) => answer,
-                    Err(_) => Answer::failure(format!("nomad: no answer within {}s", timeout.as_secs_f64())),
-                };
+            let answer = match tokio::time::timeout(timeout, probe::ask(&self.spec, &self.script_targets))
+                .await
+            {
+                Ok(answer) => answer,
+                Err(_) => ProbeResult::failure(format!("nomad: no answer within {}s", timeout.as_secs_f64())),
+            };
             // Failures during the grace period do not count toward a restart.
             let counts = self.grace_is_over(since_ns);
             let status = self.note(&answer, &mut tally);
@@ -233,7 +234,7 @@ impl Watch {
     }
 
     /// Stores a probe result and returns the check's status.
-    fn note(&self, answer: &Answer, tally: &mut Tally) -> Status {
+    fn note(&self, answer: &ProbeResult, tally: &mut Tally) -> Status {
         let mut held = self.results.lock();
         let Some(held) = held.get_mut(&self.spec.id) else { return Status::Pending };
         let status = tally.take(answer.status, &self.spec.check).unwrap_or(held.status);

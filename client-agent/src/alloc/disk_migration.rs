@@ -138,7 +138,7 @@ async fn transfer(context: &AllocContext, alloc: &Allocation, root: &AllocDir) -
     unpacked.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
 }
 
-async fn carry(mut answer: api_client::Answer, to: mpsc::Sender<io::Result<Bytes>>) {
+async fn carry(mut answer: api_client::ApiResponse, to: mpsc::Sender<io::Result<Bytes>>) {
     while let Some(piece) = next(&mut answer.body).await {
         let last = piece.is_err();
         if to.send(piece).await.is_err() || last {

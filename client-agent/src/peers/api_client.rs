@@ -30,7 +30,7 @@ impl ApiAddress {
 }
 
 /// A response whose body has not been read yet.
-pub(crate) struct Answer {
+pub(crate) struct ApiResponse {
     pub(crate) status: StatusCode,
     pub(crate) headers: HeaderMap,
     /// Ends early when this answer is dropped.
@@ -39,7 +39,7 @@ pub(crate) struct Answer {
 }
 
 /// Sends a GET for a path and query. `token` is empty with ACLs off.
-pub(crate) async fn get(api: &ApiAddress, token: &str, target: &str) -> Result<Answer, String> {
+pub(crate) async fn get(api: &ApiAddress, token: &str, target: &str) -> Result<ApiResponse, String> {
     let address = &api.host_port;
     let failed = |error: &dyn std::fmt::Display| format!("{address}{target}: {error}");
     let stream = api.connect().await.map_err(|error| failed(&error))?;
@@ -55,13 +55,13 @@ pub(crate) async fn get(api: &ApiAddress, token: &str, target: &str) -> Result<A
         .body(Empty::<bytes::Bytes>::new());
     let request = request.map_err(|error| failed(&error))?;
     let (head, body) = sender.send_request(request).await.map_err(|error| failed(&error))?.into_parts();
-    Ok(Answer { status: head.status, headers: head.headers, body, connection })
+    Ok(ApiResponse { status: head.status, headers: head.headers, body, connection })
 }
 
-impl Answer {
+impl ApiResponse {
     /// Reads the rest of the body.
     pub(crate) async fn whole(self) -> Result<Vec<u8>, String> {
-        let Answer { body, connection: _connection, .. } = self;
+        let ApiResponse { body, connection: _connection, .. } = self;
         let read = Limited::new(body, ANSWER_BYTES).collect().await;
         read.map(|body| body.to_bytes().into()).map_err(|error| error.to_string())
     }

@@ -18,7 +18,7 @@ use runtime::config::Consul as Settings;
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
 
-use crate::peers::json_client::{Answer, Failure, JsonClient};
+use crate::peers::json_client::{Failure, JsonClient, JsonResponse};
 use crate::peers::services::ActiveServices;
 
 #[derive(Default)]
@@ -120,7 +120,7 @@ impl Api {
         })
     }
 
-    async fn send(&self, path: &str, body: Option<&Value>, limit: Duration) -> Result<Answer, Failure> {
+    async fn send(&self, path: &str, body: Option<&Value>, limit: Duration) -> Result<JsonResponse, Failure> {
         self.client.send(path, &[("x-consul-token", &self.token)], body, limit).await
     }
 }

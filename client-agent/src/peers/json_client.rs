@@ -21,7 +21,7 @@ pub(crate) struct JsonClient {
     base: String,
 }
 
-pub(crate) struct Answer {
+pub(crate) struct JsonResponse {
     pub(crate) headers: HeaderMap,
     /// Null for an empty body and for the status 404.
     pub(crate) body: Value,
@@ -56,7 +56,7 @@ impl JsonClient {
         headers: &[(&str, &str)],
         body: Option<&Value>,
         limit: Duration,
-    ) -> Result<Answer, Failure> {
+    ) -> Result<JsonResponse, Failure> {
         let url = format!("{}/v1/{}", self.base, path.replace(' ', "%20"));
         let failure =
             |why: &dyn std::fmt::Display| Failure { message: format!("{url}: {why}"), refused: false };
@@ -77,7 +77,7 @@ impl JsonClient {
                 return Err(Failure { refused: matches!(status, 400..=405), ..failure(&why) });
             }
         };
-        Ok(Answer { headers: head.headers, body })
+        Ok(JsonResponse { headers: head.headers, body })
     }
 
     async fn exchange(

@@ -171,7 +171,7 @@ impl Site<'_> {
         let asks = [&check.name, &check.kind, label, &check.path, &check.grpc_service, &check.command];
         let named = format!("{}\0{}\0{name}\0{asks:?}\0{:?}", self.alloc.id, self.of, check.args);
         let digest = Sha256::digest(named.as_bytes());
-        let id = digest.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
+        let id = hex::encode(&digest[..16]);
         CheckSpec {
             id,
             group: self.alloc.name.clone(),

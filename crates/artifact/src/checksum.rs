@@ -54,7 +54,7 @@ fn kind_by_length(digits: &str) -> &'static str {
 fn digest<D: Digest + io::Write>(path: &Path) -> io::Result<String> {
     let mut hasher = D::new();
     io::copy(&mut File::open(path)?, &mut hasher)?;
-    Ok(hasher.finalize().iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(hex::encode(hasher.finalize()))
 }
 
 /// Finds the file's entry in a checksum list. A list with a single entry always matches.

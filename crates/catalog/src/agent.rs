@@ -4,17 +4,18 @@ use model::Node;
 use model::service_registration::Health;
 use serde_json::{Value, json};
 
-use crate::{Answer, Body, Catalog, Instance, Query, keyed, node_address, shapes};
+use crate::{Body, Catalog, ConsulResponse, Instance, Query, keyed, node_address, shapes};
 
 /// The version of Consul whose answers these follow.
 const CONSUL_VERSION: &str = "1.7.3";
 
 impl Catalog<'_> {
-    pub(crate) fn of_agent(&self, path: &str, query: &Query) -> Result<Answer, Answer> {
-        let node = self.local.ok_or_else(|| Answer::text(500, "this agent's node is not registered yet"))?;
+    pub(crate) fn of_agent(&self, path: &str, query: &Query) -> Result<ConsulResponse, ConsulResponse> {
+        let node =
+            self.local.ok_or_else(|| ConsulResponse::text(500, "this agent's node is not registered yet"))?;
         let mut here = self.on_node(node);
         Ok(match path.splitn(4, '/').collect::<Vec<_>>()[..] {
-            ["self"] => Answer::json(json!({
+            ["self"] => ConsulResponse::json(json!({
                 "Config": {
                     "Datacenter": node.datacenter, "NodeName": node.name, "NodeID": node.id.text(),
                     "Revision": "", "Server": false, "Version": CONSUL_VERSION,
@@ -23,14 +24,16 @@ impl Catalog<'_> {
                 "Member": member(node),
                 "Meta": self.node_meta(node),
             })),
-            ["members"] => Answer::json(self.nodes(query).map(member).collect::<Value>()),
-            ["services"] => Answer::json(keyed(query.select(here.map(shapes::agent_service))?, "ID")),
-            ["checks"] => Answer::json(keyed(query.select(here.flat_map(shapes::checks))?, "CheckID")),
+            ["members"] => ConsulResponse::json(self.nodes(query).map(member).collect::<Value>()),
+            ["services"] => ConsulResponse::json(keyed(query.select(here.map(shapes::agent_service))?, "ID")),
+            ["checks"] => {
+                ConsulResponse::json(keyed(query.select(here.flat_map(shapes::checks))?, "CheckID"))
+            }
             ["service", id] => {
                 let found = here.find(|one| one.service.id == id).ok_or_else(|| unknown(id))?;
                 let mut shown = shapes::agent_service(found);
                 shown["ContentHash"] = json!(format!("{:016x}", found.service.changed_index()));
-                Answer::json(shown)
+                ConsulResponse::json(shown)
             }
             ["health", "service", "id", id] => {
                 let found = here.find(|one| one.service.id == id).ok_or_else(|| unknown(id))?;
@@ -42,13 +45,13 @@ impl Catalog<'_> {
                 let worst = found.iter().map(|one| one.health()).min();
                 with_health(worst, found.into_iter().map(health_json).collect(), query)
             }
-            _ => return Err(Answer::text(404, "")),
+            _ => return Err(ConsulResponse::text(404, "")),
         })
     }
 }
 
-fn unknown(id: &str) -> Answer {
-    Answer::text(404, format!("unknown service ID: {id}"))
+fn unknown(id: &str) -> ConsulResponse {
+    ConsulResponse::text(404, format!("unknown service ID: {id}"))
 }
 
 fn member(node: &Node) -> Value {
@@ -72,7 +75,7 @@ fn health_json(instance: Instance<'_>) -> Value {
 }
 
 /// Load balancers read the health from the status code.
-fn with_health(health: Option<Health>, shown: Value, query: &Query) -> Answer {
+fn with_health(health: Option<Health>, shown: Value, query: &Query) -> ConsulResponse {
     let status = match health {
         Some(Health::Passing) => 200,
         Some(Health::Warning) => 429,
@@ -80,7 +83,7 @@ fn with_health(health: Option<Health>, shown: Value, query: &Query) -> Answer {
         None => 404,
     };
     match health.filter(|_| query.get("format") == Some("text")) {
-        Some(health) => Answer::text(status, health.as_str()),
-        None => Answer { status, body: Body::Json(shown) },
+        Some(health) => ConsulResponse::text(status, health.as_str()),
+        None => ConsulResponse { status, body: Body::Json(shown) },
     }
 }

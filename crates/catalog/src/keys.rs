@@ -8,7 +8,7 @@ use model::Variable;
 use serde_json::{Value, json};
 use state::State;
 
-use crate::{Answer, Query};
+use crate::{ConsulResponse, Query};
 
 /// The variables that may hold `key`, or keys below it if the query asks for those.
 pub fn candidates<'a>(state: &'a State, namespace: &str, key: &'a str, query: &Query) -> Vec<&'a Variable> {
@@ -18,23 +18,25 @@ pub fn candidates<'a>(state: &'a State, namespace: &str, key: &'a str, query: &Q
 }
 
 /// The answer from those of the [`candidates`] that the caller may read, each with its items.
-pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query: &Query) -> Answer {
+pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query: &Query) -> ConsulResponse {
     let all = opened.iter().flat_map(|(variable, items)| {
         items.iter().map(move |(item, value)| (format!("{}/{item}", variable.path), (*variable, value)))
     });
     let found: BTreeMap<_, _> =
         all.filter(|(own, _)| own == key || is_prefix(query) && own.starts_with(key)).collect();
-    let Some((_, first)) = found.values().next() else { return Answer::text(404, "") };
+    let Some((_, first)) = found.values().next() else { return ConsulResponse::text(404, "") };
     if query.has("keys") {
         let end = |own: &str, separator: &str| {
             Some(key.len() + own[key.len()..].find(separator)? + separator.len())
         };
         let length =
             |own: &str| query.get("separator").and_then(|separator| end(own, separator)).unwrap_or(own.len());
-        return Answer::json(json!(found.keys().map(|own| &own[..length(own)]).collect::<BTreeSet<_>>()));
+        return ConsulResponse::json(json!(
+            found.keys().map(|own| &own[..length(own)]).collect::<BTreeSet<_>>()
+        ));
     }
     if query.has("raw") && !is_prefix(query) {
-        return Answer::text(200, *first);
+        return ConsulResponse::text(200, *first);
     }
     let entries = found.iter().map(|(key, (variable, value))| {
         json!({
@@ -42,7 +44,7 @@ pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query
             "CreateIndex": variable.create_index, "ModifyIndex": variable.modify_index,
         })
     });
-    Answer::json(entries.collect::<Value>())
+    ConsulResponse::json(entries.collect::<Value>())
 }
 
 fn is_prefix(query: &Query) -> bool {

@@ -32,7 +32,7 @@ pub struct Catalog<'a> {
 
 /// An HTTP status with its body.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Answer {
+pub struct ConsulResponse {
     pub status: u16,
     pub body: Body,
 }
@@ -43,13 +43,13 @@ pub enum Body {
     Text(String),
 }
 
-impl Answer {
+impl ConsulResponse {
     fn json(value: impl Into<Value>) -> Self {
-        Answer { status: 200, body: Body::Json(value.into()) }
+        ConsulResponse { status: 200, body: Body::Json(value.into()) }
     }
 
     fn text(status: u16, text: impl Into<String>) -> Self {
-        Answer { status, body: Body::Text(text.into()) }
+        ConsulResponse { status, body: Body::Text(text.into()) }
     }
 }
 
@@ -58,15 +58,15 @@ impl<'a> Catalog<'a> {
     ///
     /// # Errors
     /// An invalid request. A blocking query returns that answer at once.
-    pub fn answer(&self, path: &str, query: &Query) -> Result<Answer, Answer> {
+    pub fn answer(&self, path: &str, query: &Query) -> Result<ConsulResponse, ConsulResponse> {
         if query.datacenter().is_some_and(|wanted| !self.state.nodes().any(|node| node.datacenter == wanted))
         {
-            return Err(Answer::text(500, "No path to datacenter"));
+            return Err(ConsulResponse::text(500, "No path to datacenter"));
         }
         let value = match path.splitn(3, '/').collect::<Vec<_>>()[..] {
             ["agent", _, ..] => return self.of_agent(&path["agent/".len()..], query),
             ["catalog" | "health", "service" | "checks", ""] => {
-                return Err(Answer::text(400, "Missing service name"));
+                return Err(ConsulResponse::text(400, "Missing service name"));
             }
             ["catalog", "datacenters"] => self.datacenters(),
             ["catalog", "nodes"] => query.select(self.nodes(query).map(|node| self.node_json(node)))?.into(),
@@ -84,9 +84,9 @@ impl<'a> Catalog<'a> {
             ["health", "state", wanted] => self.checks_in_state(wanted, query)?,
             ["status", "leader"] => json!(self.leader),
             ["status", "peers"] => json!(self.servers),
-            _ => return Err(Answer::text(404, "")),
+            _ => return Err(ConsulResponse::text(404, "")),
         };
-        Ok(Answer::json(value))
+        Ok(ConsulResponse::json(value))
     }
 
     fn visible(&self, service: &'a ServiceRegistration) -> Option<Instance<'a>> {

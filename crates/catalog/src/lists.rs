@@ -6,7 +6,7 @@ use model::Node;
 use model::service_registration::Health;
 use serde_json::{Value, json};
 
-use crate::{Answer, Catalog, Instance, Query, shapes};
+use crate::{Catalog, ConsulResponse, Instance, Query, shapes};
 
 impl<'a> Catalog<'a> {
     pub(crate) fn datacenters(&self) -> Value {
@@ -38,7 +38,7 @@ impl<'a> Catalog<'a> {
         found.into_iter()
     }
 
-    pub(crate) fn names_and_tags(&self, query: &Query) -> Result<Value, Answer> {
+    pub(crate) fn names_and_tags(&self, query: &Query) -> Result<Value, ConsulResponse> {
         let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         let mut seen = BTreeSet::new();
         for one in self.instances(query) {
@@ -51,7 +51,7 @@ impl<'a> Catalog<'a> {
         Ok(json!(names))
     }
 
-    pub(crate) fn service_health(&self, name: &str, query: &Query) -> Result<Value, Answer> {
+    pub(crate) fn service_health(&self, name: &str, query: &Query) -> Result<Value, ConsulResponse> {
         let wanted = self.named(name, query).filter(|one| !query.passing || one.health() == Health::Passing);
         let entries = wanted.map(|one| {
             let checks: Value =
@@ -66,20 +66,20 @@ impl<'a> Catalog<'a> {
         name: &str,
         query: &Query,
         list: fn(Vec<Value>) -> Value,
-    ) -> Result<Value, Answer> {
+    ) -> Result<Value, ConsulResponse> {
         let Some(node) = self.node_named(name, query) else { return Ok(Value::Null) };
         let services = query.select(self.on_node(node).map(shapes::service))?;
         Ok(json!({"Node": self.node_json(node), "Services": list(services)}))
     }
 
-    pub(crate) fn node_checks(&self, name: &str, query: &Query) -> Result<Value, Answer> {
+    pub(crate) fn node_checks(&self, name: &str, query: &Query) -> Result<Value, ConsulResponse> {
         let Some(node) = self.node_named(name, query) else { return Ok(json!([])) };
         query
             .select(self.on_node(node).flat_map(shapes::checks).chain([shapes::node_check(node)]))
             .map(Value::from)
     }
 
-    pub(crate) fn checks_in_state(&self, wanted: &str, query: &Query) -> Result<Value, Answer> {
+    pub(crate) fn checks_in_state(&self, wanted: &str, query: &Query) -> Result<Value, ConsulResponse> {
         let nodes = self.nodes(query).chain(self.instances(query).map(|one| one.node));
         let nodes: BTreeMap<_, _> = nodes.map(|node| (node.id, node)).collect();
         let all =

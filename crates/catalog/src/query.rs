@@ -6,7 +6,7 @@ use api::query::percent_decode;
 use filter::Filter;
 use serde_json::Value;
 
-use crate::Answer;
+use crate::ConsulResponse;
 
 const WAIT_DEFAULT: Duration = Duration::from_secs(300);
 const WAIT_MAX: Duration = Duration::from_secs(600);
@@ -26,11 +26,11 @@ impl Query {
     ///
     /// # Errors
     /// Consul's answer to a bad parameter.
-    pub fn parse(text: &str) -> Result<Query, Answer> {
+    pub fn parse(text: &str) -> Result<Query, ConsulResponse> {
         let pairs = text.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         let pairs = pairs.map(|(name, value)| (percent_decode(name, true), percent_decode(value, true)));
         let query = Query { pairs: pairs.collect(), ..Query::default() };
-        let bad = |why: &str| Answer::text(400, why);
+        let bad = |why: &str| ConsulResponse::text(400, why);
         if query.has("stale") && query.has("consistent") {
             return Err(bad("Cannot specify ?stale with ?consistent, conflicting semantics."));
         }
@@ -75,7 +75,7 @@ impl Query {
     }
 
     /// Whether an item passes the filter.
-    pub(crate) fn admits(&self, item: &Value) -> Result<bool, Answer> {
+    pub(crate) fn admits(&self, item: &Value) -> Result<bool, ConsulResponse> {
         let Some(filter) = &self.filter else { return Ok(true) };
         if let Some(unknown) = filter.fields().iter().find(|field| item.get(field).is_none()) {
             return Err(bad_filter(format!("Selector {unknown:?} is not valid")));
@@ -94,13 +94,13 @@ impl Query {
     }
 
     /// The items that pass the filter.
-    pub(crate) fn select(&self, items: impl Iterator<Item = Value>) -> Result<Vec<Value>, Answer> {
+    pub(crate) fn select(&self, items: impl Iterator<Item = Value>) -> Result<Vec<Value>, ConsulResponse> {
         items
             .filter_map(|item| self.admits(&item).map(|admitted| admitted.then_some(item)).transpose())
             .collect()
     }
 }
 
-fn bad_filter(why: impl std::fmt::Display) -> Answer {
-    Answer::text(500, format!("Failed to create boolean expression evaluator: {why}"))
+fn bad_filter(why: impl std::fmt::Display) -> ConsulResponse {
+    ConsulResponse::text(500, format!("Failed to create boolean expression evaluator: {why}"))
 }

@@ -49,13 +49,13 @@ impl From<Stop> for Failure {
     }
 }
 
-pub(crate) type Answer = Result<Value, Failure>;
+pub(crate) type CallResult = Result<Value, Failure>;
 
 pub(crate) struct Function {
     pub(crate) name: &'static str,
     pub(crate) parameters: &'static [Parameter],
     pub(crate) variadic: Option<Parameter>,
-    run: fn(&[Value], &Options<'_>) -> Answer,
+    run: fn(&[Value], &Options<'_>) -> CallResult,
     reading: Reading,
 }
 
@@ -92,7 +92,7 @@ impl Parameter {
 
 impl Function {
     /// Runs the function if the budget allows for its arguments.
-    pub(crate) fn call(&self, values: &[Value], options: &Options<'_>) -> Answer {
+    pub(crate) fn call(&self, values: &[Value], options: &Options<'_>) -> CallResult {
         let mut size = Size::default();
         // A function that only looks something up does not read the contents of collections.
         let read = |value: &&Value| self.reading != Reading::Light || matches!(value, Value::String(_));

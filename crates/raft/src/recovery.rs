@@ -89,5 +89,5 @@ async fn append(wal: &Wal, last: Position, membership: Membership<u64, Member>) 
 /// The same on every server that was given the same servers.
 fn fingerprint(survivors: &BTreeMap<u64, Member>) -> String {
     let ids: Vec<u8> = survivors.keys().flat_map(|id| id.to_be_bytes()).collect();
-    Sha256::digest(ids)[..4].iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&Sha256::digest(ids)[..4])
 }

@@ -29,7 +29,7 @@ pub struct RaftService {
     inner: Arc<Inner>,
 }
 
-type Answer = Result<Response<Payload>, Status>;
+type RpcResult = Result<Response<Payload>, Status>;
 
 impl RaftService {
     pub(crate) fn new(inner: Arc<Inner>) -> RaftService {
@@ -73,7 +73,7 @@ impl RaftService {
         }
     }
 
-    async fn append_entries(&self, request: Request<Payload>) -> Answer {
+    async fn append_entries(&self, request: Request<Payload>) -> RpcResult {
         let rpc: AppendEntriesRequest<TypeConfig> = self.admit(&request)?;
         self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
         // Take the time before the write, which may be slow.
@@ -89,7 +89,7 @@ impl RaftService {
         Ok(Response::new(encode(&answered)?))
     }
 
-    async fn vote(&self, request: Request<Payload>) -> Answer {
+    async fn vote(&self, request: Request<Payload>) -> RpcResult {
         let rpc: VoteRequest<u64> = self.admit(&request)?;
         // Saving the vote may take longer than the election timer.
         if election::would_vote(&self.inner, rpc.last_log_id) {
@@ -102,7 +102,7 @@ impl RaftService {
         Ok(Response::new(encode(&answered)?))
     }
 
-    async fn read_index(&self, request: Request<Payload>) -> Answer {
+    async fn read_index(&self, request: Request<Payload>) -> RpcResult {
         let (): () = self.admit(&request)?;
         let handing_over = self.inner.handing_over.load(std::sync::atomic::Ordering::Acquire);
         // Only the leader answers. A forwarded request could loop.
@@ -123,13 +123,13 @@ impl RaftService {
     }
 
     /// Confirms a leader unless this server has voted for a later candidate.
-    pub(crate) fn confirm(&self, request: &Request<Payload>) -> Answer {
+    pub(crate) fn confirm(&self, request: &Request<Payload>) -> RpcResult {
         let vote: Vote = self.admit(request)?;
         Ok(Response::new(encode(&self.inner.vote.confirms(&vote))?))
     }
 
     /// Whether this server would vote for the one that asks.
-    pub(crate) fn pre_vote(&self, request: &Request<Payload>) -> Answer {
+    pub(crate) fn pre_vote(&self, request: &Request<Payload>) -> RpcResult {
         let last: Option<LogId> = self.admit(request)?;
         let granted = election::would_vote(&self.inner, last);
         if !granted {
@@ -139,7 +139,7 @@ impl RaftService {
     }
 
     /// Leaders of the first release ask this before they send compressed entries.
-    pub(crate) fn reads_packed(&self, request: &Request<Payload>) -> Answer {
+    pub(crate) fn reads_packed(&self, request: &Request<Payload>) -> RpcResult {
         let (): () = self.admit(request)?;
         Ok(Response::new(encode(&())?))
     }
@@ -160,7 +160,7 @@ impl RaftService {
         self.inner.until_stop(self.inner.thread.spawn(conversation));
     }
 
-    async fn answer(&self, question: Question) -> Answer {
+    async fn answer(&self, question: Question) -> RpcResult {
         let subject = question.subject();
         let request = Request::new(Payload { body: question.body });
         match subject {
@@ -179,7 +179,7 @@ impl RaftService {
 
 #[tonic::async_trait]
 impl raft_server::Raft for RaftService {
-    async fn install_snapshot(&self, request: Request<Payload>) -> Answer {
+    async fn install_snapshot(&self, request: Request<Payload>) -> RpcResult {
         let rpc: InstallSnapshotRequest<TypeConfig> = self.admit(&request)?;
         self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
         let (inner, came) = (Arc::clone(&self.inner), Instant::now());
@@ -193,25 +193,25 @@ impl raft_server::Raft for RaftService {
         Ok(Response::new(encode(&answered)?))
     }
 
-    async fn greet(&self, request: Request<Payload>) -> Answer {
+    async fn greet(&self, request: Request<Payload>) -> RpcResult {
         let frame: Frame<Greeting> = self.open(&request)?;
         greet::note(&self.inner, frame);
         self.inner.peers.frame(0, greet::greeting(&self.inner)).map(Response::new)
     }
 
-    async fn join(&self, request: Request<Payload>) -> Answer {
+    async fn join(&self, request: Request<Payload>) -> RpcResult {
         let member: Member = self.admit(&request)?;
         Ok(Response::new(encode(&membership::join(&self.inner, member).await)?))
     }
 
-    async fn elect(&self, request: Request<Payload>) -> Answer {
+    async fn elect(&self, request: Request<Payload>) -> RpcResult {
         let (): () = self.admit(&request)?;
         let stood = election::stand(&self.inner).await;
         stood.map_err(|error| Status::internal(error.to_string()))?;
         Ok(Response::new(encode(&())?))
     }
 
-    async fn depart(&self, request: Request<Payload>) -> Answer {
+    async fn depart(&self, request: Request<Payload>) -> RpcResult {
         let id: u64 = self.admit(&request)?;
         match membership::drop_member(&self.inner, id).await {
             // The answer to an earlier attempt may have been lost.
@@ -220,7 +220,7 @@ impl raft_server::Raft for RaftService {
         }
     }
 
-    async fn leave(&self, request: Request<Payload>) -> Answer {
+    async fn leave(&self, request: Request<Payload>) -> RpcResult {
         let (): () = self.admit(&request)?;
         let noted = membership::leave(&self.inner);
         noted.map_err(|error| Status::internal(error.to_string()))?;

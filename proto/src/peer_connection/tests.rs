@@ -39,7 +39,7 @@ async fn server(
     address
 }
 
-async fn ask(connection: &PeerConnection, text: &'static str) -> Answer {
+async fn ask(connection: &PeerConnection, text: &'static str) -> RequestResult {
     connection.ask(Subject::Unspecified, Bytes::from_static(text.as_bytes())).await
 }
 

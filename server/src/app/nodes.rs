@@ -13,8 +13,7 @@ const RETRY: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// The form in which a node's secret is stored and compared.
 pub(crate) fn secret_hash(secret: &str) -> String {
-    let digest = Sha256::digest(secret.as_bytes());
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(secret.as_bytes()))
 }
 
 impl App {

@@ -16,32 +16,32 @@ const OUTPUT_BYTES: usize = 3 << 10;
 
 /// The result of one probe.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Answer {
+pub(super) struct ProbeResult {
     pub(super) status: Status,
     /// HTTP status; 0 without one.
     pub(super) status_code: u16,
     pub(super) output: String,
 }
 
-impl Answer {
+impl ProbeResult {
     pub(super) fn success(output: impl Into<String>) -> Self {
-        Answer { status: Status::Success, status_code: 0, output: output.into() }
+        ProbeResult { status: Status::Success, status_code: 0, output: output.into() }
     }
 
     pub(super) fn failure(output: impl Into<String>) -> Self {
-        Answer { status: Status::Failure, status_code: 0, output: output.into() }
+        ProbeResult { status: Status::Failure, status_code: 0, output: output.into() }
     }
 }
 
-pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Answer {
+pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> ProbeResult {
     let answer = match spec.check.kind.to_lowercase().as_str() {
-        "tcp" => connect(spec).await.map(|_| Answer::success("nomad: tcp ok")),
+        "tcp" => connect(spec).await.map(|_| ProbeResult::success("nomad: tcp ok")),
         "http" => http::ask(spec).await.map_err(|error| format!("nomad: {error}")),
         "grpc" => grpc::ask(spec).await,
         "script" => script::ask(spec, tasks).await,
         kind => Err(format!("checks of type {kind:?} are not supported")),
     };
-    answer.unwrap_or_else(Answer::failure)
+    answer.unwrap_or_else(ProbeResult::failure)
 }
 
 async fn connect(spec: &CheckSpec) -> Result<TcpStream, String> {

@@ -6,7 +6,7 @@ use model::{AllocId, ClientStatus};
 use parking_lot::{Mutex, MutexGuard};
 use serde::Deserialize;
 
-use crate::peers::api_client::{self, Answer, ApiAddress};
+use crate::peers::api_client::{self, ApiAddress, ApiResponse};
 
 /// The secret of an ACL token is a UUID, and an identity is much longer.
 const SECRET_LENGTH: usize = 36;
@@ -109,7 +109,7 @@ impl Tokens {
     }
 
     /// `None` if a server refuses the request or does not know the object.
-    async fn ask(&self, token: &str, target: &str) -> Result<Option<Answer>, String> {
+    async fn ask(&self, token: &str, target: &str) -> Result<Option<ApiResponse>, String> {
         let answer = api_client::get(&self.address, token, target).await?;
         if answer.status.is_server_error() {
             return Err(format!("the request for {target} got status {}", answer.status));

@@ -49,5 +49,5 @@ impl HeldSecrets {
 
 fn name(VaultRead { path, list, write, issue }: &VaultRead) -> String {
     let digest = Sha256::digest(json!([path, list, write, issue]).to_string());
-    digest.iter().fold(PREFIX.to_owned(), |name, byte| format!("{name}{byte:02x}"))
+    format!("{PREFIX}{}", hex::encode(digest))
 }

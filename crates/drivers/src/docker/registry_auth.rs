@@ -46,7 +46,7 @@ struct Entry {
 
 /// The output of a credential helper.
 #[derive(Debug, Deserialize)]
-struct Answer {
+struct HelperOutput {
     #[serde(rename = "Username")]
     username: String,
     #[serde(rename = "Secret")]
@@ -150,7 +150,7 @@ fn answer(output: &Output) -> Result<Option<Login>, String> {
             false => Err(format!("failed with {}: {why}", output.status)),
         };
     }
-    let Answer { username, secret } = serde_json::from_slice(&output.stdout)
+    let HelperOutput { username, secret } = serde_json::from_slice(&output.stdout)
         .map_err(|error| format!("returned an invalid response: {error}"))?;
     let login = match username == TOKEN_USER {
         true => Login { identity_token: secret, ..Login::default() },

@@ -2,7 +2,7 @@
 
 use num_bigint::BigUint;
 
-use super::{Answer, Failure, number, text, whole};
+use super::{CallResult, Failure, number, text, whole};
 use crate::number::Number;
 use crate::options::Options;
 use crate::value::Value;
@@ -10,29 +10,29 @@ use gotext::{budget, quote};
 
 const RANGE_MAX: usize = 1024;
 
-pub(super) fn abs(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn abs(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::Number(number(values, 0).abs()))
 }
 
-pub(super) fn ceil(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn ceil(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::Number(number(values, 0).ceil()))
 }
 
-pub(super) fn floor(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn floor(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::Number(number(values, 0).floor()))
 }
 
-fn from_float(value: f64) -> Answer {
+fn from_float(value: f64) -> CallResult {
     let number = Number::from_f64(value);
     number.map(Value::Number).ok_or_else(|| Failure::Call("the result is not a number".to_owned()))
 }
 
-pub(super) fn log(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn log(values: &[Value], _: &Options<'_>) -> CallResult {
     // The platform's logarithm may differ in the last digit.
     from_float(libm::log(number(values, 0).to_f64()) / libm::log(number(values, 1).to_f64()))
 }
 
-pub(super) fn pow(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn pow(values: &[Value], _: &Options<'_>) -> CallResult {
     from_float(power(number(values, 0).to_f64(), number(values, 1).to_f64()))
 }
 
@@ -62,7 +62,7 @@ fn power(base: f64, exponent: f64) -> f64 {
     if exponent < 0.0 { 1.0 / result } else { result }
 }
 
-fn best(values: &[Value], better: fn(&Number, &Number) -> bool) -> Answer {
+fn best(values: &[Value], better: fn(&Number, &Number) -> bool) -> CallResult {
     let mut found: Option<Number> = None;
     for index in 0..values.len() {
         let next = number(values, index);
@@ -73,15 +73,15 @@ fn best(values: &[Value], better: fn(&Number, &Number) -> bool) -> Answer {
     found.map(Value::Number).ok_or_else(|| Failure::Call("must pass at least one number".to_owned()))
 }
 
-pub(super) fn max(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn max(values: &[Value], _: &Options<'_>) -> CallResult {
     best(values, |next, best| next > best)
 }
 
-pub(super) fn min(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn min(values: &[Value], _: &Options<'_>) -> CallResult {
     best(values, |next, best| next < best)
 }
 
-pub(super) fn signum(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn signum(values: &[Value], _: &Options<'_>) -> CallResult {
     let number = number(values, 0);
     let Some(whole) = number.to_i64() else {
         let (low, high) = (i64::MIN, i64::MAX);
@@ -101,7 +101,7 @@ fn digit(letter: char, base: u32) -> Option<u32> {
     (worth < base).then_some(worth)
 }
 
-pub(super) fn parseint(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn parseint(values: &[Value], _: &Options<'_>) -> CallResult {
     let Some(Value::String(_)) = values.first() else {
         let kind = values.first().map(|value| value.type_of().name()).unwrap_or_default();
         return Err(Failure::Argument(0, format!("first argument must be a string, not {kind}")));
@@ -134,7 +134,7 @@ pub(super) fn parseint(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::Number(Number::from_big(negative, whole)))
 }
 
-pub(super) fn range(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn range(values: &[Value], _: &Options<'_>) -> CallResult {
     let zero = Number::zero();
     let (start, end, step) = match values.len() {
         1 => (zero.clone(), number(values, 0), None),

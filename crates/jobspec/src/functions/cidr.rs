@@ -2,7 +2,7 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use super::{Answer, Failure, number, text, whole};
+use super::{CallResult, Failure, number, text, whole};
 use crate::number::Number;
 use crate::options::Options;
 use crate::value::Value;
@@ -52,7 +52,7 @@ fn place(number: &Number, bits: u32) -> Option<u128> {
     }
 }
 
-pub(super) fn cidrhost(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn cidrhost(values: &[Value], _: &Options<'_>) -> CallResult {
     let net = parse(text(values, 0))?;
     let host = number(values, 1);
     whole_number(&host)?;
@@ -70,12 +70,12 @@ fn whole_number(number: &Number) -> Result<(), Failure> {
     }
 }
 
-pub(super) fn cidrnetmask(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn cidrnetmask(values: &[Value], _: &Options<'_>) -> CallResult {
     let net = parse(text(values, 0))?;
     Ok(Value::text(&show(ones(net.bits) & !ones(net.bits - net.prefix), net.bits)))
 }
 
-pub(super) fn cidrsubnet(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn cidrsubnet(values: &[Value], _: &Options<'_>) -> CallResult {
     let net = parse(text(values, 0))?;
     let extra = whole(values, 1)?;
     let wanted = number(values, 2);
@@ -94,7 +94,7 @@ pub(super) fn cidrsubnet(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&format!("{}/{prefix}", show(base, net.bits))))
 }
 
-pub(super) fn cidrsubnets(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn cidrsubnets(values: &[Value], _: &Options<'_>) -> CallResult {
     let net = parse(text(values, 0)).map_err(|failure| match failure {
         Failure::Call(why) => Failure::Argument(0, why),
         other => other,

@@ -1,6 +1,6 @@
 //! Functions over collections of several kinds.
 
-use super::{Answer, Failure, list_like};
+use super::{CallResult, Failure, list_like};
 use crate::options::Options;
 use crate::value::Value;
 use crate::value::convert::convert;
@@ -8,11 +8,11 @@ use crate::value::equal::equal;
 use crate::value::types::Type;
 use crate::value::unify::unify;
 
-fn fail(why: &str) -> Answer {
+fn fail(why: &str) -> CallResult {
     Err(Failure::Call(why.to_owned()))
 }
 
-pub(super) fn coalesce(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn coalesce(values: &[Value], _: &Options<'_>) -> CallResult {
     let types: Vec<Type> = values.iter().map(Value::type_of).collect();
     let common = match unify(&types.iter().collect::<Vec<_>>()) {
         // With an untyped null among the arguments, the others need no common type.
@@ -28,7 +28,7 @@ pub(super) fn coalesce(values: &[Value], _: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn coalescelist(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn coalescelist(values: &[Value], _: &Options<'_>) -> CallResult {
     if values.is_empty() {
         return fail("at least one argument is required");
     }
@@ -42,7 +42,7 @@ pub(super) fn coalescelist(values: &[Value], _: &Options<'_>) -> Answer {
     values.iter().find(full).cloned().ok_or_else(|| Failure::Call("no non-null arguments".to_owned()))
 }
 
-pub(super) fn contains(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn contains(values: &[Value], _: &Options<'_>) -> CallResult {
     let Some(items) = values.first().and_then(Value::elements) else {
         return fail("argument must be list, tuple, or set");
     };
@@ -50,7 +50,7 @@ pub(super) fn contains(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::Bool(items.iter().any(|item| equal(item, &wanted))))
 }
 
-pub(super) fn index(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn index(values: &[Value], _: &Options<'_>) -> CallResult {
     let [collection, key] = values else { return fail("invalid index") };
     let item = match (collection, key) {
         (Value::Tuple(list), Value::Number(at)) => {
@@ -75,7 +75,7 @@ pub(super) fn index(values: &[Value], _: &Options<'_>) -> Answer {
     item.cloned().ok_or_else(|| Failure::Call("invalid index".to_owned()))
 }
 
-pub(super) fn length(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn length(values: &[Value], _: &Options<'_>) -> CallResult {
     let count = match values.first() {
         Some(Value::Map(map)) => map.items.len(),
         Some(value) if list_like(value) => value.elements().map_or(0, <[Value]>::len),

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::{Answer, Failure, text};
+use super::{CallResult, Failure, text};
 use crate::decode::duration::parse_duration;
 use crate::options::Options;
 use crate::value::Value;
@@ -184,7 +184,7 @@ fn show_offset(offset: i64, colon: bool) -> String {
     format!("{sign}{hours:02}{}{minutes:02}", if colon { ":" } else { "" })
 }
 
-pub(super) fn timeadd(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn timeadd(values: &[Value], _: &Options<'_>) -> CallResult {
     let time = parse(text(values, 0))?;
     let nanoseconds = i128::from(parse_duration(text(values, 1))?);
     let days = days_from_civil(time.year, time.month, time.day);
@@ -201,7 +201,7 @@ pub(super) fn timeadd(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{zone}")))
 }
 
-pub(super) fn formatdate(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn formatdate(values: &[Value], _: &Options<'_>) -> CallResult {
     let time = parse(text(values, 1)).map_err(|why| Failure::Argument(1, why))?;
     let bad = |why: String| Failure::Argument(0, why);
     let mut shown = String::new();

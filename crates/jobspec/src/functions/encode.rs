@@ -5,17 +5,17 @@ use std::collections::BTreeSet;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::{Answer, Failure, text};
+use super::{CallResult, Failure, text};
 use crate::options::Options;
 use crate::value::Value;
 use crate::value::types::Type;
 use gotext::{budget, quote};
 
-pub(super) fn base64encode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn base64encode(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::text(&STANDARD.encode(text(values, 0))))
 }
 
-pub(super) fn base64decode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn base64decode(values: &[Value], _: &Options<'_>) -> CallResult {
     let given: String = text(values, 0).chars().filter(|letter| !matches!(letter, '\r' | '\n')).collect();
     let bytes = STANDARD.decode(&given);
     let bytes =
@@ -29,7 +29,7 @@ pub(super) fn base64decode(values: &[Value], _: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn urlencode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn urlencode(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut encoded = String::new();
     for byte in text(values, 0).bytes() {
         match byte {
@@ -121,7 +121,7 @@ impl Csv<'_> {
     }
 }
 
-pub(super) fn csvdecode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn csvdecode(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut csv = Csv { rest: text(values, 0), line: 1 };
     let Some(header) = csv.record()? else { return Err(Failure::Call("missing header line".to_owned())) };
     let mut names = BTreeSet::new();

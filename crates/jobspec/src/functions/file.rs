@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use gotext::budget;
 use gotext::regexp::Pattern;
 
-use super::{Answer, Failure, text};
+use super::{CallResult, Failure, text};
 use crate::options::{FileError, Files, Options};
 use crate::value::Value;
 use crate::value::types::Type;
@@ -53,7 +53,7 @@ fn contents(values: &[Value], options: &Options<'_>) -> Result<Vec<u8>, Failure>
     })
 }
 
-pub(super) fn file(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn file(values: &[Value], options: &Options<'_>) -> CallResult {
     let bytes = contents(values, options)?;
     match String::from_utf8(bytes) {
         Ok(text) => Ok(Value::text(&text)),
@@ -64,17 +64,17 @@ pub(super) fn file(values: &[Value], options: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn filebase64(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn filebase64(values: &[Value], options: &Options<'_>) -> CallResult {
     Ok(Value::text(&STANDARD.encode(contents(values, options)?)))
 }
 
-pub(super) fn fileexists(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn fileexists(values: &[Value], options: &Options<'_>) -> CallResult {
     let files = files(options)?;
     let path = expand_home(text(values, 0), files)?;
     Ok(Value::Bool((files.exists)(&path)?))
 }
 
-pub(super) fn fileset(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn fileset(values: &[Value], options: &Options<'_>) -> CallResult {
     let files = files(options)?;
     let folder = expand_home(text(values, 0), files)?;
     let parts = text(values, 1).split('/').filter(|part| !part.is_empty());
@@ -133,14 +133,14 @@ fn name_pattern(pattern: &str) -> Result<Pattern, String> {
     Pattern::new(&expression)
 }
 
-pub(super) fn abspath(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn abspath(values: &[Value], options: &Options<'_>) -> CallResult {
     let files = files(options)?;
     let path = text(values, 0);
     let whole = if path.starts_with('/') { path.to_owned() } else { format!("{}/{path}", files.directory) };
     Ok(Value::text(&clean(&whole)))
 }
 
-pub(super) fn basename(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn basename(values: &[Value], options: &Options<'_>) -> CallResult {
     files(options)?;
     let path = text(values, 0);
     let trimmed = path.trim_end_matches('/');
@@ -152,13 +152,13 @@ pub(super) fn basename(values: &[Value], options: &Options<'_>) -> Answer {
     Ok(Value::text(name))
 }
 
-pub(super) fn dirname(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn dirname(values: &[Value], options: &Options<'_>) -> CallResult {
     files(options)?;
     let path = text(values, 0);
     let folder = path.rfind('/').and_then(|at| path.get(..=at)).unwrap_or_default();
     Ok(Value::text(&clean(folder)))
 }
 
-pub(super) fn pathexpand(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn pathexpand(values: &[Value], options: &Options<'_>) -> CallResult {
     Ok(Value::text(&expand_home(text(values, 0), files(options)?)?))
 }

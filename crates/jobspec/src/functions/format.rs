@@ -3,7 +3,7 @@
 use unicode_segmentation::UnicodeSegmentation;
 
 use super::format_number::{fixed, general, scientific};
-use super::{Answer, Failure, json, text};
+use super::{CallResult, Failure, json, text};
 use crate::number::Number;
 use crate::options::Options;
 use crate::value::Value;
@@ -303,12 +303,12 @@ fn pad(verb: &Verb, text: &str) -> String {
     if verb.minus { format!("{text}{fill}") } else { format!("{fill}{text}") }
 }
 
-pub(super) fn format(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn format(values: &[Value], _: &Options<'_>) -> CallResult {
     let parts = parse(text(values, 0));
     Ok(Value::text(&run(&parts, values.get(1..).unwrap_or_default())?))
 }
 
-pub(super) fn formatlist(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn formatlist(values: &[Value], _: &Options<'_>) -> CallResult {
     let parts = parse(text(values, 0));
     let arguments = values.get(1..).unwrap_or_default();
     let mut rows: Option<(usize, usize)> = None;

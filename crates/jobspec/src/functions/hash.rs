@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use gotext::budget;
 use sha2::Digest;
 
-use super::{Answer, Failure, text, whole};
+use super::{CallResult, Failure, text, whole};
 use crate::options::Options;
 use crate::value::Value;
 
@@ -14,28 +14,24 @@ const MAX_BCRYPT_COST: u32 = 31;
 /// The steps of one round of `bcrypt`. They allow one hash of cost 14, or 19 of the default cost.
 const BCRYPT_ROUND_STEPS: usize = 512;
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+pub(super) fn md5(values: &[Value], _: &Options<'_>) -> CallResult {
+    Ok(Value::text(&hex::encode(md5::Md5::digest(text(values, 0)))))
 }
 
-pub(super) fn md5(values: &[Value], _: &Options<'_>) -> Answer {
-    Ok(Value::text(&hex(&md5::Md5::digest(text(values, 0)))))
+pub(super) fn sha1(values: &[Value], _: &Options<'_>) -> CallResult {
+    Ok(Value::text(&hex::encode(sha1::Sha1::digest(text(values, 0)))))
 }
 
-pub(super) fn sha1(values: &[Value], _: &Options<'_>) -> Answer {
-    Ok(Value::text(&hex(&sha1::Sha1::digest(text(values, 0)))))
+pub(super) fn sha256(values: &[Value], _: &Options<'_>) -> CallResult {
+    Ok(Value::text(&hex::encode(sha2::Sha256::digest(text(values, 0)))))
 }
 
-pub(super) fn sha256(values: &[Value], _: &Options<'_>) -> Answer {
-    Ok(Value::text(&hex(&sha2::Sha256::digest(text(values, 0)))))
-}
-
-pub(super) fn sha512(values: &[Value], _: &Options<'_>) -> Answer {
-    Ok(Value::text(&hex(&sha2::Sha512::digest(text(values, 0)))))
+pub(super) fn sha512(values: &[Value], _: &Options<'_>) -> CallResult {
+    Ok(Value::text(&hex::encode(sha2::Sha512::digest(text(values, 0)))))
 }
 
 /// A hash of a password. Each increment of the cost doubles the rounds.
-pub(super) fn bcrypt(values: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn bcrypt(values: &[Value], options: &Options<'_>) -> CallResult {
     if values.len() > 2 {
         return Err(Failure::Call("bcrypt() takes no more than two arguments".to_owned()));
     }
@@ -67,16 +63,16 @@ fn show(mut bytes: [u8; 16], version: u8) -> String {
     if let Some(byte) = bytes.get_mut(8) {
         *byte = (*byte & 0x3f) | 0x80;
     }
-    let digits = hex(&bytes);
+    let digits = hex::encode(bytes);
     let part = |from: usize, to: usize| digits.get(from..to).unwrap_or_default();
     format!("{}-{}-{}-{}-{}", part(0, 8), part(8, 12), part(12, 16), part(16, 20), part(20, 32))
 }
 
-pub(super) fn uuidv4(_: &[Value], options: &Options<'_>) -> Answer {
+pub(super) fn uuidv4(_: &[Value], options: &Options<'_>) -> CallResult {
     Ok(Value::text(&show((options.mint)(), 4)))
 }
 
-pub(super) fn uuidv5(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn uuidv5(values: &[Value], _: &Options<'_>) -> CallResult {
     let given = text(values, 0);
     let namespace = match given {
         "dns" => "6ba7b810-9dad-11d1-80b4-00c04fd430c8",
@@ -119,7 +115,7 @@ fn uuid_bytes(given: &str) -> Result<Vec<u8>, String> {
 }
 
 /// Validates its input as Nomad does but does not decrypt, because a private key does not belong in a job file.
-pub(super) fn rsadecrypt(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn rsadecrypt(values: &[Value], _: &Options<'_>) -> CallResult {
     let given = text(values, 0);
     if STANDARD.decode(given).is_err() {
         return Err(Failure::Call(format!(

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Answer, Failure, text};
+use super::{CallResult, Failure, text};
 use crate::limits::MAX_VALUE_DEPTH;
 use crate::number::Number;
 use crate::options::Options;
@@ -10,7 +10,7 @@ use crate::syntax::json::unicode_escape;
 use crate::value::Value;
 use gotext::quote_letter;
 
-pub(super) fn jsonencode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn jsonencode(values: &[Value], _: &Options<'_>) -> CallResult {
     if values.first().is_some_and(has_infinity) {
         return Err(Failure::Call("cannot serialize infinity as JSON".to_owned()));
     }
@@ -90,7 +90,7 @@ struct Reader<'t> {
 
 type Read<T> = Result<T, String>;
 
-pub(super) fn jsondecode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn jsondecode(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut reader = Reader { text: text(values, 0), at: 0, depth: 0 };
     let value = reader.value().map_err(Failure::Call)?;
     match reader.peek() {

@@ -1,6 +1,6 @@
 //! Lists and tuples.
 
-use super::{Answer, Failure, number, whole};
+use super::{CallResult, Failure, number, whole};
 use crate::options::Options;
 use crate::value::Value;
 use crate::value::convert::convert;
@@ -27,7 +27,7 @@ fn like_first(values: &[Value], items: Vec<Value>) -> Value {
     }
 }
 
-pub(super) fn chunklist(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn chunklist(values: &[Value], _: &Options<'_>) -> CallResult {
     let size = whole(values, 1).map_err(|failure| match failure {
         Failure::Call(why) => Failure::Call(format!("invalid size: {why}")),
         other => other,
@@ -42,12 +42,12 @@ pub(super) fn chunklist(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::list(Type::List(Box::new(element.clone())), chunks.collect()))
 }
 
-pub(super) fn compact(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn compact(values: &[Value], _: &Options<'_>) -> CallResult {
     let full = |item: &&Value| matches!(item, Value::String(text) if !text.is_empty());
     Ok(Value::list(Type::String, items(values, 0).iter().filter(full).cloned().collect()))
 }
 
-pub(super) fn concat(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn concat(values: &[Value], _: &Options<'_>) -> CallResult {
     if values.is_empty() {
         return Err(Failure::Call("at least one argument is required".to_owned()));
     }
@@ -71,7 +71,7 @@ pub(super) fn concat(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::list(element, converted?))
 }
 
-pub(super) fn distinct(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn distinct(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut order: Vec<(usize, &Value)> = items(values, 0).iter().enumerate().collect();
     order.sort_by(|left, right| compare(left.1, right.1).then(left.0.cmp(&right.0)));
     order.dedup_by(|later, earlier| equal(later.1, earlier.1));
@@ -80,7 +80,7 @@ pub(super) fn distinct(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::list(element_type(values.first()), unique))
 }
 
-pub(super) fn element(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn element(values: &[Value], _: &Options<'_>) -> CallResult {
     let list = match values.first() {
         Some(Value::List(list) | Value::Tuple(list)) => &list.items,
         other => {
@@ -108,7 +108,7 @@ fn flatten_into(value: &Value, flat: &mut Vec<Value>) {
     }
 }
 
-pub(super) fn flatten(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn flatten(values: &[Value], _: &Options<'_>) -> CallResult {
     let Some(Value::List(_) | Value::Set(_) | Value::Tuple(_)) = values.first() else {
         return Err(Failure::Call("can only flatten lists, sets and tuples".to_owned()));
     };
@@ -117,7 +117,7 @@ pub(super) fn flatten(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::tuple(flat))
 }
 
-pub(super) fn slice(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn slice(values: &[Value], _: &Options<'_>) -> CallResult {
     let list = match values.first() {
         Some(Value::List(list) | Value::Tuple(list)) => &list.items,
         Some(Value::Set(_)) => {
@@ -154,7 +154,7 @@ pub(super) fn slice(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(like_first(values, list.get(place(start)..place(end)).unwrap_or_default().to_vec()))
 }
 
-pub(super) fn sort(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn sort(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut list = items(values, 0).to_vec();
     if let Some(at) = list.iter().position(Value::is_null) {
         let why = format!("given list element {at} is null; a null string cannot be sorted");

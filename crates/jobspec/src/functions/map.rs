@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{Answer, Failure, text};
+use super::{CallResult, Failure, text};
 use crate::options::Options;
 use crate::value::Value;
 use crate::value::convert::convert;
 use crate::value::types::Type;
 
-pub(super) fn keys(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn keys(values: &[Value], _: &Options<'_>) -> CallResult {
     let Some(entries) = values.first().and_then(Value::entries) else {
         return Err(Failure::Argument(0, "must have map or object type".to_owned()));
     };
@@ -19,7 +19,7 @@ pub(super) fn keys(values: &[Value], _: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn values(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn values(values: &[Value], _: &Options<'_>) -> CallResult {
     match values.first() {
         Some(Value::Map(map)) => Ok(Value::list(map.element.clone(), map.items.values().cloned().collect())),
         Some(Value::Object(object)) => Ok(Value::tuple(object.items.values().cloned().collect())),
@@ -27,7 +27,7 @@ pub(super) fn values(values: &[Value], _: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn lookup(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn lookup(values: &[Value], _: &Options<'_>) -> CallResult {
     let default = values.get(2).cloned().unwrap_or(Value::Unknown);
     match values.first() {
         Some(Value::Map(map)) => {
@@ -41,7 +41,7 @@ pub(super) fn lookup(values: &[Value], _: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn merge(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn merge(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut merged = BTreeMap::new();
     let mut element: Option<Type> = None;
     let mut maps = !values.is_empty();
@@ -69,7 +69,7 @@ pub(super) fn merge(values: &[Value], _: &Options<'_>) -> Answer {
     }
 }
 
-pub(super) fn zipmap(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn zipmap(values: &[Value], _: &Options<'_>) -> CallResult {
     let names = values.first().and_then(Value::elements).unwrap_or_default();
     let items = match values.get(1) {
         Some(Value::List(list) | Value::Tuple(list)) => &list.items,

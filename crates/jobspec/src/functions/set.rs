@@ -2,7 +2,7 @@
 
 use gotext::budget;
 
-use super::{Answer, Failure, list_like};
+use super::{CallResult, Failure, list_like};
 use crate::options::Options;
 use crate::value::Value;
 use crate::value::convert::convert;
@@ -31,12 +31,12 @@ fn unify_sets(values: &[Value]) -> Result<(Type, Vec<Vec<Value>>), Failure> {
     Ok((common, sets))
 }
 
-pub(super) fn setunion(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn setunion(values: &[Value], _: &Options<'_>) -> CallResult {
     let (element, sets) = unify_sets(values)?;
     Ok(Value::set(element, sets.into_iter().flatten().collect()))
 }
 
-pub(super) fn setintersection(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn setintersection(values: &[Value], _: &Options<'_>) -> CallResult {
     let (element, sets) = unify_sets(values)?;
     let mut sets = sets.into_iter();
     let mut common = sets.next().unwrap_or_default();
@@ -49,7 +49,7 @@ pub(super) fn setintersection(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::set(element, common))
 }
 
-pub(super) fn setproduct(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn setproduct(values: &[Value], _: &Options<'_>) -> CallResult {
     if values.len() < 2 {
         return Err(Failure::Call("at least two arguments are required".to_owned()));
     }

@@ -3,7 +3,7 @@
 use gotext::budget::Reading::{self, Bulk, Light};
 
 use super::Want::{Any, List, Number, Set, Text, Texts};
-use super::{Answer, Function, Parameter, Want};
+use super::{CallResult, Function, Parameter, Want};
 use super::{
     arithmetic, cidr, collection, date, encode, file, format, hash, json, list, map, set, text, yaml,
     yaml_read,
@@ -11,7 +11,7 @@ use super::{
 use crate::options::Options;
 use crate::value::Value;
 
-type Run = fn(&[Value], &Options<'_>) -> Answer;
+type Run = fn(&[Value], &Options<'_>) -> CallResult;
 
 const fn p(name: &'static str, want: Want) -> Parameter {
     Parameter { name, want, null: false }

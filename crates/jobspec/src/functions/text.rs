@@ -4,7 +4,7 @@ use gotext::budget;
 use gotext::regexp::Pattern;
 use unicode_segmentation::UnicodeSegmentation;
 
-use super::{Answer, Failure, text, whole};
+use super::{CallResult, Failure, text, whole};
 use crate::options::Options;
 use crate::value::Value;
 use crate::value::size::ELEMENT_BYTES;
@@ -15,11 +15,11 @@ pub(super) fn texts(items: impl Iterator<Item = String>) -> Value {
     Value::list(Type::String, items.map(|item| Value::text(&item)).collect())
 }
 
-pub(super) fn chomp(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn chomp(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::text(text(values, 0).trim_end_matches(['\r', '\n'])))
 }
 
-pub(super) fn indent(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn indent(values: &[Value], _: &Options<'_>) -> CallResult {
     let spaces = whole(values, 0)?;
     if spaces < 0 {
         let why = "panic in function implementation: strings: negative Repeat count";
@@ -32,7 +32,7 @@ pub(super) fn indent(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&text(values, 1).replace('\n', &pad)))
 }
 
-pub(super) fn join(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn join(values: &[Value], _: &Options<'_>) -> CallResult {
     if values.len() < 2 {
         return Err(Failure::Call("at least one list is required".to_owned()));
     }
@@ -64,12 +64,12 @@ fn map_letters(given: &str, map: fn(char) -> String) -> String {
     mapped
 }
 
-pub(super) fn lower(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn lower(values: &[Value], _: &Options<'_>) -> CallResult {
     // The only character that lowercases to two loses the second, a combining dot.
     Ok(Value::text(&map_letters(text(values, 0), |letter| letter.to_lowercase().take(1).collect())))
 }
 
-pub(super) fn upper(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn upper(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::text(&map_letters(text(values, 0), |letter| letter.to_uppercase().collect())))
 }
 
@@ -86,7 +86,7 @@ fn title_letter(letter: char) -> String {
     }
 }
 
-pub(super) fn title(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn title(values: &[Value], _: &Options<'_>) -> CallResult {
     let separates = |letter: char| match letter.is_ascii() {
         true => !letter.is_ascii_alphanumeric() && letter != '_',
         false => letter.is_whitespace(),
@@ -101,19 +101,19 @@ pub(super) fn title(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&titled))
 }
 
-pub(super) fn replace(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn replace(values: &[Value], _: &Options<'_>) -> CallResult {
     let (given, old, new) = (text(values, 0), text(values, 1), text(values, 2));
     super::admit_pieces(given.matches(old).count(), new.len())?;
     Ok(Value::text(&given.replace(old, new)))
 }
 
-pub(super) fn regex_replace(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn regex_replace(values: &[Value], _: &Options<'_>) -> CallResult {
     let (given, pattern, new) = (text(values, 0), text(values, 1), text(values, 2));
     let regex = Pattern::new(pattern).map_err(|why| Failure::Call(format!("error parsing regexp: {why}")))?;
     Ok(Value::text(&regex.replace_all(given, new)?))
 }
 
-pub(super) fn split(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn split(values: &[Value], _: &Options<'_>) -> CallResult {
     let (separator, given) = (text(values, 0), text(values, 1));
     if separator.is_empty() {
         return Ok(texts(given.chars().map(String::from)));
@@ -121,16 +121,16 @@ pub(super) fn split(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(texts(given.split(separator).map(str::to_owned)))
 }
 
-pub(super) fn strlen(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn strlen(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::integer(text(values, 0).graphemes(true).count()))
 }
 
-pub(super) fn strrev(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn strrev(values: &[Value], _: &Options<'_>) -> CallResult {
     let reversed: String = text(values, 0).graphemes(true).rev().collect();
     Ok(Value::text(&reversed))
 }
 
-pub(super) fn substr(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn substr(values: &[Value], _: &Options<'_>) -> CallResult {
     let letters: Vec<&str> = text(values, 0).graphemes(true).collect();
     let (offset, length) = (whole(values, 1)?, whole(values, 2)?);
     let count = i64::try_from(letters.len()).unwrap_or(i64::MAX);
@@ -143,20 +143,20 @@ pub(super) fn substr(values: &[Value], _: &Options<'_>) -> Answer {
     Ok(Value::text(&part.concat()))
 }
 
-pub(super) fn trim(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn trim(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::text(gotext::trim(text(values, 0), text(values, 1))))
 }
 
-pub(super) fn trimprefix(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn trimprefix(values: &[Value], _: &Options<'_>) -> CallResult {
     let given = text(values, 0);
     Ok(Value::text(given.strip_prefix(text(values, 1)).unwrap_or(given)))
 }
 
-pub(super) fn trimsuffix(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn trimsuffix(values: &[Value], _: &Options<'_>) -> CallResult {
     let given = text(values, 0);
     Ok(Value::text(given.strip_suffix(text(values, 1)).unwrap_or(given)))
 }
 
-pub(super) fn trimspace(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn trimspace(values: &[Value], _: &Options<'_>) -> CallResult {
     Ok(Value::text(text(values, 0).trim()))
 }

@@ -2,11 +2,11 @@
 
 use gotext::budget;
 
-use super::Answer;
+use super::CallResult;
 use crate::options::Options;
 use crate::value::Value;
 
-pub(super) fn yamlencode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn yamlencode(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut encoded = String::new();
     if let Some(value) = values.first() {
         write(value, 0, false, &mut encoded);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use gotext::budget;
 use saphyr_parser::{Event, Parser, ScalarStyle, Tag};
 
-use super::{Answer, Failure, text};
+use super::{CallResult, Failure, text};
 use crate::limits::MAX_VALUE_DEPTH;
 use crate::number::Number;
 use crate::options::Options;
@@ -22,7 +22,7 @@ struct Reader<'t> {
 
 type Read<T> = Result<T, String>;
 
-pub(super) fn yamldecode(values: &[Value], _: &Options<'_>) -> Answer {
+pub(super) fn yamldecode(values: &[Value], _: &Options<'_>) -> CallResult {
     budget::room_to_decode(text(values, 0))?;
     let parser = Parser::new_from_str(text(values, 0));
     let events = parser.map(|event| event.map(|(event, _)| event).map_err(|error| describe(error.info())));

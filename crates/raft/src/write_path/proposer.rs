@@ -19,7 +19,7 @@ use crate::proposal::{Committed, ProposeError};
 use crate::type_config::{RaftCore, TypeConfig, is_leader};
 use crate::write_path::batch::Batch;
 use crate::write_path::lanes::{Lanes, Load};
-use crate::write_path::waiters::{Answer, Waiters, refuse};
+use crate::write_path::waiters::{CommitSender, Waiters, refuse};
 
 /// The largest command.
 const COMMAND_BYTES: usize = 8 << 20;
@@ -32,7 +32,7 @@ struct Proposal {
     envelope: Envelope,
     /// The encoded envelope.
     bytes: Vec<u8>,
-    answer: Answer,
+    answer: CommitSender,
     queued: Instant,
 }
 

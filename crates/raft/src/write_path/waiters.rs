@@ -14,7 +14,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use crate::log_types::LogId;
 use crate::proposal::{Committed, ProposeError, Reply};
 
-pub(super) type Answer = oneshot::Sender<Result<Committed, ProposeError>>;
+pub(super) type CommitSender = oneshot::Sender<Result<Committed, ProposeError>>;
 
 /// The commands of one entry and their callers, in order.
 #[derive(Debug)]
@@ -28,7 +28,7 @@ pub(crate) struct Waiters {
 
 #[derive(Debug)]
 struct Waiting {
-    answers: Vec<Answer>,
+    answers: Vec<CommitSender>,
     /// Allows the next entry when dropped.
     _permit: OwnedSemaphorePermit,
     _timing: runtime::metrics::Timing<'static>,
@@ -37,7 +37,7 @@ struct Waiting {
 impl Waiters {
     pub(super) fn new(
         commands: Vec<Envelope>,
-        answers: Vec<Answer>,
+        answers: Vec<CommitSender>,
         permit: OwnedSemaphorePermit,
     ) -> Waiters {
         crate::metrics::PROPOSED.add(answers.len() as u64);
@@ -72,7 +72,7 @@ impl Waiters {
     }
 }
 
-pub(super) fn refuse(waiting: impl IntoIterator<Item = Answer>, error: &ProposeError) {
+pub(super) fn refuse(waiting: impl IntoIterator<Item = CommitSender>, error: &ProposeError) {
     for answer in waiting {
         // The caller may have given up.
         let _ = answer.send(Err(error.clone()));

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use acl::{Capability, Scope};
-use catalog::{Answer, Body, Catalog, Query, keys};
+use catalog::{Body, Catalog, ConsulResponse, Query, keys};
 use http::StatusCode;
 use state::{State, Table};
 use tokio::time::{Instant, sleep};
@@ -74,7 +74,7 @@ fn read_catalog(
     state: &State,
     path: &str,
     query: &Query,
-) -> Result<Answer, Answer> {
+) -> Result<ConsulResponse, ConsulResponse> {
     let rights = &request.caller.rights;
     let local = request.param("node_id").parse().ok().or_else(|| app.options.local_agent.as_ref()?.node_id());
     let catalog = Catalog {
@@ -94,7 +94,7 @@ async fn read_keys(
     state: &State,
     key: &str,
     query: &Query,
-) -> Result<Answer, ApiError> {
+) -> Result<ConsulResponse, ApiError> {
     app.keys().fetch_missing_keys().await;
     let namespace = namespace_or_default(request.namespace());
     let candidates = keys::candidates(state, namespace, key, query).into_iter();
@@ -105,7 +105,7 @@ async fn read_keys(
     Ok(keys::answer(&opened?, key, query))
 }
 
-fn respond(request: &Request, answer: Answer, index: u64) -> Response {
+fn respond(request: &Request, answer: ConsulResponse, index: u64) -> Response {
     let status = StatusCode::from_u16(answer.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let response = match answer.body {
         Body::Json(value) => Response { status, ..Response::json(&value, request.params.pretty()) },

@@ -67,7 +67,7 @@ fn create(path: &Path) -> io::Result<()> {
     let mut key = [0; 32];
     runtime::Mint::random().fill(&mut key);
     let mut file = tempfile::NamedTempFile::new_in(dir)?;
-    writeln!(file, "{}", key.map(|byte| format!("{byte:02x}")).concat())?;
+    writeln!(file, "{}", hex::encode(key))?;
     file.as_file().sync_all()?;
     match file.persist_noclobber(&path) {
         Err(failed) if failed.error.kind() != io::ErrorKind::AlreadyExists => Err(failed.error),

@@ -9,7 +9,7 @@ use prost::Message;
 use tokio_util::task::AbortOnDropHandle;
 use transport::Io;
 
-use super::{Answer, OUTPUT_BYTES, connect, tls};
+use super::{OUTPUT_BYTES, ProbeResult, connect, tls};
 use crate::peers::services::CheckSpec;
 
 /// First byte of a message that is not compressed; its length follows in four bytes.
@@ -20,7 +20,7 @@ const STATUSES: [&str; 4] = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNO
 const SERVING: usize = 1;
 
 /// Checks the named service, or the whole server if the name is empty.
-pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
+pub(super) async fn ask(spec: &CheckSpec) -> Result<ProbeResult, String> {
     let (authority, service) = (spec.authority(), &spec.check.grpc_service);
     let encrypted = spec.check.grpc_use_tls;
     let plain = connect(spec).await?;
@@ -48,7 +48,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
     answer.trailers().map_or(Ok(()), refusal)?;
     let target = format!("{authority}/{service}");
     match status(&answer.to_bytes()) {
-        SERVING => Ok(Answer::success(format!("gRPC check {target}: success"))),
+        SERVING => Ok(ProbeResult::success(format!("gRPC check {target}: success"))),
         other => {
             let name = STATUSES.get(other).copied().unwrap_or("UNKNOWN");
             Err(format!("gRPC {target} serving status: {name}"))

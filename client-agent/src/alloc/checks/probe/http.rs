@@ -10,11 +10,11 @@ use tokio_util::task::AbortOnDropHandle;
 use transport::Io;
 
 use super::super::status::Status;
-use super::{Answer, OUTPUT_BYTES, connect, tls};
+use super::{OUTPUT_BYTES, ProbeResult, connect, tls};
 use crate::peers::services::CheckSpec;
 
 /// Sends one request and maps the response to a status.
-pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
+pub(super) async fn ask(spec: &CheckSpec) -> Result<ProbeResult, String> {
     let authority = spec.authority();
     let check = &spec.check;
     let path = if check.path.is_empty() { "/" } else { &check.path };
@@ -44,10 +44,10 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<Answer, String> {
         _ => Status::Failure,
     };
     if status_code == 200 {
-        return Ok(Answer { status, status_code, output: "nomad: http ok".to_owned() });
+        return Ok(ProbeResult { status, status_code, output: "nomad: http ok".to_owned() });
     }
     let body = beginning(response.into_body()).await;
-    Ok(Answer { status, status_code, output: String::from_utf8_lossy(&body).into_owned() })
+    Ok(ProbeResult { status, status_code, output: String::from_utf8_lossy(&body).into_owned() })
 }
 
 /// Reads the body up to the output limit.
@@ -135,7 +135,7 @@ mod tests {
         });
         for (line, _, status, output) in cases {
             let status_code = line[..3].parse().unwrap();
-            let expected = Answer { status, status_code, output: output.to_owned() };
+            let expected = ProbeResult { status, status_code, output: output.to_owned() };
             assert_eq!(ask(&spec(port, true)).await.unwrap(), expected);
         }
         let refused = ask(&spec(1, false)).await.unwrap_err();

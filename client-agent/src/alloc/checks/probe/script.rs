@@ -7,7 +7,7 @@ use drivers::{Drivers, ExecCommand};
 use model::AllocId;
 
 use super::super::status::Status;
-use super::{Answer, OUTPUT_BYTES};
+use super::{OUTPUT_BYTES, ProbeResult};
 use crate::alloc::registry::AllocRegistry;
 use crate::peers::services::CheckSpec;
 use crate::task::config::{ConfigInputs, task_config};
@@ -23,7 +23,7 @@ pub(crate) struct ScriptTargets {
 }
 
 /// Exit code 0 passes, 1 is a warning, and any other fails.
-pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Result<Answer, String> {
+pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Result<ProbeResult, String> {
     let listing = tasks.registry.get(tasks.alloc).ok_or("the allocation is gone")?;
     let site = listing.site(&spec.task);
     let driver = tasks.drivers.get(&site.task.driver);
@@ -38,5 +38,5 @@ pub(super) async fn ask(spec: &CheckSpec, tasks: &ScriptTargets) -> Result<Answe
         1 => Status::Warning,
         _ => Status::Failure,
     };
-    Ok(Answer { status, status_code: 0, output: String::from_utf8_lossy(&output).into_owned() })
+    Ok(ProbeResult { status, status_code: 0, output: String::from_utf8_lossy(&output).into_owned() })
 }
