@@ -1,10 +1,11 @@
 //! Migrates allocations off draining nodes.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use controllers::drain::{Drainer, Drains};
-use state::{Command, Event, Operation};
+use state::{Command, Event, Operation, State};
 
 use crate::app::App;
 
@@ -59,11 +60,26 @@ async fn advance(app: &App, tenure: u64, drains: Drains) {
     if drains == Drains::default() {
         return;
     }
-    let (allocs, nodes) = (drains.allocs.len(), drains.nodes.len());
+    let (before, decided) = (app.state(), drains.clone());
     let operation =
         Operation::AdvanceDrains { tenure, allocs: drains.allocs, nodes: drains.nodes, seed: app.seed() };
     match app.propose(Command::Operate { operation }).await {
-        Ok(_) => tracing::info!(allocs, nodes, "advanced node drains"),
+        Ok(_) => log(&before, &decided),
         Err(error) => tracing::debug!(%error, "failed to advance node drains; will retry"),
+    }
+}
+
+/// Logs a line for each node whose drain has advanced.
+fn log(state: &State, drains: &Drains) {
+    let name = |node| state.node(node).map(|node| node.name.as_str()).unwrap_or_default();
+    let mut moves = BTreeMap::new();
+    for alloc in drains.allocs.iter().filter_map(|id| state.alloc(*id)) {
+        *moves.entry(alloc.node_id).or_insert(0_usize) += 1;
+    }
+    for (node, allocs) in moves {
+        tracing::info!(%node, name = name(node), allocs, "a drain moves allocations off a node");
+    }
+    for &node in &drains.nodes {
+        tracing::info!(%node, name = name(node), "a node's drain is complete");
     }
 }

@@ -3,6 +3,7 @@
 mod admit;
 mod desired;
 mod messages;
+mod refusals;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use self::admit::admit;
 use self::desired::push_desired;
+use self::refusals::RefusalLog;
 use super::template_data::Subscriptions;
 use crate::app::App;
 use crate::metrics::timers;
@@ -33,11 +35,12 @@ const HELLO_LIMIT: Duration = Duration::from_secs(10);
 pub(super) struct AgentService {
     app: Arc<App>,
     cancel: CancellationToken,
+    refusals: Arc<RefusalLog>,
 }
 
 impl AgentService {
     pub(super) fn new(app: Arc<App>, cancel: CancellationToken) -> Self {
-        AgentService { app, cancel }
+        AgentService { app, cancel, refusals: Arc::default() }
     }
 }
 
@@ -53,12 +56,12 @@ impl NodeAgent for AgentService {
     ) -> Result<Response<ToAgentStream>, Status> {
         timers::SESSIONS.add(1);
         let (sender, receiver) = mpsc::channel(QUEUE);
-        let (app, cancel) = (self.app.clone(), self.cancel.clone());
+        let (app, cancel, refusals) = (self.app.clone(), self.cancel.clone(), self.refusals.clone());
         let messages = request.into_inner();
         tokio::spawn(async move {
             let ended = tokio::select! {
                 () = cancel.cancelled() => Ok(()),
-                ended = run_session(app, messages, sender) => ended,
+                ended = run_session(app, &refusals, messages, sender) => ended,
             };
             if let Err(status) = ended {
                 tracing::debug!(%status, "agent session failed");
@@ -71,6 +74,7 @@ impl NodeAgent for AgentService {
 /// Runs one session until it ends.
 async fn run_session(
     app: Arc<App>,
+    refusals: &RefusalLog,
     mut messages: Streaming<AgentMessage>,
     to_agent: mpsc::Sender<ServerMessage>,
 ) -> Result<(), Status> {
@@ -82,10 +86,10 @@ async fn run_session(
     let epoch = app.raft.epoch();
     // After a backup is restored into a new cluster, agents keep their old cluster id.
     let known_cluster = Some(hello.cluster_id.clone()).filter(|id| !id.is_empty());
-    let agent = match admit(&app, hello).await {
+    let agent = match admit(&app, hello.clone()).await {
         Ok(agent) => agent,
         Err(refused) => {
-            tracing::warn!(reason = %refused.reason, "an agent was refused");
+            refusals.write(&hello, &refused.reason, app.clock.ticks());
             return send(&to_agent, ToAgent::Refused(refused)).await;
         }
     };

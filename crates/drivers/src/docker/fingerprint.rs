@@ -22,7 +22,7 @@ pub(super) async fn probe(engine: &Engine, settings: &Settings, now_ns: i64) -> 
     let asked = tokio::time::timeout(TIMEOUT, ask(engine, settings)).await;
     let (detected, why) = match asked {
         Ok(Ok(attributes)) => return DriverInfo { attributes, ..healthy_info(NAME, now_ns) },
-        Ok(Err(Error::SocketNotFoundError(_))) => (false, "no Docker engine is installed".to_owned()),
+        Ok(Err(error @ Error::SocketNotFoundError(_))) => (false, explain(&error)),
         Ok(Err(error)) => (true, explain(&error)),
         Err(_) => (true, "the Docker engine does not answer".to_owned()),
     };

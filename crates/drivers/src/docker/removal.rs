@@ -37,9 +37,16 @@ impl Removal {
     /// Removes the chosen containers in the background once the engine is reachable.
     pub(super) fn later(self, chosen: impl Fn(&ListedContainer) -> bool + Send + Sync + 'static) {
         tokio::spawn(async move {
-            while let Err(error) = self.now(&chosen).await {
-                tracing::debug!(error = explain(&error), "cannot remove containers; retrying");
+            let Err(error) = self.now(&chosen).await else { return };
+            tracing::debug!(
+                error = explain(&error),
+                "containers will be removed once the Docker engine answers"
+            );
+            loop {
                 tokio::time::sleep(RETURN_PAUSE).await;
+                if self.now(&chosen).await.is_ok() {
+                    return;
+                }
             }
         });
     }

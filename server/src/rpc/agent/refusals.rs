@@ -1,0 +1,61 @@
+//! Logs which agents were refused and why. An agent retries every few seconds, so a repeat is logged once a minute.
+
+use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
+
+use model::Node;
+use model::codec::decode;
+use model::id::NodeId;
+use proto::v1::Hello;
+use runtime::Ticks;
+
+const QUIET: Duration = Duration::from_secs(60);
+/// The most refusals to remember. Callers choose their own IDs, so there can be any number.
+const REMEMBERED_MAX: usize = 16_384;
+/// The most characters of a name to log. The name of a refused node has not been validated.
+const NAME_MAX: usize = 128;
+
+/// When each refusal was last logged, by a hash of node and reason.
+#[derive(Default)]
+pub(super) struct RefusalLog(Mutex<HashMap<u64, Ticks>>);
+
+impl RefusalLog {
+    pub(super) fn write(&self, hello: &Hello, reason: &str, now: Ticks) {
+        if self.is_due(&hello.node_id, reason, now) {
+            let node = hello.node_id.parse::<NodeId>().unwrap_or_default();
+            let name = decode::<Node>(&hello.node).map(|node| node.name).unwrap_or_default();
+            let name: String = name.chars().take(NAME_MAX).collect();
+            tracing::warn!(%node, name, %reason, "an agent was refused");
+        }
+    }
+
+    fn is_due(&self, node: &str, reason: &str, now: Ticks) -> bool {
+        let mut hasher = DefaultHasher::new();
+        (node, reason).hash(&mut hasher);
+        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if logged.get(&hasher.finish()).is_some_and(|at| now.since(*at) < QUIET) {
+            return false;
+        }
+        if logged.len() >= REMEMBERED_MAX {
+            logged.clear();
+        }
+        logged.insert(hasher.finish(), now);
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_repeat_within_a_minute_is_left_out() {
+        let (log, start) = (RefusalLog::default(), runtime::Clock::fixed(0).ticks());
+        assert!(log.is_due("a", "wrong cluster", start));
+        assert!(!log.is_due("a", "wrong cluster", start.plus(QUIET / 2)));
+        assert!(log.is_due("b", "wrong cluster", start) && log.is_due("a", "wrong secret", start));
+        assert!(log.is_due("a", "wrong cluster", start.plus(QUIET)));
+    }
+}
