@@ -49,20 +49,13 @@ addEventListener("submit", (event) => {
 
 document.querySelector("[data-fills]")?.addEventListener("change", async ({ target }) => {
   const field = document.getElementById(target.dataset.fills);
-  if (target.files.length) field.value = await target.files[0].text();
+  if (!target.files.length) return;
+  field.value = await target.files[0].text();
+  field.dispatchEvent(new Event("input", { bubbles: true }));
 });
 
 // A plan is void once its job is edited.
 document.getElementById("editor")?.addEventListener("input", () => {
   const run = document.querySelector("#plan button");
   if (run) run.replaceWith("The job was edited. Plan it again to run it.");
-});
-
-document.querySelector("[data-line]")?.addEventListener("click", (event) => {
-  const source = document.getElementById("field-source");
-  const lines = source.value.split("\n").slice(0, Number(event.target.dataset.line));
-  const end = lines.join("\n").length;
-  source.setSelectionRange(end - lines.at(-1).length, end);
-  source.focus();
-  event.preventDefault();
 });

@@ -4,13 +4,14 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::LazyLock;
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
-const FILES: [(&str, &str, &str); 9] = [
+const FILES: [(&str, &str, &str); 10] = [
     ("style.css", "text/css; charset=utf-8", include_str!("../assets/style.css")),
     ("icon.svg", "image/svg+xml", include_str!("../assets/icon.svg")),
     ("main.js", SCRIPT, include_str!("../assets/main.js")),
     ("patch.js", SCRIPT, include_str!("../assets/patch.js")),
     ("live.js", SCRIPT, include_str!("../assets/live.js")),
     ("keys.js", SCRIPT, include_str!("../assets/keys.js")),
+    ("editor.js", SCRIPT, include_str!("../assets/editor.js")),
     ("log.js", SCRIPT, include_str!("../assets/log.js")),
     ("terminal.js", SCRIPT, include_str!("../assets/terminal.js")),
     ("cluster.js", SCRIPT, include_str!("../assets/cluster.js")),

@@ -3,6 +3,7 @@
 pub(crate) mod allocations;
 pub(crate) mod chart;
 pub(crate) mod cluster;
+pub(crate) mod counts;
 pub(crate) mod deployment;
 pub(crate) mod diff;
 pub(crate) mod form;

@@ -1,6 +1,8 @@
 //! A day's work in the browser alone. No page is reloaded, so every wait also tests the live updates.
 
+use serde_json::Value;
 use tests::cluster::Cluster;
+use tests::eventually::eventually;
 
 use super::site::{self, first};
 use tests::browser::{Browser, ENTER};
@@ -43,6 +45,7 @@ async fn step(browser: &Browser, controls: &[&str], text: &str) {
 async fn run_and_find(browser: &Browser) {
     browser.open("").await;
     browser.click("Run job").await;
+    plan_with_mistakes(browser).await;
     browser.fill("Job definition (HCL or JSON)", SOURCE).await;
     step(browser, &["Plan"], "1 create").await;
     step(browser, &["Run", "Deployments"], "successful").await;
@@ -50,6 +53,39 @@ async fn run_and_find(browser: &Browser) {
     browser.sees("job in default").await;
     browser.press(ENTER).await;
     browser.sees("Task groups").await;
+}
+
+async fn plan_with_mistakes(browser: &Browser) {
+    let variables = "Values, as in a variables file";
+    numbered_lines(browser).await;
+    browser.fill("Job definition (HCL or JSON)", &SOURCE.replace("driver =", "drvier =")).await;
+    step(browser, &["Plan"], "Line 7: ").await;
+    is(browser, "document.querySelector('.fault').textContent", r#"    drvier = "raw_exec""#).await;
+    browser.click("Line 7").await;
+    browser.press("driver = \"raw_exec\"").await;
+    is(browser, "document.querySelector('.code > div').children[6].outerText", r#"driver = "raw_exec""#)
+        .await;
+    assert_eq!(browser.evaluate("document.querySelector('.fault')").await.unwrap(), Value::Null);
+    browser.evaluate("document.querySelector('#editor details').open = true").await.unwrap();
+    browser.fill(variables, "a = 1\nb = = 2").await;
+    step(browser, &["Plan"], "Line 2 of the variables: ").await;
+    is(browser, "document.querySelector('.fault').textContent", "b = = 2").await;
+    browser.open("jobs/run").await;
+    numbered_lines(browser).await;
+}
+
+/// Waits for the editor's script, which moves the text areas.
+async fn numbered_lines(browser: &Browser) {
+    is(browser, "String(document.querySelectorAll('.code').length)", "2").await;
+}
+
+/// Waits until a script's expression has this value.
+async fn is(browser: &Browser, expression: &str, wanted: &str) {
+    eventually(expression, || async {
+        let value = browser.evaluate(expression).await?;
+        if value == wanted { Ok(()) } else { Err(value.to_string()) }
+    })
+    .await;
 }
 
 async fn examine(browser: &Browser, cluster: &Cluster) {
@@ -71,9 +107,11 @@ async fn examine(browser: &Browser, cluster: &Cluster) {
 async fn promote_scale_and_revert(browser: &Browser, cluster: &Cluster) {
     browser.emulate(390, "dark").await;
     browser.click("Edit job").await;
+    numbered_lines(browser).await;
     browser.fill("Job definition (HCL or JSON)", &SOURCE.replace("first", "second")).await;
     step(browser, &["Plan"], "1 canary").await;
-    step(browser, &["Run", "Promote canaries"], "hello\nrunning").await;
+    step(browser, &["Run"], "1/1\n1 old, 1 canary").await;
+    step(browser, &["Promote canaries"], "hello\nrunning").await;
     browser.fill("Count of greeter", "2").await;
     step(browser, &["Scale"], "2 running").await;
     step(browser, &["Versions", "Revert to version 0"], "Deployment of version 3").await;

@@ -101,6 +101,11 @@ impl Walk {
         self.browser.fill("Job definition (HCL or JSON)", &format!("{:#}", site::shop(5, "1.6"))).await;
         self.browser.click("Plan").await;
         self.look("plan", "Plan for shop").await;
+        self.browser
+            .fill("Job definition (HCL or JSON)", "job \"shop\" {\n  # Who goes first?\n  priortiy = 70\n}")
+            .await;
+        self.browser.click("Plan").await;
+        self.look("plan-error", "Line 3").await;
         self.browser.open("exec/shop").await;
         self.browser.click("main").await;
         self.browser.sees("Connected.").await;

@@ -7,7 +7,7 @@ use model::{Allocation, ClientStatus, Job, NodeId};
 use scheduler::explain::{current, is_broken, is_restarting, sort_living_first};
 use state::State;
 
-use crate::part::mark::Counts;
+use crate::part::counts::{Counts, Generation};
 
 pub(crate) struct JobAllocs {
     /// In the order of [`sort_living_first`].
@@ -26,17 +26,17 @@ impl JobAllocs {
         let mut all: Vec<_> = state.allocs_of_job(&key).collect();
         sort_living_first(&mut all);
         let (mut counts, mut by_group) = (Counts::default(), BTreeMap::<&str, Counts>::new());
-        let mut count = |group, word, count| {
-            counts.add(word, count);
-            by_group.entry(group).or_default().add(word, count);
+        let mut count = |group, generation, word, count| {
+            counts.add(generation, word, count);
+            by_group.entry(group).or_default().add(generation, word, count);
         };
         let summary = state.job_summary(&key).filter(|_| !job.stop);
         for (name, group) in summary.into_iter().flat_map(|summary| summary.groups.iter()) {
-            count(name.as_str(), "not placed", group.queued);
+            count(name.as_str(), Generation::New, "not placed", group.queued);
         }
         let (mut places, mut troubled) = (Vec::new(), Vec::new());
         for alloc in current(job, &all) {
-            count(&alloc.task_group, alloc.client_status.as_str(), 1);
+            count(&alloc.task_group, Generation::of(alloc, job), alloc.client_status.as_str(), 1);
             places.push((alloc.node_id, alloc.client_status));
             if is_broken(alloc) || is_restarting(alloc) {
                 troubled.push(alloc);

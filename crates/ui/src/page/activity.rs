@@ -71,7 +71,7 @@ fn sentence(cx: &Context, change: &Change) -> Markup {
         Change::Job(job) if job.stop => html! { "The job was stopped" },
         Change::Job(job) => html! { "Version " (job.version) " was submitted" },
         Change::Deployment(one) => {
-            html! { "Deployment of version " (one.job_version) ": " (mark(one.status.as_str())) }
+            html! { "Deployment of version " (one.job_version) ": " (mark(crate::part::deployment::state(one))) }
         }
         Change::Alloc(alloc) => html! {
             "Allocation " (alloc_link(alloc.id)) ": " (mark(allocations::state(alloc))) " "

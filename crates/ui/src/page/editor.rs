@@ -33,8 +33,7 @@ impl Draft {
                 parsed.map_err(|error| Interrupt::invalid(format!("Invalid JSON: {error}")))?;
             parsed.get("Job").cloned().unwrap_or(parsed)
         } else {
-            let body = json!({ "JobHCL": source, "Variables": variables });
-            cx.ask(Call::put(format!("/v1/jobs/parse?namespace={}", encode(&namespace)), &body))?
+            parse(cx, &variables)?
         };
         let field = |name: &str| job[name].as_str().filter(|text| !text.is_empty());
         let id = field("ID").ok_or_else(|| Interrupt::invalid("The job has no ID."))?;
@@ -47,6 +46,12 @@ impl Draft {
             submission: json!({ "Source": source, "Format": format, "Variables": variables }),
         })
     }
+}
+
+/// Has the API parse the posted HCL with these variables.
+fn parse(cx: &Context, variables: &str) -> Result<Value, Interrupt> {
+    let body = json!({ "JobHCL": cx.field("source").trim_start_matches('\u{feff}'), "Variables": variables });
+    cx.ask(Call::put(format!("/v1/jobs/parse?namespace={}", encode(&cx.field("namespace"))), &body))
 }
 
 pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
@@ -82,11 +87,17 @@ fn editor(cx: &Context, source: &str, variables: &str, namespace: &str) -> Marku
     let namespaces = cx.namespaces();
     let has_variables = !cx.posted("variables").as_deref().unwrap_or(variables).is_empty();
     let planned = cx.form.map(|_| plan(cx));
+    let error = planned.as_ref().and_then(|planned| planned.as_ref().err());
+    let place = error.and_then(|error| Place::of(cx, error.reason()));
+    let code = |label, field, value, rows| {
+        let line = place.as_ref().filter(|place| place.field == field).map(|place| place.line);
+        html! { div data-script="editor" data-fault=[line] { (form::text_area(cx, label, field, value, rows)) } }
+    };
     let fields = html! {
-        (form::text_area(cx, "Job definition (HCL or JSON)", "source", source, 22))
+        (code("Job definition (HCL or JSON)", "source", source, 22))
         details open[has_variables] {
             summary { "HCL variables" }
-            (form::text_area(cx, "Values, as in a variables file", "variables", variables, 4))
+            (code("Values, as in a variables file", "variables", variables, 4))
         }
         div.tools {
             button.primary[!matches!(planned, Some(Ok(_)))] title="drover job plan" { "Plan" }
@@ -97,24 +108,51 @@ fn editor(cx: &Context, source: &str, variables: &str, namespace: &str) -> Marku
     html! {
         @match &planned {
             Some(Ok(plan)) => div #plan { (plan) },
-            Some(Err(error)) => (fault(&cx.field("source"), error.reason())),
+            Some(Err(error)) => (fault(cx, error.reason(), place.as_ref())),
             None => {},
         }
         section #editor .card { (form::post(cx, "plan", &[], fields)) }
     }
 }
 
+/// The line of the form that an error names.
+struct Place {
+    field: &'static str,
+    /// Counts from 1.
+    line: usize,
+}
+
+impl Place {
+    fn of(cx: &Context, message: &str) -> Option<Place> {
+        let (line, variables) = (line_in(message)?, cx.field("variables"));
+        // The API calls both texts `input.hcl`. An error is in the variables if it moves when they move down a line.
+        let in_variables = !variables.is_empty()
+            && message.contains("input.hcl:")
+            && parse(cx, &format!("\n{variables}")).is_err_and(|moved| line_in(moved.reason()) > Some(line));
+        Some(Place { field: if in_variables { "variables" } else { "source" }, line })
+    }
+}
+
+/// The first line number in an error about HCL or JSON.
+fn line_in(message: &str) -> Option<usize> {
+    let (_, rest) = ["input.hcl:", " at line "].into_iter().find_map(|before| message.split_once(before))?;
+    rest.split(|letter: char| !letter.is_ascii_digit()).next()?.parse().ok()
+}
+
 /// An error, with the line that it names.
-fn fault(source: &str, message: &str) -> Markup {
-    let after = ["input.hcl:", " at line "].into_iter().find_map(|before| message.split_once(before));
-    let digits = after.and_then(|(_, rest)| rest.split(|letter: char| !letter.is_ascii_digit()).next());
-    let number = digits.and_then(|digits| digits.parse::<usize>().ok());
-    let line = number.and_then(|number| Some((number, source.lines().nth(number.checked_sub(1)?)?)));
+fn fault(cx: &Context, message: &str, place: Option<&Place>) -> Markup {
     html! {
         div.notice.failed role="alert" {
             (message)
-            @if let Some((number, text)) = line {
-                pre { a href="#field-source" data-line=(number) { "Line " (number) } ": " (text) }
+            @if let Some(Place { field, line }) = place {
+                @if let Some(text) = cx.field(field).lines().nth(line.saturating_sub(1)) {
+                    pre {
+                        a href={ "#field-" (field) } data-line=(line) {
+                            "Line " (line) @if *field == "variables" { " of the variables" }
+                        }
+                        ": " (text)
+                    }
+                }
             }
         }
     }

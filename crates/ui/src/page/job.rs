@@ -10,7 +10,7 @@ use model::Job;
 
 use super::{group, job_usage, jobs};
 use crate::health::{Health, reason};
-use crate::overview::kind;
+use crate::overview::{JobAllocs, kind};
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
 use crate::part::text::{card, command_in, counted, external_link, facts, pairs, time};
@@ -108,7 +108,10 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
         @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::DeploymentFailed) {
             (deployment::progress(cx, rollout))
         }
-        section #details .card { (allocs.counts.legend()) (details(cx, job)) }
+        section #details .card {
+            @if allocs.counts.total() > 0 { (current_allocations(allocs)) }
+            (details(cx, job))
+        }
         @if job.launches_children() { (card("Launched jobs", children(cx, job))) }
         @else {
             (card("Task groups", html! {
@@ -117,6 +120,18 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
             (card("Allocations", allocations::table(cx, allocs.all.iter().collect())))
         }
         (pairs("Meta", &job.meta))
+    }
+}
+
+/// The counts, and why the table below may list more allocations than they add up to.
+fn current_allocations(allocs: &JobAllocs) -> Markup {
+    let earlier = allocs.all.len() - allocs.places.len();
+    html! {
+        div.spread {
+            h2 { "Current allocations" }
+            @if earlier > 0 { span.quiet { "Not counted: " (earlier) " replaced or stopped" } }
+        }
+        (allocs.counts.legend())
     }
 }
 

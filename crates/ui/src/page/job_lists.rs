@@ -15,7 +15,7 @@ pub(crate) fn deployments(cx: &Context, job: &Job) -> Markup {
     all.sort_by_key(|one| Reverse(one.create_index));
     let table = Table::new("deployments", &all, |one| one.id.text())
         .column("ID", |one| html! { span.id { (one.id.short()) } })
-        .status(|one| one.status.as_str())
+        .status(|one| deployment::state(one))
         .number("Version", |one| one.job_version as i64)
         .text("Description", |one| &one.status_description)
         .minor()

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use model::Allocation;
 use scheduler::explain::{is_restarting, sort_living_first};
 
+use super::counts::Generation;
 use super::form;
 use super::mark::mark;
 use super::table::{Key, Table};
@@ -59,7 +60,7 @@ pub(crate) fn table(cx: &Context, allocs: Vec<&Arc<Allocation>>) -> Markup {
         table = table.column("Job", |alloc| job_link(&alloc.job_key())).by(|alloc| Key::Text(&alloc.job_id));
     }
     table = table.text("Task group", |alloc| &alloc.task_group).minor();
-    table = table.column("Status", |alloc| status(alloc)).by(|alloc| Key::Text(state(alloc)));
+    table = table.column("Status", |alloc| status(cx, alloc, of_one_job)).by(|alloc| Key::Text(state(alloc)));
     table = table.number("Version", |alloc| alloc.job_version as i64).minor();
     table = table.column("Client", |alloc| client(cx, alloc)).by(|alloc| Key::Text(&alloc.node_name)).minor();
     table = table.time("Created", |alloc| alloc.create_time_ns).minor();
@@ -69,11 +70,16 @@ pub(crate) fn table(cx: &Context, allocs: Vec<&Arc<Allocation>>) -> Markup {
         .render(cx)
 }
 
-fn status(alloc: &Allocation) -> Markup {
-    let health = alloc.deployment_status.filter(|_| !alloc.terminal()).unwrap_or_default();
+/// An allocation is called new only on its job's pages during an update, where old ones or canaries stand beside it.
+fn status(cx: &Context, alloc: &Allocation, of_one_job: bool) -> Markup {
+    let job = cx.state.job(&alloc.job_key()).filter(|_| !alloc.terminal());
+    let generation = job.and_then(|job| match Generation::of(alloc, job) {
+        Generation::New if !(of_one_job && cx.allocs_of(job).counts.is_updating()) => None,
+        generation => Some(generation),
+    });
     html! {
         (mark(state(alloc)))
-        @if health.canary { " " span.tag { "canary" } }
-        @if health.healthy == Some(false) { " " span.tag { "unhealthy" } }
+        @if let Some(generation) = generation { " " (generation.tag()) }
+        @if !alloc.terminal() && alloc.verdict() == Some(false) { " " span.tag { "unhealthy" } }
     }
 }

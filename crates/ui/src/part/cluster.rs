@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
-use model::NodeId;
+use model::{JobKey, NodeId};
 
 use super::mark::{mark, tone};
-use super::text::{card, counted, node_link};
+use super::text::{card, counted, node_link, shortened};
 use super::usage::gauge;
 use crate::overview::NodeRow;
-use crate::{Context, selection};
+use crate::{Context, selection, url};
 
 const TILES_MAX: usize = 48;
+/// The most jobs that a tile names, and the most characters of each name.
+const JOBS_MAX: usize = 8;
+const JOB_ID_MAX: usize = 24;
 /// The average number of nodes in one `<data>` element, which is the unit of a live update.
 const NODES_PER_PART: u128 = 128;
 /// The states in the order in which the script numbers them.
@@ -67,6 +70,7 @@ fn tiles(cx: &Context, mut nodes: Vec<&NodeRow>, traffic: &Traffic) -> Markup {
                         (gauge(load.memory_percent()))
                     }
                 }
+                (jobs_on(cx, node.id))
                 div.spread {
                     span.quiet { (counted(load.allocs, "allocation")) }
                     @if leaving > 0 { b { "−" (leaving) " leaving" } }
@@ -74,6 +78,25 @@ fn tiles(cx: &Context, mut nodes: Vec<&NodeRow>, traffic: &Traffic) -> Markup {
                 }
             }
         } }
+    }
+}
+
+/// The jobs whose allocations occupy a node, as far as the viewer may see them.
+fn jobs_on(cx: &Context, node: NodeId) -> Markup {
+    let mut jobs = BTreeMap::new();
+    for alloc in cx.state.allocs_of_node(node).filter(|alloc| alloc.occupies()) {
+        *jobs.entry((alloc.job_id.as_str(), alloc.namespace.as_str())).or_insert(0_u32) += 1;
+    }
+    jobs.retain(|(_, namespace), _| cx.reads_jobs(namespace));
+    html! {
+        div.jobs {
+            @for ((id, namespace), count) in jobs.iter().take(JOBS_MAX) {
+                a.tag href=(url::job(&JobKey::new(namespace, id))) {
+                    (shortened(id, JOB_ID_MAX)) @if *count > 1 { " ×" (count) }
+                }
+            }
+            @if jobs.len() > JOBS_MAX { small { "and " (jobs.len() - JOBS_MAX) " more" } }
+        }
     }
 }
 

@@ -12,6 +12,17 @@ use super::text::{card, command_in, time};
 use super::usage::{bar, percent};
 use crate::Context;
 
+/// The status in a word. `running` is reworded, because its green mark would say that all is well.
+pub(crate) fn state(deployment: &Deployment) -> &'static str {
+    let mut groups = deployment.task_groups.values();
+    let unhealthy = groups.any(|group| group.unhealthy_allocs > 0 && group.healthy_allocs == 0);
+    match deployment.status {
+        DeploymentStatus::Running if unhealthy => "unhealthy",
+        DeploymentStatus::Running => "in progress",
+        status => status.as_str(),
+    }
+}
+
 pub(crate) fn progress(cx: &Context, deployment: &Deployment) -> Markup {
     let groups: Vec<_> = deployment.task_groups.iter().collect();
     let table = Table::new("deployed groups", &groups, |(name, _)| (*name).clone())
@@ -38,7 +49,7 @@ pub(crate) fn progress(cx: &Context, deployment: &Deployment) -> Markup {
         html! {
             div.spread {
                 p {
-                    (mark(deployment.status.as_str())) " · " (deployment.status_description) " · " (time(deployment.create_time_ns))
+                    (mark(state(deployment))) " · " (deployment.status_description) " · " (time(deployment.create_time_ns))
                 }
                 @if deployment.status.active() { div.actions { (actions(cx, deployment)) } }
             }
