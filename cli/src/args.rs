@@ -9,8 +9,11 @@ mod go_flags;
 mod go_value;
 mod help;
 mod names;
+#[cfg(test)]
+mod reference;
 mod refusal;
 mod shared;
+mod suggest;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -62,7 +65,7 @@ pub(crate) fn parse(
     let found = resolve(root, &words);
     let result = match (not_utf8, &found.command.kind) {
         (Some(word), _) => Err(Refusal::error(format!("argument is not UTF-8: {word:?}"))),
-        (None, Kind::Group) => Err(missing_subcommand(&found)),
+        (None, Kind::Group) => Err(missing_subcommand(root, &found)),
         (None, Kind::Unsupported) => {
             let workaround = found.command.workaround.map(|text| format!("; {text}")).unwrap_or_default();
             Err(Refusal::error(format!("{} is not supported yet{workaround}", found.full_name())))
@@ -85,15 +88,24 @@ pub(crate) fn help_pointer(path: &str) -> String {
     format!("For additional help try '{PROGRAM} {path} -help'")
 }
 
-fn missing_subcommand(group: &Found<'_>) -> Refusal {
+fn missing_subcommand(root: &Command, group: &Found<'_>) -> Refusal {
     let top_level = group.path.is_empty();
+    let usage = || Refusal::help(help::text(group), if top_level { 127 } else { 1 });
     match group.rest.first() {
         Some(word) if is_help(word) => Refusal::help(help::text(group), 0),
         Some(word) if top_level && word.starts_with('-') => Refusal::error(
             "Invalid flags before the subcommand. If these flags are for\n\
              the subcommand, please put them after the subcommand.",
         ),
-        _ => Refusal::help(help::text(group), if top_level { 127 } else { 1 }),
+        Some(word) if !word.starts_with('-') => {
+            let error = format!("Unknown command \"{} {word}\".", group.full_name());
+            match suggest::command(root, group, word) {
+                Some(question) => Refusal { stderr: format!("{error} {question}\n"), ..usage() },
+                // Nomad prints no error here, and scripts get what Nomad prints.
+                None => Refusal { for_terminal: format!("{error}\n"), ..usage() },
+            }
+        }
+        _ => usage(),
     }
 }
 

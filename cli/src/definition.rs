@@ -19,6 +19,8 @@ pub(crate) struct Command {
     pub(crate) name: &'static str,
     pub(crate) about: &'static str,
     pub(crate) usage: &'static str,
+    pub(crate) notes: Vec<&'static str>,
+    pub(crate) example: &'static str,
     pub(crate) kind: Kind,
     pub(crate) subcommands: Vec<Command>,
     pub(crate) arity: Vec<Arity>,
@@ -96,13 +98,25 @@ impl Command {
         Command { usage, ..self }
     }
 
+    /// Adds whole sentences to the help text and the reference, for what the one-line description cannot say.
+    pub(crate) fn note(mut self, sentences: &'static str) -> Command {
+        self.notes.push(sentences);
+        self
+    }
+
+    /// Sets the words that follow the command's name in its example, quoted as for a shell. A command without options
+    /// and arguments needs none.
+    pub(crate) fn example(self, words: &'static str) -> Command {
+        Command { example: words, ..self }
+    }
+
     /// Adds a rule for the number of arguments. The parser reports the first rule that is violated.
     pub(crate) fn arity(mut self, rule: Arity) -> Command {
         self.arity.push(rule);
         self
     }
 
-    /// Adds a subcommand to a command that is itself runnable. Help does not list it.
+    /// Adds a subcommand to a command that is itself runnable.
     pub(crate) fn subcommand(mut self, command: Command) -> Command {
         self.subcommands.push(command);
         self

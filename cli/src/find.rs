@@ -1,15 +1,19 @@
-//! Resolves ID prefixes to jobs, allocations and nodes.
+//! Resolves ID prefixes to jobs, allocations and nodes, and names to nodes.
 //!
 //! Lookups use the list endpoints, as in Nomad, so a short ID works wherever a full one does. An ambiguous prefix is an
 //! error that lists the matches.
 
+mod node;
+
+pub(crate) use node::NODE_NOTE;
+pub use node::{node, node_id_if_named};
+
+use crate::args::PROGRAM;
 use crate::console::Failure;
-use crate::http::{ApiClient, path_segment};
-use crate::output::list;
+use crate::http::{ApiClient, HttpError, path_segment};
 use crate::view;
 use api::allocations::AllocStub;
 use api::jobs::JobStub;
-use api::nodes::NodeStub;
 use api::search::SearchResponse;
 
 /// Minimum prefix length. Shorter prefixes match too much.
@@ -63,18 +67,32 @@ fn no_job(prefix: &str) -> Failure {
     Failure::new(format!("No job(s) with prefix or ID {prefix:?} found"))
 }
 
-/// Finds the allocation with this prefix.
+/// Finds the allocation with this prefix. If the prefix is a job's ID instead, the error says so.
 pub async fn alloc(
     client: &ApiClient,
     prefix: &str,
     verbose: bool,
     now_ns: i64,
 ) -> Result<AllocStub, Failure> {
+    let advice = format!("'{PROGRAM} job allocs {prefix}' lists its allocations.");
+    alloc_with_advice(client, prefix, verbose, now_ns, &advice).await
+}
+
+/// Like [`alloc`], with the sentence that tells a user who has named a job what to do.
+pub async fn alloc_with_advice(
+    client: &ApiClient,
+    prefix: &str,
+    verbose: bool,
+    now_ns: i64,
+    advice: &str,
+) -> Result<AllocStub, Failure> {
     long_enough(prefix)?;
-    let (mut allocs, _) = client
-        .get_typed::<Vec<AllocStub>>("/v1/allocations", &[("prefix", even(prefix))])
-        .await
-        .map_err(|e| Failure::because("Error querying allocation", &e))?;
+    let answer = client.get_typed::<Vec<AllocStub>>("/v1/allocations", &[("prefix", even(prefix))]).await;
+    let found_none = answer.as_ref().map_or_else(may_reject_prefix, |(allocs, _)| allocs.is_empty());
+    if found_none && jobs(client, prefix).await.ok().flatten().iter().flatten().any(|job| job.id == prefix) {
+        return Err(Failure::new(format!("{prefix:?} is a job, not an allocation. {advice}")));
+    }
+    let (mut allocs, _) = answer.map_err(|e| Failure::because("Error querying allocation", &e))?;
     if allocs.is_empty() {
         return Err(Failure::new(format!("No allocation(s) with prefix or id {prefix:?} found")));
     }
@@ -85,24 +103,8 @@ pub async fn alloc(
     Ok(allocs.swap_remove(0))
 }
 
-/// Finds the node with this prefix.
-pub async fn node(client: &ApiClient, prefix: &str) -> Result<NodeStub, Failure> {
-    long_enough(prefix)?;
-    let (mut nodes, _) = client
-        .get_typed::<Vec<NodeStub>>("/v1/nodes", &[("prefix", even(prefix))])
-        .await
-        .map_err(|e| Failure::because("Error querying node info", &e))?;
-    if nodes.is_empty() {
-        return Err(Failure::new(format!("No node(s) with prefix {prefix:?} found")));
-    }
-    if nodes.len() > 1 {
-        let table = list(&view::node::rows(&nodes, view::node::Columns::default()));
-        return Err(Failure::new(format!("Prefix matched multiple nodes\n\n{table}")));
-    }
-    Ok(nodes.swap_remove(0))
-}
-
-/// Searches all kinds of objects. Returns the search context and the full ID. An exact match wins.
+/// Searches all kinds of objects. Returns the search context and the full ID. An exact match wins, and a node's name
+/// wins over the beginning of a generated ID.
 pub async fn anything(client: &ApiClient, id: &str) -> Result<(String, String), Failure> {
     let body = serde_json::json!({ "Prefix": id, "Context": "all" });
     let (answer, _) = client
@@ -113,6 +115,12 @@ pub async fn anything(client: &ApiClient, id: &str) -> Result<(String, String), 
         .map_err(|e| Failure::new(format!("Error querying search with id: decoding the response: {e}")))?;
     let matches: Vec<(String, Vec<String>)> =
         answer.matches.into_iter().filter_map(|(kind, found)| Some((kind, found?))).collect();
+    let generated = |kind: &str| ["allocs", "deployment", "evals", "nodes"].contains(&kind);
+    if matches.iter().all(|(kind, found)| found.is_empty() || generated(kind))
+        && let Some(node) = node_id_if_named(client, id).await?
+    {
+        return Ok(("nodes".to_owned(), node));
+    }
     one_of(matches, id)
 }
 
@@ -149,6 +157,11 @@ pub fn or_id(failure: Failure) -> Failure {
 pub fn exact_or_only<T>(found: &[T], exact: impl Fn(&T) -> bool) -> Option<usize> {
     let only = (found.len() == 1).then_some(0);
     found.iter().position(exact).or(only)
+}
+
+/// Whether the error may only mean that no ID can begin with the prefix. As in Nomad, the lists answer that with 500.
+fn may_reject_prefix(error: &HttpError) -> bool {
+    matches!(error, HttpError::Status { code: 500, .. })
 }
 
 fn long_enough(prefix: &str) -> Result<(), Failure> {

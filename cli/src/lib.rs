@@ -18,6 +18,7 @@ pub mod monitor;
 pub mod output;
 pub mod reasons;
 pub mod session;
+mod spelling;
 pub mod top;
 pub mod view;
 
@@ -25,6 +26,7 @@ pub use client_agent::detach_below;
 
 use console::Console;
 use std::ffi::OsString;
+use std::io::IsTerminal;
 use std::process::ExitCode;
 
 /// Runs the program with the arguments after its name.
@@ -52,21 +54,31 @@ pub fn run(words: impl Iterator<Item = OsString>) -> ExitCode {
     let root = command::root();
     let invocation = match args::parse(&root, words) {
         Ok(invocation) => invocation,
-        Err(refusal) => {
-            let console = Console::plain();
-            if !refusal.stderr.is_empty() {
-                console.error(refusal.stderr.trim_end_matches('\n'));
-            }
-            if !refusal.stdout.is_empty() {
-                console.write(refusal.stdout.as_bytes());
-            }
-            return ExitCode::from(refusal.exit);
-        }
+        Err(refusal) => return refuse(&refusal),
     };
     if let Some(warning) = &invocation.warning {
         Console::plain().error(warning);
     }
     on_runtime(invocation.command.multi_threaded, command::run(&invocation))
+}
+
+/// Prints help and usage errors. On a terminal the error comes last, because a long help text would scroll it away.
+fn refuse(refusal: &args::Refusal) -> ExitCode {
+    let console = Console::plain();
+    let complain = |text: &str| {
+        if !text.is_empty() {
+            console.error(text.trim_end_matches('\n'));
+        }
+    };
+    if std::io::stdout().is_terminal() && std::io::stderr().is_terminal() {
+        console.write(refusal.stdout.as_bytes());
+        let error = format!("{}{}", refusal.stderr, refusal.for_terminal);
+        complain(&if error.is_empty() || refusal.stdout.is_empty() { error } else { format!("\n{error}") });
+    } else {
+        complain(&refusal.stderr);
+        console.write(refusal.stdout.as_bytes());
+    }
+    ExitCode::from(refusal.exit)
 }
 
 /// Returns `true` for `-autocomplete-install` and `false` for `-autocomplete-uninstall`.

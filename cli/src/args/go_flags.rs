@@ -5,7 +5,7 @@
 //! the clap parser, so they are declared only once.
 
 use super::go_value::GoError;
-use super::{Found, Refusal, help};
+use super::{Found, Refusal, help, suggest};
 use clap::error::{ContextKind, ContextValue};
 use clap::{Arg, ArgAction};
 use std::any::TypeId;
@@ -53,7 +53,9 @@ pub(crate) fn read(found: &Found<'_>, command: &clap::Command) -> Result<NormalL
             None => (body, None),
         };
         let Some(flag) = flag(command, name).filter(|_| name != FILES_BEFORE_VAR) else {
-            return Err(refuse(format!("flag provided but not defined: -{name}")));
+            let mut refusal = refuse(format!("flag provided but not defined: -{name}"));
+            refusal.stderr.extend(suggest::flag(command, name).map(|question| question + "\n"));
+            return Err(refusal);
         };
         let value = if is_bool(flag) {
             let text = given.unwrap_or_else(|| "true".to_owned());

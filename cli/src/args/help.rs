@@ -1,6 +1,7 @@
-//! Generates help from a command's definition: usage, description, and subcommands or flags.
+//! Generates help from a command's definition: usage, description, example, subcommands, its own options, and last the
+//! options that all commands share.
 
-use super::{Found, General, go_flags};
+use super::{Found, General, PROGRAM, go_flags};
 use crate::definition::Kind;
 use clap::{Arg, Args};
 
@@ -10,52 +11,73 @@ const WIDTH: usize = 80;
 pub(crate) fn text(found: &Found<'_>) -> String {
     let Found { command, path, .. } = found;
     let mut out = format!("Usage: {}\n", usage(found));
-    if !path.is_empty() {
+    for paragraph in [command.about, &notes(found)].into_iter().filter(|text| !text.is_empty()) {
         out.push('\n');
-        wrap(&mut out, command.about, 2);
+        wrap(&mut out, paragraph, 2);
     }
-    if matches!(command.kind, Kind::Group) {
+    if let Some(example) = example(found) {
+        // Not wrapped, so that it can be pasted.
+        out.push_str(&format!("\nExample:\n\n  {example}\n"));
+    }
+    if let Some(width) = command.supported_subcommands().map(|subcommand| subcommand.name.len()).max() {
         out.push_str(if path.is_empty() { "\nCommands:\n" } else { "\nSubcommands:\n" });
-        let width =
-            command.supported_subcommands().map(|subcommand| subcommand.name.len()).max().unwrap_or(0);
         for subcommand in command.supported_subcommands() {
             out.push_str(&format!("    {:width$}    {}\n", subcommand.name, subcommand.about));
         }
     }
-    let command = command.parser();
-    let connection = <General as Args>::augment_args(clap::Command::new("general"));
-    let has_connection = command.get_arguments().any(|arg| arg.get_long() == Some("address"));
-    let is_general =
-        |arg: &Arg| has_connection && connection.get_arguments().any(|g| g.get_long() == arg.get_long());
-    let flags = |general: bool| {
-        command
-            .get_arguments()
-            .filter(|arg| arg.get_long().is_some() && !arg.is_hide_set())
-            .filter(move |arg| is_general(arg) == general)
-    };
-    section(&mut out, "General Options:", flags(true));
-    section(&mut out, "Options:", flags(false));
+    let parser = command.parser();
+    let (own, general) = own_and_general(&parser);
+    section(&mut out, "Options:", &own);
+    section(&mut out, "General Options:", &general);
     out
 }
 
-fn usage(found: &Found<'_>) -> String {
+/// One line for each form of the command.
+pub(super) fn usage(found: &Found<'_>) -> String {
     let line = |form| format!("{} {form}", found.full_name()).trim_end().to_owned();
     found.command.usage.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }
 
-fn section<'a>(out: &mut String, heading: &str, flags: impl Iterator<Item = &'a Arg>) {
-    for (index, flag) in flags.enumerate() {
-        if index == 0 {
-            out.push_str(&format!("\n{heading}\n"));
-        }
-        let name = flag.get_long().unwrap_or_default();
-        let value = match flag.get_value_names() {
-            Some([value, ..]) if !go_flags::is_bool(flag) => {
-                format!("=<{}>", value.to_lowercase())
-            }
-            _ => String::new(),
-        };
-        out.push_str(&format!("\n  -{name}{value}\n"));
+/// The command's notes and its alias as one paragraph, which may be empty.
+pub(super) fn notes(found: &Found<'_>) -> String {
+    let alias = found.command.alias.map(|alias| format!("\"{PROGRAM} {alias}\" does the same."));
+    found.command.notes.iter().copied().chain(alias.as_deref()).collect::<Vec<_>>().join(" ")
+}
+
+/// A whole command line; `None` for a group.
+pub(super) fn example(found: &Found<'_>) -> Option<String> {
+    let line = format!("{} {}", found.full_name(), found.command.example);
+    matches!(found.command.kind, Kind::Runnable { .. }).then(|| line.trim_end().to_owned())
+}
+
+/// The flags that users can give.
+pub(super) fn flags(parser: &clap::Command) -> impl Iterator<Item = &Arg> {
+    parser.get_arguments().filter(|arg| arg.get_long().is_some() && !arg.is_hide_set())
+}
+
+/// Separates a command's own flags from those of [`General`]. The `-region` of `agent` is its own.
+pub(super) fn own_and_general(parser: &clap::Command) -> (Vec<&Arg>, Vec<&Arg>) {
+    let general = General::augment_args(clap::Command::new("general"));
+    let connects = flags(parser).any(|arg| arg.get_long() == Some("address"));
+    flags(parser)
+        .partition(|arg| !connects || flags(&general).all(|other| other.get_long() != arg.get_long()))
+}
+
+/// A flag as users type it, such as `-address=<addr>`.
+pub(super) fn synopsis(flag: &Arg) -> String {
+    let name = flag.get_long().unwrap_or_default();
+    match flag.get_value_names() {
+        Some([value, ..]) if !go_flags::is_bool(flag) => format!("-{name}=<{}>", value.to_lowercase()),
+        _ => format!("-{name}"),
+    }
+}
+
+fn section(out: &mut String, heading: &str, flags: &[&Arg]) {
+    if !flags.is_empty() {
+        out.push_str(&format!("\n{heading}\n"));
+    }
+    for flag in flags {
+        out.push_str(&format!("\n  {}\n", synopsis(flag)));
         if let Some(help) = flag.get_help() {
             wrap(out, &help.to_string(), 4);
         }

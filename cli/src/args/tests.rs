@@ -17,6 +17,77 @@ fn refused(line: &str) -> Refusal {
     parse(&root(), split(line)).map(drop).expect_err(line)
 }
 
+/// Every command and group below the root, each before its subcommands.
+pub(super) fn all_commands(root: &Command) -> Vec<Found<'_>> {
+    let mut all = Vec::new();
+    for command in &root.subcommands {
+        let own = Found { command, path: Vec::new(), rest: Vec::new() };
+        for mut found in [own].into_iter().chain(all_commands(command)) {
+            found.path.insert(0, command.name);
+            all.push(found);
+        }
+    }
+    all
+}
+
+/// Splits a line as a shell does that knows only single quotes.
+fn shell_words(line: &str) -> Vec<OsString> {
+    let mut quoted = false;
+    let ends_a_word = |letter| {
+        quoted ^= letter == '\'';
+        letter == ' ' && !quoted
+    };
+    line.split(ends_a_word).map(|word| word.replace('\'', "").into()).collect()
+}
+
+#[test]
+fn every_command_has_an_example_that_parses() {
+    let root = root();
+    let mut faults = Vec::new();
+    for found in all_commands(&root) {
+        let Some(example) = help::example(&found) else { continue };
+        assert!(help::text(&found).contains(&format!("\nExample:\n\n  {example}\n")), "{example}");
+        let has_options = !help::own_and_general(&found.command.parser()).0.is_empty();
+        match parse(&root, shell_words(&example).into_iter().skip(1)) {
+            Err(refusal) => faults.push(format!("{example}: {}", refusal.stderr)),
+            Ok(_) if has_options && found.command.example.is_empty() => {
+                faults.push(format!("{example}: the definition sets no example"));
+            }
+            Ok(invocation) => assert!(std::ptr::eq(invocation.command, found.command), "{example}"),
+        }
+    }
+    assert!(faults.is_empty(), "{faults:#?}");
+}
+
+#[test]
+fn a_mistyped_command_gets_an_error_and_a_suggestion() {
+    for (line, meant, exit) in [
+        ("job statsu", "job status", 1),
+        ("job rnu", "job run", 1),
+        ("job hist", "job history", 1),
+        ("job list", "job status", 1),
+        ("var ls", "var list", 1),
+        ("job help", "job -help", 1),
+        ("job why", "alloc why", 1),
+        ("operator raft list-peer", "operator raft list-peers", 1),
+        ("jobs", "job", 127),
+        ("Node", "node", 127),
+        ("vlaidate", "validate", 127),
+        ("drain", "node drain", 127),
+        ("restart", "job restart\" or \"drover alloc restart", 127),
+    ] {
+        let refusal = refused(line);
+        let error = format!("Unknown command \"drover {line}\". Did you mean \"drover {meant}\"?\n");
+        assert_eq!((refusal.stderr, refusal.exit), (error, exit));
+        assert!(refusal.stdout.starts_with("Usage: drover"), "{line}");
+    }
+    assert_eq!(refused("job frobnicate").for_terminal, "Unknown command \"drover job frobnicate\".\n");
+    assert_eq!(
+        refused("job run -detatch x").stderr,
+        "flag provided but not defined: -detatch\nDid you mean -detach?\n"
+    );
+}
+
 #[test]
 fn every_command_has_a_valid_parser_and_a_unique_name() {
     fn check(command: &Command) {
@@ -160,14 +231,15 @@ fn help_goes_to_standard_output() {
         assert_eq!((refusal.exit, refusal.stderr.as_str()), (exit, ""), "{words}");
     }
     let text = refused("job run -h").stdout;
-    for part in [
+    let parts = [
         "\n  Run a new job",
-        "\nGeneral Options:\n\n  -address=<addr>\n    The address",
+        "\nExample:\n",
         "\nOptions:\n",
         "\n  -detach\n",
-    ] {
-        assert!(text.contains(part), "{part:?} in {text}");
-    }
+        "\nGeneral Options:\n\n  -address=<addr>\n    The address",
+    ];
+    let places = parts.map(|part| text.find(part).unwrap_or_else(|| panic!("{part:?} in {text}")));
+    assert!(places.is_sorted(), "{text}");
     assert!(text.lines().all(|l| l.len() <= 80), "{text}");
     assert!(!refused("-h").stdout.contains("supervisor"));
 }

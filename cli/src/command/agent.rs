@@ -61,7 +61,7 @@ pub(crate) struct AgentArgs {
     /// Address of an agent to join, retried until it succeeds. May be repeated
     #[arg(long, value_name = "address")]
     pub(crate) retry_join: Vec<String>,
-    /// Gossip encryption key (not supported yet)
+    /// Not supported: servers do not gossip. TLS encrypts their traffic
     #[arg(long, value_name = "key")]
     pub(crate) encrypt: Option<String>,
     /// TRACE, DEBUG, INFO, WARN, ERROR or OFF. Default INFO
@@ -88,7 +88,7 @@ pub(crate) struct AgentArgs {
     /// The network interface whose address is given to tasks
     #[arg(long, value_name = "name")]
     pub(crate) network_interface: Option<String>,
-    /// Enable access control (not supported yet)
+    /// Enable access control
     #[arg(long)]
     pub(crate) acl_enabled: Option<bool>,
     /// Stop the tasks that a previous agent left running on this client, then exit
@@ -98,6 +98,7 @@ pub(crate) struct AgentArgs {
 
 pub(super) fn command() -> Command {
     Command::new("agent", "Run a Drover agent: a server, a client, or both", run)
+        .example("-config=/etc/drover.d")
         .arity(Arity::none())
         .multi_threaded()
 }

@@ -17,7 +17,9 @@ struct AgentInfo {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("agent-info", "Display status information about an agent", run).arity(Arity::none())
+    Command::new("agent-info", "Display status information about an agent", run)
+        .example("-json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &AgentInfo, console: Console) -> Result<u8, Failure> {

@@ -16,6 +16,7 @@ pub(crate) struct DemoArgs {
 
 pub(super) fn command() -> Command {
     Command::new("demo", "Run a demo cluster of several servers and clients on this machine", run)
+        .example("-exit")
         .arity(Arity::none())
 }
 

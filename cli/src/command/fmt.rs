@@ -43,7 +43,8 @@ struct FmtArgs {
 
 pub(super) fn command() -> Command {
     Command::new("fmt", "Rewrite job and configuration files in the canonical format", run)
-        .usage("[flags] paths ...")
+        .usage("[options] [<path>...]")
+        .example("-check -recursive jobs")
         .completes(Completion::Files)
 }
 

@@ -31,7 +31,7 @@ struct Login {
 
 pub(super) fn command() -> Command {
     Command::new("login", "Sign in with an authentication method", run)
-        .usage("[options] [login args]")
+        .example("-method=sso")
         .arity(Arity::none())
 }
 

@@ -22,7 +22,7 @@ struct Monitor {
     /// Accepted for compatibility; has no effect
     #[arg(long)]
     log_include_location: bool,
-    /// ID or prefix of the node to monitor
+    /// ID, prefix or name of the node to monitor
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     /// Name or ID of the server to monitor, or 'leader'
@@ -32,6 +32,7 @@ struct Monitor {
 
 pub(super) fn command() -> Command {
     Command::new("monitor", "Follow the log of an agent", run)
+        .example("-log-level=DEBUG -node-id=client1")
         .arity(Arity::none())
         .subcommand(export::command())
 }

@@ -29,7 +29,8 @@ struct StatusArgs {
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of the resource with the given ID", run)
-        .usage("[options] <identifier>")
+        .usage("[options] <identifier>").note("<identifier> is the ID of a job, allocation, node, evaluation or deployment, a prefix of such an \
+             ID, or the name of a node. Without it, the command lists all jobs.").example("web")
         .completes(Completion::Ids(&["jobs", "allocs", "nodes", "deployment", "evals"]))
         .repeats_flag_errors()
 }

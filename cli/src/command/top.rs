@@ -22,6 +22,7 @@ pub(crate) struct TopArgs {
 
 pub(super) fn command() -> Command {
     Command::new("top", "Display a live view of the cluster, its jobs and its allocations", run)
+        .example("-interval=5")
         .arity(Arity::none())
 }
 

@@ -26,7 +26,8 @@ struct Ui {
 
 pub(super) fn command() -> Command {
     Command::new("ui", "Open the web interface", run)
-        .usage("[options] <identifier>")
+        .usage("[options] [<identifier>]")
+        .example("web")
         .arity(Arity::at_most(1, "This command takes no or one optional argument, [<identifier>]"))
 }
 

@@ -17,6 +17,7 @@ mod hosts;
 mod inside;
 mod jobs;
 mod metrics;
+mod mistakes;
 mod operators;
 mod quotas;
 mod reload;

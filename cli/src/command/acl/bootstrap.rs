@@ -22,6 +22,8 @@ struct AclBootstrap {
 
 pub(super) fn command() -> Command {
     Command::new("bootstrap", "Create the initial ACL token", run)
+        .usage("[options] [<file with the secret>]")
+        .example("-json")
         .arity(Arity::at_most(1, "This command takes up to one argument"))
 }
 

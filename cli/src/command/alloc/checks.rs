@@ -27,6 +27,7 @@ struct AllocChecks {
 pub(super) fn command() -> Command {
     Command::new("checks", "Display the latest results of an allocation's service checks", run)
         .usage("[options] <allocation>")
+        .example("5c5b03ab")
         .arity(Arity::exactly(1, "An allocation ID is required"))
         .alias("alloc-checks")
 }

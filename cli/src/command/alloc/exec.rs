@@ -32,6 +32,7 @@ struct AllocExec {
 pub(super) fn command() -> Command {
     Command::new("exec", "Execute a command in a task", run)
         .usage("[options] <allocation> <command>")
+        .example("-job web /bin/sh")
         .alias("exec")
 }
 

@@ -40,7 +40,8 @@ struct AllocFs {
 
 pub(super) fn command() -> Command {
     Command::new("fs", "Inspect the contents of an allocation directory", run)
-        .usage("[options] <allocation> <path>")
+        .usage("[options] <allocation> [<path>]")
+        .example("5c5b03ab alloc/logs")
         .alias("fs")
 }
 

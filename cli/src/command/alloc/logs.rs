@@ -37,7 +37,8 @@ struct AllocLogs {
 
 pub(super) fn command() -> Command {
     Command::new("logs", "Stream the logs of a task", run)
-        .usage("[options] <allocation> <task>")
+        .usage("[options] <allocation> [<task>]")
+        .example("-f -job web")
         .arity(Arity::at_least(1, "An allocation ID is required"))
         .arity(Arity::at_most(2, "This command takes one or two arguments"))
         .alias("logs")

@@ -20,7 +20,8 @@ struct AllocRestart {
 
 pub(super) fn command() -> Command {
     Command::new("restart", "Restart a running allocation", run)
-        .usage("[options] <allocation> <task>")
+        .usage("[options] <allocation> [<task>]")
+        .example("-task=server 5c5b03ab")
         .arity(Arity::between(1, 2, "This command takes one or two arguments: <alloc-id> <task-name>"))
 }
 

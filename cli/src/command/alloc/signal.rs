@@ -20,7 +20,8 @@ struct AllocSignal {
 
 pub(super) fn command() -> Command {
     Command::new("signal", "Signal a running allocation", run)
-        .usage("[options] <allocation> <task>")
+        .usage("[options] <allocation> [<task>]")
+        .example("-s=SIGHUP 5c5b03ab")
         .arity(Arity::between(1, 2, "This command takes up to two arguments: <alloc-id> <task>"))
 }
 

@@ -18,7 +18,7 @@ struct AllocStatus {
     /// Display short output: the newest event of each task only
     #[arg(long)]
     short: bool,
-    /// Display resource usage
+    /// Accepted for compatibility; the usage of running tasks is always displayed
     #[arg(long)]
     stats: bool,
     /// Display full information
@@ -33,7 +33,7 @@ struct AllocStatus {
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display status information about an allocation", run)
-.usage("[options] <allocation>")
+.usage("[options] <allocation>").example("5c5b03ab")
 .arity(Arity::at_most(1, "This command takes one of the following argument conditions:\n * A single <allocation>\n * No arguments, with \
          output format specified")).alias("alloc-status").hint(ui_hint)
 }

@@ -25,6 +25,7 @@ struct AllocStop {
 pub(super) fn command() -> Command {
     Command::new("stop", "Stop and reschedule a running allocation", run)
         .usage("[options] <allocation>")
+        .example("5c5b03ab")
         .arity(Arity::one("<alloc-id>"))
 }
 

@@ -27,6 +27,7 @@ struct AllocWhy {
 pub(super) fn command() -> Command {
     Command::new("why", "Explain why an allocation was placed on its node", run)
         .usage("[options] <allocation>")
+        .example("5c5b03ab")
         .arity(Arity::one("<alloc-id>"))
 }
 

@@ -23,7 +23,7 @@ struct DeploymentList {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List all deployments", run).arity(Arity::none())
+    Command::new("list", "List all deployments", run).example("-verbose").arity(Arity::none())
 }
 
 async fn run(args: &DeploymentList, console: Console) -> Result<u8, Failure> {

@@ -7,6 +7,7 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("pause", "Pause a deployment", run)
         .usage("[options] <deployment id>")
+        .example("6c9aa227")
         .arity(Arity::one("<deployment id>"))
 }
 

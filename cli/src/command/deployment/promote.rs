@@ -26,6 +26,7 @@ struct DeploymentPromote {
 pub(super) fn command() -> Command {
     Command::new("promote", "Promote the canaries of a deployment", run)
         .usage("[options] <deployment id>")
+        .example("-group=api 6c9aa227")
         .arity(Arity::one("<deployment id>"))
 }
 

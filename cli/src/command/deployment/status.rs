@@ -32,7 +32,8 @@ pub(crate) struct DeploymentStatus {
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of a deployment", run)
-        .usage("[options] <deployment id>")
+        .usage("[options] [<deployment id>]")
+        .example("-monitor 6c9aa227")
         .arity(Arity::at_most(1, "This command takes one argument: <deployment id>"))
 }
 

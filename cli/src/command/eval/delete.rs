@@ -24,7 +24,9 @@ struct EvalDelete {
 
 pub(super) fn command() -> Command {
     Command::new("delete", "Delete evaluations", run)
-        .usage("[options] <evaluation>")
+        .usage("[options] [<evaluation>]")
+        .note("Pause the evaluation broker first, with operator scheduler set-config.")
+        .example(r#"-filter='Status == "pending"'"#)
         .arity(Arity::at_most(1, "This command takes zero or one argument"))
 }
 

@@ -31,6 +31,7 @@ struct EvalList {
 
 pub(super) fn command() -> Command {
     Command::new("list", "List evaluations", run)
+        .example("-job=web -status=blocked")
         .arity(Arity::none())
         .completes(Completion::Nothing)
         .hint(ui_hint)

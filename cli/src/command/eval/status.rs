@@ -33,6 +33,7 @@ pub(crate) struct EvalStatus {
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of an evaluation", run)
         .usage("[options] <evaluation>")
+        .example("1ca5fbc3")
         .arity(Arity::exactly(1, "This command takes one argument"))
         .alias("eval-status")
         .hint(ui_hint)

@@ -39,6 +39,7 @@ struct JobAction {
 pub(super) fn command() -> Command {
     Command::new("action", "Run an action defined in the job file", run)
         .usage("[options] <action>")
+        .example("-job=web -group=api -task=server clear-cache")
         .arity(Arity::one("<action>"))
         .alias("action")
         .completes(Completion::Nothing)

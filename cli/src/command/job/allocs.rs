@@ -29,6 +29,7 @@ struct JobAllocs {
 pub(super) fn command() -> Command {
     Command::new("allocs", "List allocations of a job", run)
         .usage("[options] <job>")
+        .example("web")
         .arity(Arity::one("<job>"))
 }
 

@@ -33,6 +33,7 @@ struct JobDeployments {
 pub(super) fn command() -> Command {
     Command::new("deployments", "List deployments of a job", run)
         .usage("[options] <job>")
+        .example("-latest web")
         .arity(Arity::one("<job>"))
 }
 

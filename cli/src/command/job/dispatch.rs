@@ -40,6 +40,7 @@ struct JobDispatch {
 pub(super) fn command() -> Command {
     Command::new("dispatch", "Dispatch an instance of a parameterized job", run)
         .usage("[options] <parameterized job> [input source]")
+        .example("-meta=month=May report")
         .arity(Arity::between(
             1,
             2,

@@ -25,6 +25,7 @@ struct JobEval {
 pub(super) fn command() -> Command {
     Command::new("eval", "Force an evaluation for the job", run)
         .usage("[options] <job>")
+        .example("-force-reschedule web")
         .arity(Arity::one("<job>"))
 }
 

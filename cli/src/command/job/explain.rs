@@ -27,6 +27,7 @@ struct JobExplain {
 pub(super) fn command() -> Command {
     Command::new("explain", "Explain a job's placements, its failures and what it waits for", run)
         .usage("[options] <job>")
+        .example("web")
         .arity(Arity::one("<job>"))
 }
 

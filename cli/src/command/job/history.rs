@@ -42,6 +42,7 @@ struct JobHistory {
 pub(super) fn command() -> Command {
     Command::new("history", "Display all tracked versions of a job", run)
         .usage("[options] <job>")
+        .example("-p web")
         .arity(Arity::one("<job>"))
 }
 

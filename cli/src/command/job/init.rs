@@ -71,7 +71,8 @@ struct JobInit {
 
 pub(super) fn command() -> Command {
     Command::new("init", "Create an example job file", run)
-        .usage("<filename>")
+        .usage("[options] [<filename>]")
+        .example("-short web.nomad.hcl")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <filename>"))
         .alias("init")
         .completes(Completion::Nothing)

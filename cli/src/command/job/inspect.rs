@@ -32,6 +32,7 @@ struct JobInspect {
 pub(super) fn command() -> Command {
     Command::new("inspect", "Inspect a submitted job", run)
         .usage("[options] <job>")
+        .example("-hcl web")
         .arity(Arity::one("<job>"))
         .alias("inspect")
 }

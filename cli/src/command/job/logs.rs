@@ -43,6 +43,7 @@ struct JobLogs {
 pub(super) fn command() -> Command {
     Command::new("logs", "Display the logs of all tasks of a job", run)
         .usage("[options] <job>")
+        .example("-f -tail -n=20 web")
         .arity(Arity::one("<job>"))
 }
 

@@ -24,7 +24,7 @@ struct JobPlan {
     /// Display the diff against the registered job. Default true
     #[arg(long)]
     diff: Option<bool>,
-    /// Override soft mandatory policies
+    /// Accepted for compatibility; Drover has no Sentinel policies to override
     #[arg(long)]
     policy_override: bool,
     /// Display the full diff
@@ -39,7 +39,8 @@ struct JobPlan {
 
 pub(super) fn command() -> Command {
     Command::new("plan", "Dry-run a job update to determine its effects", run)
-        .usage("[options] <path>")
+        .usage("[options] <path>").note("The exit status is 0 if no allocation would be created or destroyed, 1 if one would, and 255 after \
+             an error.").example("web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("plan")
         .completes(Completion::Files)

@@ -27,6 +27,7 @@ struct JobPromote {
 pub(super) fn command() -> Command {
     Command::new("promote", "Promote a job's canaries", run)
         .usage("[options] <job id>")
+        .example("web")
         .arity(Arity::one("<job id>"))
 }
 

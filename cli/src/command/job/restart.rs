@@ -63,6 +63,7 @@ struct JobRestart {
 pub(super) fn command() -> Command {
     Command::new("restart", "Restart or reschedule the allocations of a job", run)
         .usage("[options] <job>")
+        .example("-batch-size=25% -batch-wait=30s web")
         .arity(Arity::one("<job>"))
 }
 

@@ -23,6 +23,7 @@ struct JobRevert {
 pub(super) fn command() -> Command {
     Command::new("revert", "Revert to a prior version of the job", run)
         .usage("[options] <job> <version|tag>")
+        .example("web 3")
         .arity(Arity::exactly(2, "This command takes two arguments: <job> <version|tag>"))
 }
 

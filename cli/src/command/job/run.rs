@@ -38,7 +38,7 @@ struct JobRun {
     /// Keep the resources of an existing job
     #[arg(long)]
     preserve_resources: bool,
-    /// Override soft mandatory policies
+    /// Accepted for compatibility; Drover has no Sentinel policies to override
     #[arg(long)]
     policy_override: bool,
     /// Accepted for compatibility; has no effect
@@ -58,6 +58,11 @@ struct JobRun {
 pub(super) fn command() -> Command {
     Command::new("run", "Run a new job or update an existing one", run)
         .usage("[options] <path>")
+        .note(
+            "The command follows the evaluation and the deployment until they end. Ctrl-C stops only the \
+             command, not the job.",
+        )
+        .example("-var=release=1.5 web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("run")
         .completes(Completion::Files)

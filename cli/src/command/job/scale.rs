@@ -27,6 +27,7 @@ struct JobScale {
 pub(super) fn command() -> Command {
     Command::new("scale", "Change the count of a group", run)
         .usage("[options] <job> [<group>] <count>")
+        .example("web api 5")
         .arity(
             Arity::between(2, 3, "Command requires at least two arguments and no more than three")
                 .without_help(),

@@ -23,6 +23,7 @@ struct JobScalingEvents {
 pub(super) fn command() -> Command {
     Command::new("scaling-events", "Display the most recent scaling events for a job", run)
         .usage("[options] <job>")
+        .example("web")
         .arity(Arity::one("<job>"))
 }
 

@@ -23,6 +23,7 @@ struct JobStart {
 pub(super) fn command() -> Command {
     Command::new("start", "Start a stopped job", run)
         .usage("[options] <job>")
+        .example("web")
         .arity(Arity::one("<job>"))
         .alias("start")
 }

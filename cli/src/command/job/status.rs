@@ -37,7 +37,9 @@ struct JobStatus {
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display status information about a job", run)
-        .usage("[options] <job>")
+        .usage("[options] [<job>]")
+        .note("Without a job, the command lists all jobs.")
+        .example("web")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <job>").help_of("status"))
         .hint(ui_hint)
 }

@@ -19,7 +19,7 @@ struct JobStop {
     /// Priority of the evaluation, 1 to 100. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<i32>,
-    /// Stop the job in all its regions
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     global: bool,
     /// Ignore the shutdown_delay of the tasks
@@ -42,6 +42,7 @@ struct JobStop {
 pub(super) fn command() -> Command {
     Command::new("stop", "Stop running jobs", run)
         .usage("[options] <job>...")
+        .example("-purge web")
         .arity(Arity::at_least(1, "This command takes at least one argument: <job>"))
         .alias("stop")
 }

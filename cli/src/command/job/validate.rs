@@ -29,6 +29,7 @@ struct JobValidate {
 pub(super) fn command() -> Command {
     Command::new("validate", "Check a job file", run)
         .usage("[options] <path>")
+        .example("web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("validate")
         .completes(Completion::Files)

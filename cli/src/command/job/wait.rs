@@ -30,6 +30,11 @@ struct JobWait {
 pub(super) fn command() -> Command {
     Command::new("wait", "Wait until all desired allocations of a job are running or complete", run)
         .usage("[options] <job>")
+        .note(
+            "The exit status is 0 once they are. It is 1 if the job will not get there, its update fails, or \
+             the timeout passes.",
+        )
+        .example("-timeout=120 web")
         .arity(Arity::one("<job>"))
 }
 

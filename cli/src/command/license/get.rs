@@ -7,7 +7,9 @@ use crate::definition::{Arity, Command};
 use serde_json::Value;
 
 pub(super) fn command() -> Command {
-    Command::new("get", "Display the license of the servers", run).arity(Arity::none())
+    Command::new("get", "Display the license of the servers", run)
+        .note("Drover has no license key, so this command reports an error.")
+        .arity(Arity::none())
 }
 
 async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {

@@ -16,7 +16,7 @@ struct MonitorExport {
     /// Not supported: use journalctl to read the journal
     #[arg(long, value_name = "name")]
     service_name: Option<String>,
-    /// ID or prefix of a node that runs in the same process as the queried server
+    /// ID, prefix or name of a node that runs in the same process as the queried server
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     /// Name or id of the server, or leader
@@ -25,7 +25,9 @@ struct MonitorExport {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("export", "Print the log file of a server", run).arity(Arity::none())
+    Command::new("export", "Print the log file of a server", run)
+        .example("-on-disk -server-id=leader")
+        .arity(Arity::none())
 }
 
 async fn run(args: &MonitorExport, console: Console) -> Result<u8, Failure> {

@@ -52,6 +52,7 @@ struct NamespaceApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a namespace", run)
         .usage("[options] <input>")
+        .example("-description='The shop team' shop")
         .arity(Arity::one("<input>"))
 }
 

@@ -9,6 +9,7 @@ use serde_json::Value;
 pub(super) fn command() -> Command {
     Command::new("delete", "Delete a namespace", run)
         .usage("[options] <namespace>")
+        .example("shop")
         .arity(Arity::one("<namespace>"))
 }
 

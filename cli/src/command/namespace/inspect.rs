@@ -22,6 +22,7 @@ struct NamespaceInspect {
 pub(super) fn command() -> Command {
     Command::new("inspect", "Inspect a namespace", run)
         .usage("[options] <namespace>")
+        .example("shop")
         .arity(Arity::one("<namespace>"))
 }
 

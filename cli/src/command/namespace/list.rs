@@ -8,7 +8,7 @@ use crate::definition::{Arity, Command};
 use serde_json::Value;
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List namespaces", run).arity(Arity::none())
+    Command::new("list", "List namespaces", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

@@ -12,6 +12,7 @@ use serde_json::Value;
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of a namespace", run)
         .usage("[options] <namespace>")
+        .example("shop")
         .arity(Arity::one("<namespace>"))
 }
 

@@ -1,4 +1,4 @@
-//! `node config`: view or change a client's list of servers.
+//! `node config`: view a client's list of servers.
 
 use crate::args::General;
 use crate::console::{Console, Failure, client};
@@ -13,7 +13,7 @@ struct NodeConfig {
     /// List the client's servers
     #[arg(long)]
     servers: bool,
-    /// Replace the client's servers with the arguments
+    /// Not supported: change client.servers in the configuration and send the agent SIGHUP
     #[arg(long)]
     update_servers: bool,
     /// Addresses of servers, `host:port`.
@@ -22,7 +22,9 @@ struct NodeConfig {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("config", "View or change a client's list of servers", run)
+    Command::new("config", "View a client's list of servers", run)
+        .usage("[options] [<address>...]")
+        .example("-servers")
 }
 
 async fn run(args: &NodeConfig, console: Console) -> Result<u8, Failure> {

@@ -59,7 +59,7 @@ struct NodeDrain {
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
-    /// ID or prefix.
+    /// ID, prefix or name.
     #[arg(hide = true)]
     node: Option<String>,
 }
@@ -67,6 +67,8 @@ struct NodeDrain {
 pub(super) fn command() -> Command {
     Command::new("drain", "Toggle drain mode on a given node", run)
         .usage("[options] <node>")
+        .note(crate::find::NODE_NOTE)
+        .example("-enable -deadline=30m client1")
         .arity(Arity::at_most(1, "This command takes one argument: <node>"))
 }
 

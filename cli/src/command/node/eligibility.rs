@@ -20,7 +20,7 @@ struct NodeEligibility {
     /// Use the node of the queried agent
     #[arg(long = "self")]
     own: bool,
-    /// ID or prefix.
+    /// ID, prefix or name.
     #[arg(hide = true)]
     node: Option<String>,
 }
@@ -28,6 +28,8 @@ struct NodeEligibility {
 pub(super) fn command() -> Command {
     Command::new("eligibility", "Toggle scheduling eligibility for a given node", run)
         .usage("[options] <node>")
+        .note(crate::find::NODE_NOTE)
+        .example("-disable client1")
         .arity(Arity::at_most(1, "This command takes one argument: <node>"))
 }
 

@@ -30,8 +30,13 @@ pub(super) fn command() -> Command {
         Command::new("get", "Display the claims of a node's identity", get),
         Command::new("renew", "Make a node renew its identity", renew),
     ];
-    let subcommands =
-        subcommands.map(|command| command.usage("[options] <node_id>").arity(Arity::one("<node_id>")));
+    let subcommands = subcommands.map(|command| {
+        command
+            .usage("[options] <node>")
+            .note(find::NODE_NOTE)
+            .example("client1")
+            .arity(Arity::one("<node_id>"))
+    });
     Command::group("identity", "Interact with node identities", subcommands.into())
 }
 

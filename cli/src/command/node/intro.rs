@@ -25,8 +25,9 @@ struct NodeIntroCreate {
 }
 
 pub(super) fn command() -> Command {
-    let create =
-        Command::new("create", "Create a token that introduces a new node", run).arity(Arity::none());
+    let create = Command::new("create", "Create a token that introduces a new node", run)
+        .example("-node-name=client4 -ttl=10m")
+        .arity(Arity::none());
     Command::group("intro", "Introduce new nodes", vec![create])
 }
 

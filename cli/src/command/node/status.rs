@@ -19,7 +19,7 @@ struct NodeStatus {
     /// Display the node of the queried agent
     #[arg(long = "self")]
     own: bool,
-    /// Display resource usage
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     stats: bool,
     /// Display the number of running allocations of each node
@@ -41,14 +41,17 @@ struct NodeStatus {
     page: Page,
     #[command(flatten)]
     format: Format,
-    /// ID or prefix; without one, nodes are listed.
+    /// ID, prefix or name; without one, nodes are listed.
     #[arg(hide = true)]
     node: Option<String>,
 }
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display status information about nodes", run)
-        .usage("[options] <node>")
+        .usage("[options] [<node>]")
+        .note(find::NODE_NOTE)
+        .note("Without it, the command lists all nodes.")
+        .example("client1")
         .arity(Arity::at_most(1, "This command takes either one or no arguments"))
         .alias("node-status")
         .hint(ui_hint)

@@ -37,6 +37,7 @@ struct OperatorApi {
 pub(super) fn command() -> Command {
     Command::new("api", "Query the HTTP API", run)
         .usage("[options] <path>")
+        .example("/v1/job/web/allocations")
         .arity(Arity::at_least(1, "A path or URL is required"))
         .arity(Arity::at_most(1, "This command takes one argument: <path>"))
 }

@@ -76,7 +76,7 @@ struct OperatorDebug {
     /// Maximum number of nodes to capture; 0 for all. Default 10
     #[arg(long, value_name = "n")]
     max_nodes: Option<usize>,
-    /// IDs or prefixes of nodes, separated by commas. Default all
+    /// IDs, prefixes or names of nodes, separated by commas. Default all
     #[arg(long, value_name = "id,...")]
     node_id: Option<String>,
     /// Names of servers, separated by commas, or leader or all. Default all
@@ -94,7 +94,9 @@ struct OperatorDebug {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("debug", "Collect cluster state and logs into a debug archive", run).arity(Arity::none())
+    Command::new("debug", "Collect cluster state and logs into a debug archive", run)
+        .example("-duration=1m -node-id=client1,client2")
+        .arity(Arity::none())
 }
 
 async fn run(args: &OperatorDebug, console: Console) -> Result<u8, Failure> {

@@ -26,7 +26,7 @@ struct OperatorMetrics {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("metrics", "Retrieve metrics", run).arity(Arity::none())
+    Command::new("metrics", "Retrieve metrics", run).example("-format=prometheus").arity(Arity::none())
 }
 
 async fn run(args: &OperatorMetrics, console: Console) -> Result<u8, Failure> {

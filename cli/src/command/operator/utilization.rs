@@ -7,7 +7,9 @@ use crate::definition::{Arity, Command};
 use serde_json::{Value, json};
 
 pub(super) fn command() -> Command {
-    Command::new("utilization", "Generate a utilization report", run).arity(Arity::none())
+    Command::new("utilization", "Generate a utilization report", run)
+        .note("Drover makes no such reports, so this command reports an error.")
+        .arity(Arity::none())
 }
 
 async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {

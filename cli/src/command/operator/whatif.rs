@@ -37,6 +37,9 @@ struct OperatorWhatIf {
 
 pub(super) fn command() -> Command {
     Command::new("whatif", "Simulate a node or job change and display its effect on placements", run)
+        .note(crate::find::NODE_NOTE)
+        .note("Nothing in the cluster changes.")
+        .example("-drain=client1")
         .arity(Arity::none())
 }
 
@@ -61,6 +64,13 @@ async fn run(args: &OperatorWhatIf, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("Nothing to simulate: give -drain, -lost-node, -like or -job"));
     }
     let client = client(&args.general)?;
+    for place in ["/Drain", "/LostNode", "/NewNode/Like"] {
+        if let Some(Value::String(node)) = body.pointer_mut(place)
+            && let Some(id) = crate::find::node_id_if_named(&client, node).await?
+        {
+            *node = id;
+        }
+    }
     let error_prefix = "Error running the simulation";
     let (answer, _) = client
         .put::<_, Value>("/v1/operator/whatif", &[], &body)

@@ -14,10 +14,10 @@ struct PluginStatus {
     /// The plugin type; only csi is valid
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
-    /// Display short output
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     short: bool,
-    /// Display full information
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     verbose: bool,
     /// ID or prefix; without one, plugins are listed.
@@ -27,7 +27,9 @@ struct PluginStatus {
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of plugins", run)
-        .usage("[options] <plugin>")
+        .usage("[options] [<plugin>]")
+        .note("Drover has no CSI plugins, so the list is always empty.")
+        .example("-type=csi")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <plugin>"))
 }
 

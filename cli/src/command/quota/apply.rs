@@ -58,6 +58,7 @@ struct QuotaApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a quota", run)
         .usage("[options] <input>")
+        .example("small.hcl")
         .arity(Arity::one("<input>"))
 }
 

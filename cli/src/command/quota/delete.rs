@@ -7,7 +7,10 @@ use crate::http::path_segment;
 use serde_json::Value;
 
 pub(super) fn command() -> Command {
-    Command::new("delete", "Delete a quota", run).usage("[options] <quota>").arity(Arity::one("<quota>"))
+    Command::new("delete", "Delete a quota", run)
+        .usage("[options] <quota>")
+        .example("small")
+        .arity(Arity::one("<quota>"))
 }
 
 async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {

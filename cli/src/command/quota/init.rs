@@ -41,7 +41,8 @@ limit {
 
 pub(super) fn command() -> Command {
     Command::new("init", "Create an example quota file", run)
-        .usage("[options] <filename>")
+        .usage("[options] [<filename>]")
+        .example("small.hcl")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <filename>"))
 }
 

@@ -8,7 +8,10 @@ use serde_json::json;
 use std::collections::BTreeMap;
 
 pub(super) fn command() -> Command {
-    Command::new("inspect", "Display a quota", run).usage("[options] <quota>").arity(Arity::one("<quota>"))
+    Command::new("inspect", "Display a quota", run)
+        .usage("[options] <quota>")
+        .example("small")
+        .arity(Arity::one("<quota>"))
 }
 
 async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {

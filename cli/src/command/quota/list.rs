@@ -8,7 +8,7 @@ use crate::view;
 use api::quotas::QuotaSpec;
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List quotas", run).arity(Arity::none())
+    Command::new("list", "List quotas", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

@@ -9,6 +9,7 @@ use crate::{output, view};
 pub(super) fn command() -> Command {
     Command::new("status", "Display the usage of a quota", run)
         .usage("[options] <quota>")
+        .example("small")
         .arity(Arity::one("<quota>"))
 }
 

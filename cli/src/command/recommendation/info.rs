@@ -8,6 +8,8 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("info", "Display a recommendation", run)
         .usage("[options] <recommendation_id>")
+        .note("Drover makes no recommendations, so this command reports an error.")
+        .example("be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::one("<recommendation_id>"))
 }
 

@@ -6,7 +6,10 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List recommendations", run).arity(Arity::none())
+    Command::new("list", "List recommendations", run)
+        .note("Drover makes no recommendations, so this command reports an error.")
+        .example("-json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {

@@ -31,6 +31,8 @@ struct SentinelApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a policy", run)
         .usage("[options] <name> <file>")
+        .note("Drover has no Sentinel policies, so this command reports an error.")
+        .example("-scope=submit-job limits limits.sentinel")
         .arity(Arity::exactly(2, "This command takes exactly two arguments: <policy name> <policy file>"))
 }
 

@@ -6,7 +6,11 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
 pub(super) fn command() -> Command {
-    Command::new("delete", "Delete a policy", run).usage("[options] <name>").arity(Arity::one("<policy>"))
+    Command::new("delete", "Delete a policy", run)
+        .usage("[options] <name>")
+        .note("Drover has no Sentinel policies, so this command reports an error.")
+        .example("limits")
+        .arity(Arity::one("<policy>"))
 }
 
 async fn run(args: &NameArgs, _console: Console) -> Result<u8, Failure> {

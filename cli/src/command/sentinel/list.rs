@@ -6,7 +6,9 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List policies", run).arity(Arity::none())
+    Command::new("list", "List policies", run)
+        .note("Drover has no Sentinel policies, so this command reports an error.")
+        .arity(Arity::none())
 }
 
 async fn run(args: &GeneralArgs, _console: Console) -> Result<u8, Failure> {

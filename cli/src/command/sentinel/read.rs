@@ -20,6 +20,8 @@ struct SentinelRead {
 pub(super) fn command() -> Command {
     Command::new("read", "Display a policy", run)
         .usage("[options] <name>")
+        .note("Drover has no Sentinel policies, so this command reports an error.")
+        .example("limits")
         .arity(Arity::exactly(1, "This command takes exactly one argument: <policy>"))
 }
 

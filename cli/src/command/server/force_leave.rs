@@ -20,7 +20,8 @@ struct ServerForceLeave {
 
 pub(super) fn command() -> Command {
     Command::new("force-leave", "Remove a failed server from the cluster", run)
-        .usage("[options] <node>")
+        .usage("[options] <server>")
+        .example("server3.global")
         .arity(Arity::one("<node>"))
 }
 

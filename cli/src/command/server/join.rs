@@ -17,6 +17,7 @@ struct ServerJoin {
 pub(super) fn command() -> Command {
     Command::new("join", "Join the agent to other servers", run)
         .usage("[options] <addr> [<addr>...]")
+        .example("10.0.0.1:4647")
         .arity(Arity::at_least(1, "One or more node addresses must be given as arguments"))
 }
 

@@ -26,6 +26,7 @@ struct ServerMembers {
 
 pub(super) fn command() -> Command {
     Command::new("members", "Display the known servers and their status", run)
+        .example("-verbose")
         .arity(Arity::none())
         .deprecated_alias("server-members")
         .hint(ui_hint)

@@ -21,6 +21,7 @@ struct ServiceDelete {
 pub(super) fn command() -> Command {
     Command::new("delete", "Remove one registration of a service", run)
         .usage("[options] <service_name> <service_id>")
+        .example("web _nomad-task-5c5b03ab-7c56-482c-a11e-94e31334067a-group-api-web-http")
         .arity(Arity::exactly(2, "This command takes two arguments: <service_name> and <service_id>"))
 }
 

@@ -30,6 +30,7 @@ struct ServiceInfo {
 pub(super) fn command() -> Command {
     Command::new("info", "Display a registered service", run)
         .usage("[options] <service_name>")
+        .example("web")
         .arity(Arity::one("<service_name>"))
 }
 

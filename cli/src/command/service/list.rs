@@ -10,7 +10,7 @@ use api::services::NamespaceServices;
 use serde_json::Value;
 
 pub(super) fn command() -> Command {
-    Command::new("list", "Display all registered services", run).arity(Arity::none())
+    Command::new("list", "Display all registered services", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

@@ -12,6 +12,7 @@ const RULES: &str =
 
 pub(super) fn command() -> Command {
     Command::new("consul", "Set up the Consul at CONSUL_HTTP_ADDR, with CONSUL_HTTP_TOKEN", run)
+        .example("-jwks-url=http://10.0.0.1:4646/.well-known/jwks.json")
         .arity(Arity::none())
 }
 

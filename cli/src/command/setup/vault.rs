@@ -13,7 +13,9 @@ const POLICY: (&str, &str) = ("policy \"nomad-workloads\"", "/v1/sys/policies/ac
 const ROLE: (&str, &str) = ("role \"nomad-workloads\"", "/v1/auth/jwt-nomad/role/nomad-workloads");
 
 pub(super) fn command() -> Command {
-    Command::new("vault", "Set up the Vault at VAULT_ADDR, with VAULT_TOKEN", run).arity(Arity::none())
+    Command::new("vault", "Set up the Vault at VAULT_ADDR, with VAULT_TOKEN", run)
+        .example("-jwks-url=http://10.0.0.1:4646/.well-known/jwks.json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &Setup, console: Console) -> Result<u8, Failure> {

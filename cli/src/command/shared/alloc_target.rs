@@ -26,7 +26,8 @@ impl Target<'_> {
         let stub = if self.of_job {
             of_job(client, self.named, self.group.unwrap_or_default()).await?
         } else {
-            find::alloc(client, self.named, verbose, now_ns()).await?
+            let advice = format!("Write '-job {}' to use one of its allocations.", self.named);
+            find::alloc_with_advice(client, self.named, verbose, now_ns(), &advice).await?
         };
         let client = client.in_namespace(&stub.namespace);
         let alloc = fetch_alloc(&client, &stub.id).await?;

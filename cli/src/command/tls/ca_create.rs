@@ -51,7 +51,10 @@ struct CaCreate {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create a certificate authority", run).usage("[options]").arity(Arity::none())
+    Command::new("create", "Create a certificate authority", run)
+        .usage("[options]")
+        .example("-days=3650")
+        .arity(Arity::none())
 }
 
 async fn run(args: &CaCreate, console: Console) -> Result<u8, Failure> {

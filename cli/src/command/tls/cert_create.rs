@@ -46,7 +46,10 @@ struct CertCreate {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create a TLS certificate", run).usage("[options]").arity(Arity::none())
+    Command::new("create", "Create a TLS certificate", run)
+        .usage("[options]")
+        .example("-server -additional-ipaddress=10.0.0.1")
+        .arity(Arity::none())
 }
 
 async fn run(args: &CertCreate, console: Console) -> Result<u8, Failure> {

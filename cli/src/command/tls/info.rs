@@ -19,12 +19,14 @@ struct Info {
 pub(super) fn of_authority() -> Command {
     Command::new("info", "Show certificate authority information", authority)
         .usage("<CA file>")
+        .example("nomad-agent-ca.pem")
         .arity(Arity::exactly(1, "This command takes one argument: <CA file>"))
 }
 
 pub(super) fn of_certificate() -> Command {
     Command::new("info", "Show certificate information", certificate)
         .usage("<certificate file>")
+        .example("global-server-nomad.pem")
         .arity(Arity::exactly(1, "This command takes one argument: <certificate file>"))
 }
 

@@ -26,6 +26,7 @@ struct VarGet {
 pub(super) fn command() -> Command {
     Command::new("get", "Read a variable", run)
         .usage("[options] <path>")
+        .example("-item=password nomad/jobs/web")
         .arity(Arity::one("<path>"))
         .hint(ui_hint)
 }

@@ -42,7 +42,8 @@ struct VarInit {
 
 pub(super) fn command() -> Command {
     Command::new("init", "Create an example variable file", run)
-        .usage("<filename>")
+        .usage("[options] [<filename>]")
+        .example("web.nv.hcl")
         .arity(Arity::at_most(1, "This command takes no arguments or one: <filename>"))
 }
 

@@ -27,7 +27,8 @@ struct VarList {
 
 pub(super) fn command() -> Command {
     Command::new("list", "List variables", run)
-        .usage("[options] <prefix>")
+        .usage("[options] [<prefix>]")
+        .example("nomad/jobs")
         .arity(Arity::at_most(1, "This command takes flags and either no arguments or one: <prefix>"))
         .hint(ui_hint)
 }

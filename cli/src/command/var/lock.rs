@@ -66,6 +66,7 @@ pub(super) fn command() -> Command {
             "[options] <lock specification file reference> <child command>\n\
                                 [options] <path to store variable> <child command>",
         )
+        .example("locks/migration ./migrate.sh")
         .arity(Arity::at_least(1, "Not enough arguments (expected >2, got 0)"))
         .arity(Arity::at_least(2, "Not enough arguments (expected >2, got 1)"))
 }

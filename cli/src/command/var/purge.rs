@@ -22,6 +22,7 @@ struct VarPurge {
 pub(super) fn command() -> Command {
     Command::new("purge", "Permanently delete a variable", run)
         .usage("[options] <path>")
+        .example("nomad/jobs/web")
         .arity(Arity::one("<path>"))
 }
 

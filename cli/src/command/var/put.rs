@@ -40,6 +40,7 @@ pub(super) fn command() -> Command {
                                 [options] <path to store variable> [<variable spec file reference>] \
                                 [<key>=<value>]...",
         )
+        .example("nomad/jobs/web user=shop password=swordfish")
         .arity(Arity::at_least(1, "Not enough arguments (expected >1, got 0)"))
 }
 

@@ -7,6 +7,7 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("create", "Create a host volume on a node", run)
         .usage("[options] <input>")
+        .example("uploads.hcl")
         .arity(Arity::one("<input>"))
 }
 

@@ -23,6 +23,7 @@ struct VolumeDelete {
 pub(super) fn command() -> Command {
     Command::new("delete", "Delete a host volume, with its data if a plugin created it", run)
         .usage("[options] <id>")
+        .example("-type=host 3f9a61c2")
         .arity(Arity::one("<vol id>"))
 }
 

@@ -23,6 +23,8 @@ struct VolumeDeregister {
 pub(super) fn command() -> Command {
     Command::new("deregister", "Deregister a CSI volume", run)
         .usage("[options] <id>")
+        .note("Drover has no CSI volumes. Use volume delete for a host volume.")
+        .example("uploads")
         .arity(Arity::one("<vol id>"))
 }
 

@@ -18,7 +18,8 @@ struct VolumeInit {
 
 pub(super) fn command() -> Command {
     Command::new("init", "Create an example host volume file", run)
-        .usage("[options] <filename>")
+        .usage("[options] [<filename>]")
+        .example("uploads.hcl")
         .arity(Arity::at_most(1, "This command takes no arguments or one: <filename>"))
 }
 

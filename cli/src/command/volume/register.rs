@@ -7,6 +7,7 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("register", "Register an existing directory as a host volume", run)
         .usage("[options] <input>")
+        .example("uploads.hcl")
         .arity(Arity::one("<input>"))
 }
 

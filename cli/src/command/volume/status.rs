@@ -22,16 +22,16 @@ struct VolumeStatus {
     /// csi or host. Default both
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
-    /// Only volumes of this plugin
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "id")]
     plugin_id: Option<String>,
-    /// Only volumes of this node
-    #[arg(long, value_name = "id")]
+    /// Only volumes of the node with this ID or name
+    #[arg(long, value_name = "node")]
     node: Option<String>,
     /// Only volumes of this node pool
     #[arg(long, value_name = "name")]
     node_pool: Option<String>,
-    /// Display short output
+    /// Accepted for compatibility; has no effect
     #[arg(long)]
     short: bool,
     /// Display full information
@@ -44,7 +44,8 @@ struct VolumeStatus {
 
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of volumes", run)
-        .usage("[options] <id>")
+        .usage("[options] [<id>]")
+        .example("-type=host -node=client1")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <id>"))
 }
 
@@ -57,10 +58,14 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(format!("Error: unknown volume type {wanted:?}: must be csi or host")));
     }
     let id = args.id.as_deref().unwrap_or_default();
+    let mut node = args.node.clone();
+    if let Some(given) = &args.node {
+        node = crate::find::node_id_if_named(&client, given).await?.or(node);
+    }
     let mut faults = Vec::new();
     for (at, (kind, title, name)) in kinds.iter().enumerate() {
         let mut query = args.list.page.query();
-        query.extend(args.node.clone().map(|node| ("node_id", node)));
+        query.extend(node.clone().map(|node| ("node_id", node)));
         query.extend(args.node_pool.clone().map(|pool| ("node_pool", pool)));
         let found = volumes(&client, kind, id, &query).await;
         let found = found.map_err(|error| Failure::new(format!("Error listing {name} volumes: {error}")))?;

@@ -22,7 +22,9 @@ struct AclAuthMethodCreate {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create an ACL auth method", run).arity(Arity::none())
+    Command::new("create", "Create an ACL auth method", run)
+        .example("-name=sso -type=OIDC -max-token-ttl=8h -token-locality=local -config=@sso.json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &AclAuthMethodCreate, console: Console) -> Result<u8, Failure> {

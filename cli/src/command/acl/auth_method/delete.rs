@@ -9,6 +9,7 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("delete", "Delete an ACL auth method", run)
         .usage("[options] <name>")
+        .example("sso")
         .arity(Arity::one("<acl_auth_method_name>"))
 }
 

@@ -11,6 +11,7 @@ use api::acl::AuthMethod;
 pub(super) fn command() -> Command {
     Command::new("info", "Display an ACL auth method", run)
         .usage("[options] <name>")
+        .example("sso")
         .arity(Arity::one("<acl_auth_method_name>"))
 }
 

@@ -25,6 +25,7 @@ struct AclAuthMethodUpdate {
 pub(super) fn command() -> Command {
     Command::new("update", "Update an ACL auth method", run)
         .usage("[options] <acl_auth_method_name>")
+        .example("-max-token-ttl=1h sso")
         .arity(Arity::one("<acl_auth_method_name>"))
 }
 

@@ -19,7 +19,9 @@ struct AclBindingRuleCreate {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create an ACL binding rule", run).arity(Arity::none())
+    Command::new("create", "Create an ACL binding rule", run)
+        .example("-auth-method=sso -selector='dev in list.groups' -bind-type=role -bind-name=developers")
+        .arity(Arity::none())
 }
 
 async fn run(args: &AclBindingRuleCreate, console: Console) -> Result<u8, Failure> {

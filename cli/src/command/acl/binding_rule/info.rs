@@ -11,6 +11,7 @@ use api::acl::BindingRule;
 pub(super) fn command() -> Command {
     Command::new("info", "Display an ACL binding rule", run)
         .usage("[options] <id>")
+        .example("be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::one("<acl_binding_rule_id>"))
 }
 

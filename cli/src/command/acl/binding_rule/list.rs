@@ -8,7 +8,7 @@ use crate::view::acl as view;
 use api::acl::BindingRuleStub;
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List ACL binding rules", run).arity(Arity::none())
+    Command::new("list", "List ACL binding rules", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

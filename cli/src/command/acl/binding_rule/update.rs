@@ -29,6 +29,7 @@ struct AclBindingRuleUpdate {
 pub(super) fn command() -> Command {
     Command::new("update", "Update an ACL binding rule", run)
         .usage("[options] <acl_binding_rule_id>")
+        .example("-bind-name=operators be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::one("<acl_binding_rule_id>"))
 }
 

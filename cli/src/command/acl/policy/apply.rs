@@ -36,6 +36,7 @@ struct AclPolicyApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a policy", run)
         .usage("[options] <name> <path>")
+        .example("-description='Read all jobs' readers readers.hcl")
         .arity(Arity::exactly(2, "This command takes two arguments: <name> and <path>"))
 }
 

@@ -7,7 +7,10 @@ use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
 pub(super) fn command() -> Command {
-    Command::new("delete", "Delete a policy", run).usage("[options] <name>").arity(Arity::one("<policy>"))
+    Command::new("delete", "Delete a policy", run)
+        .usage("[options] <name>")
+        .example("readers")
+        .arity(Arity::one("<policy>"))
 }
 
 async fn run(args: &NameArgs, console: Console) -> Result<u8, Failure> {

@@ -9,7 +9,10 @@ use crate::view::acl as view;
 use api::acl::Policy;
 
 pub(super) fn command() -> Command {
-    Command::new("info", "Display a policy", run).usage("[options] <name>").arity(Arity::one("<policy>"))
+    Command::new("info", "Display a policy", run)
+        .usage("[options] <name>")
+        .example("readers")
+        .arity(Arity::one("<policy>"))
 }
 
 async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {

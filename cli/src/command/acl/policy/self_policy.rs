@@ -10,6 +10,7 @@ use model::wire::List;
 
 pub(super) fn command() -> Command {
     Command::new("self", "List the policies of the current token or workload identity", run)
+        .example("-json")
         .arity(Arity::none())
 }
 

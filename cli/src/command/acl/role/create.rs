@@ -19,7 +19,9 @@ struct AclRoleCreate {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create an ACL role", run).arity(Arity::none())
+    Command::new("create", "Create an ACL role", run)
+        .example("-name=developers -policy=readers")
+        .arity(Arity::none())
 }
 
 async fn run(args: &AclRoleCreate, console: Console) -> Result<u8, Failure> {

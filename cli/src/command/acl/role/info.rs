@@ -26,6 +26,7 @@ struct AclRoleInfo {
 pub(super) fn command() -> Command {
     Command::new("info", "Display an ACL role", run)
         .usage("[options] <acl_role_id>")
+        .example("-by-name developers")
         .arity(Arity::one("<acl_role_id>"))
 }
 

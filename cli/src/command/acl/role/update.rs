@@ -29,6 +29,7 @@ struct AclRoleUpdate {
 pub(super) fn command() -> Command {
     Command::new("update", "Update an ACL role", run)
         .usage("[options] <acl_role_id>")
+        .example("-policy=deployers be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::one("<acl_role_id>"))
 }
 

@@ -26,7 +26,9 @@ struct AclTokenCreate {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create a token", run).arity(Arity::none())
+    Command::new("create", "Create a token", run)
+        .example("-name=ci -policy=deployers -ttl=8h")
+        .arity(Arity::none())
 }
 
 async fn run(args: &AclTokenCreate, console: Console) -> Result<u8, Failure> {

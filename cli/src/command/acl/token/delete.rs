@@ -9,6 +9,7 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("delete", "Delete a token", run)
         .usage("[options] <token_accessor_id>")
+        .example("be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::one("<token_accessor_id>"))
 }
 

@@ -9,7 +9,7 @@ use crate::view::acl as view;
 use api::acl::TokenStub;
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List tokens", run).arity(Arity::none())
+    Command::new("list", "List tokens", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

@@ -8,7 +8,7 @@ use crate::view::acl as view;
 use api::acl::Token;
 
 pub(super) fn command() -> Command {
-    Command::new("self", "Display the current token", run).arity(Arity::none())
+    Command::new("self", "Display the current token", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

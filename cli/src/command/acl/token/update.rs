@@ -25,6 +25,7 @@ struct AclTokenUpdate {
 pub(super) fn command() -> Command {
     Command::new("update", "Update a token", run)
         .usage("[options] <token_accessor_id>")
+        .example("-policy=readers be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::one("<token_accessor_id>"))
 }
 

@@ -22,7 +22,8 @@ struct JobPeriodicForce {
 
 pub(super) fn command() -> Command {
     Command::new("force", "Force the launch of a periodic job", run)
-        .usage("<job id>")
+        .usage("[options] <job id>")
+        .example("backup")
         .arity(Arity::one("<job id>"))
 }
 

@@ -29,7 +29,10 @@ struct JobTagApply {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("apply", "Tag a version of a job", run).usage("[options] <job>").arity(Arity::one("<job>"))
+    Command::new("apply", "Tag a version of a job", run)
+        .usage("[options] <job>")
+        .example("-name=known-good -version=3 web")
+        .arity(Arity::one("<job>"))
 }
 
 async fn run(args: &JobTagApply, console: Console) -> Result<u8, Failure> {

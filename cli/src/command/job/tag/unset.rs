@@ -24,6 +24,7 @@ struct JobTagUnset {
 pub(super) fn command() -> Command {
     Command::new("unset", "Remove a tag from a job version", run)
         .usage("[options] <job>")
+        .example("-name=known-good web")
         .arity(Arity::one("<job>"))
 }
 

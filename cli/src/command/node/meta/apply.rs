@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 struct NodeMetaApply {
     #[command(flatten)]
     general: General,
-    /// ID or prefix of the node. Default: the node of the queried agent
+    /// ID, prefix or name of the node. Default: the node of the queried agent
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     /// Keys to remove, separated by commas
@@ -25,6 +25,7 @@ struct NodeMetaApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Change the metadata of a node", run)
         .usage("[-node-id ...] [-unset ...] key1=value1 ... kN=vN")
+        .example("-node-id=client1 rack=r2")
 }
 
 async fn run(args: &NodeMetaApply, _console: Console) -> Result<u8, Failure> {

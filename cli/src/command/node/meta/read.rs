@@ -13,7 +13,7 @@ use serde_json::Value;
 struct NodeMetaRead {
     #[command(flatten)]
     general: General,
-    /// ID or prefix of the node. Default: the node of the queried agent
+    /// ID, prefix or name of the node. Default: the node of the queried agent
     #[arg(long, value_name = "node-id")]
     node_id: Option<String>,
     #[command(flatten)]
@@ -21,7 +21,9 @@ struct NodeMetaRead {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("read", "Display the metadata of a node", run).arity(Arity::none())
+    Command::new("read", "Display the metadata of a node", run)
+        .example("-node-id=client1")
+        .arity(Arity::none())
 }
 
 async fn run(args: &NodeMetaRead, console: Console) -> Result<u8, Failure> {

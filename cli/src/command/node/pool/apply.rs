@@ -22,6 +22,7 @@ struct NodePoolApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a node pool", run)
         .usage("[options] <input>")
+        .example("gpu.hcl")
         .arity(Arity::one("<input>"))
 }
 

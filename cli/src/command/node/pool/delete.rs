@@ -9,6 +9,7 @@ use serde_json::Value;
 pub(super) fn command() -> Command {
     Command::new("delete", "Delete a node pool", run)
         .usage("[options] <node-pool>")
+        .example("gpu")
         .arity(Arity::one("<node-pool>"))
 }
 

@@ -10,6 +10,7 @@ use crate::view;
 pub(super) fn command() -> Command {
     Command::new("info", "Display a node pool", run)
         .usage("[options] <node-pool>")
+        .example("gpu")
         .arity(Arity::one("<node-pool>"))
 }
 

@@ -32,7 +32,8 @@ node_pool "example" {
 
 pub(super) fn command() -> Command {
     Command::new("init", "Create an example node pool file", run)
-        .usage("[options] <filename>")
+        .usage("[options] [<filename>]")
+        .example("gpu.hcl")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <filename>"))
 }
 

@@ -10,6 +10,7 @@ use api::jobs::JobStub;
 pub(super) fn command() -> Command {
     Command::new("jobs", "List the jobs of a node pool", run)
         .usage("[options] <node-pool>")
+        .example("gpu")
         .arity(Arity::one("<node-pool>"))
 }
 

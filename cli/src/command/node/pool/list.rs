@@ -8,7 +8,7 @@ use crate::view;
 use api::node_pools::NodePool;
 
 pub(super) fn command() -> Command {
-    Command::new("list", "List node pools", run).arity(Arity::none())
+    Command::new("list", "List node pools", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &ListArgs, console: Console) -> Result<u8, Failure> {

@@ -10,6 +10,7 @@ use api::nodes::NodeStub;
 pub(super) fn command() -> Command {
     Command::new("nodes", "List the nodes of a node pool", run)
         .usage("[options] <node-pool>")
+        .example("gpu")
         .arity(Arity::one("<node-pool>"))
 }
 

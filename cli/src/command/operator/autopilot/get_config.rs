@@ -8,7 +8,9 @@ use crate::view;
 use api::operator::Autopilot;
 
 pub(super) fn command() -> Command {
-    Command::new("get-config", "Display the autopilot configuration", run).arity(Arity::none())
+    Command::new("get-config", "Display the autopilot configuration", run)
+        .example("-json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {

@@ -17,7 +17,7 @@ struct AutopilotHealth {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("health", "Display the health of the servers", run).arity(Arity::none())
+    Command::new("health", "Display the health of the servers", run).example("-json").arity(Arity::none())
 }
 
 async fn run(args: &AutopilotHealth, console: Console) -> Result<u8, Failure> {

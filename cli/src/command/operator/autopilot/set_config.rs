@@ -26,19 +26,21 @@ struct AutopilotSetConfig {
     /// Time that a server must be healthy before it becomes a voter
     #[arg(long, value_name = "duration")]
     server_stabilization_time: Option<GoDuration>,
-    /// Keep one voter per redundancy zone
+    /// Stored for compatibility; has no effect
     #[arg(long, value_name = "bool")]
     enable_redundancy_zones: Option<GoBool>,
-    /// Do not migrate voters during upgrades
+    /// Stored for compatibility; has no effect
     #[arg(long, value_name = "bool")]
     disable_upgrade_migration: Option<GoBool>,
-    /// Use custom version tags for upgrades
+    /// Stored for compatibility; has no effect
     #[arg(long, value_name = "bool")]
     enable_custom_upgrades: Option<GoBool>,
 }
 
 pub(super) fn command() -> Command {
-    Command::new("set-config", "Change the autopilot configuration", run).arity(Arity::none())
+    Command::new("set-config", "Change the autopilot configuration", run)
+        .example("-min-quorum=3")
+        .arity(Arity::none())
 }
 
 async fn run(args: &AutopilotSetConfig, console: Console) -> Result<u8, Failure> {

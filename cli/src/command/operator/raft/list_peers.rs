@@ -17,7 +17,7 @@ struct RaftListPeers {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("list-peers", "List the Raft peers", run).arity(Arity::none())
+    Command::new("list-peers", "List the Raft peers", run).example("-stale").arity(Arity::none())
 }
 
 async fn run(args: &RaftListPeers, console: Console) -> Result<u8, Failure> {

@@ -6,7 +6,9 @@ use crate::definition::{Arity, Command};
 use serde_json::Value;
 
 pub(super) fn command() -> Command {
-    Command::new("remove-peer", "Remove a server from the Raft configuration", run).arity(Arity::none())
+    Command::new("remove-peer", "Remove a server from the Raft configuration", run)
+        .example("-peer-address=10.0.0.3:4647")
+        .arity(Arity::none())
 }
 
 async fn run(args: &RaftPeer, console: Console) -> Result<u8, Failure> {

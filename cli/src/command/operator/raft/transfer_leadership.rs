@@ -6,7 +6,9 @@ use crate::definition::{Arity, Command};
 use serde_json::{Value, json};
 
 pub(super) fn command() -> Command {
-    Command::new("transfer-leadership", "Transfer leadership to another server", run).arity(Arity::none())
+    Command::new("transfer-leadership", "Transfer leadership to another server", run)
+        .example("-peer-address=10.0.0.2:4647")
+        .arity(Arity::none())
 }
 
 async fn run(args: &RaftPeer, console: Console) -> Result<u8, Failure> {

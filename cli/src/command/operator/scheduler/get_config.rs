@@ -10,7 +10,9 @@ use api::operator::SchedulerAnswer;
 use serde_json::{Value, json};
 
 pub(super) fn command() -> Command {
-    Command::new("get-config", "Display the scheduler's configuration", run).arity(Arity::none())
+    Command::new("get-config", "Display the scheduler's configuration", run)
+        .example("-json")
+        .arity(Arity::none())
 }
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {

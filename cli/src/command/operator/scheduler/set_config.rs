@@ -39,13 +39,15 @@ struct SchedulerSetConfig {
     /// Allow system jobs to preempt other allocations
     #[arg(long, value_name = "bool")]
     preempt_system_scheduler: Option<GoBool>,
-    /// Number of nodes to consider per placement; 0 lets the scheduler decide
+    /// Stored for compatibility; has no effect
     #[arg(long, value_name = "n")]
     node_limit_for_feasibility_checks: Option<GoUint>,
 }
 
 pub(super) fn command() -> Command {
-    Command::new("set-config", "Change the scheduler's configuration", run).arity(Arity::none())
+    Command::new("set-config", "Change the scheduler's configuration", run)
+        .example("-scheduler-algorithm=spread")
+        .arity(Arity::none())
 }
 
 async fn run(args: &SchedulerSetConfig, console: Console) -> Result<u8, Failure> {

@@ -21,6 +21,7 @@ struct SnapshotInspect {
 pub(super) fn command() -> Command {
     Command::new("inspect", "Display the metadata and table sizes of a snapshot file", run)
         .usage("[options] <file>")
+        .example("backup.snap")
         .arity(Arity::one("<filename>"))
 }
 

@@ -23,6 +23,7 @@ struct SnapshotRestore {
 pub(super) fn command() -> Command {
     Command::new("restore", "Restore the cluster state from a snapshot file", run)
         .usage("[options] <file>")
+        .example("backup.snap")
         .arity(Arity::one("<filename>"))
 }
 

@@ -27,7 +27,8 @@ struct SnapshotSave {
 
 pub(super) fn command() -> Command {
     Command::new("save", "Save a snapshot of the cluster state to a file", run)
-        .usage("[options] <file>")
+        .usage("[options] [<file>]")
+        .example("backup.snap")
         .arity(Arity::at_most(1, "This command takes up to one argument: <filename>"))
 }
 

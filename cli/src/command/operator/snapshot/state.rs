@@ -23,6 +23,7 @@ struct SnapshotFile {
 pub(super) fn command() -> Command {
     Command::new("state", "Print the contents of a snapshot file as JSON", run)
         .usage("[options] <file>")
+        .example("backup.snap")
         .arity(Arity::one("<file>"))
 }
 

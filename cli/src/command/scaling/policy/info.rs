@@ -27,7 +27,7 @@ struct PolicyInfo {
 
 pub(super) fn command() -> Command {
     Command::new("info", "Display a scaling policy", run)
-.usage("[options] <policy_id>")
+.usage("[options] <policy_id>").example("8d1e4f07")
 .arity(Arity::at_most(1, "This command takes one of the following argument conditions:\n * A single <policy_id>\n * No arguments, with output format specified"))
 }
 

@@ -28,7 +28,7 @@ struct PolicyList {
 }
 
 pub(super) fn command() -> Command {
-    Command::new("list", "Display all scaling policies", run).arity(Arity::none())
+    Command::new("list", "Display all scaling policies", run).example("-job=web").arity(Arity::none())
 }
 
 async fn run(args: &PolicyList, console: Console) -> Result<u8, Failure> {

@@ -8,6 +8,8 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("install", "Install a gossip encryption key", run)
         .usage("[options] <key>")
+        .note("Servers do not gossip, so this command reports an error.")
+        .example("KEY")
         .arity(Arity::one("<key>"))
 }
 

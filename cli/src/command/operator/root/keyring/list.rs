@@ -18,6 +18,7 @@ struct KeyringList {
 
 pub(super) fn command() -> Command {
     Command::new("list", "List the root keys", run)
+        .example("-verbose")
         .arity(Arity::exactly(0, "This command requires no arguments."))
 }
 

@@ -22,6 +22,7 @@ struct KeyringRemove {
 pub(super) fn command() -> Command {
     Command::new("remove", "Remove an unused root key", run)
         .usage("[options] <key ID>")
+        .example("be072c16-c064-4650-bc04-cf6e3daea265")
         .arity(Arity::exactly(1, "This command requires one argument: <key ID>"))
 }
 

@@ -18,7 +18,7 @@ struct KeyringRotate {
     /// Activate the key immediately. This is the default
     #[arg(long)]
     now: bool,
-    /// Publish the key now and activate it after this duration
+    /// Not supported: a new key is active at once
     #[arg(long, value_name = "duration")]
     prepublish: Option<String>,
     /// Display full information
@@ -28,6 +28,7 @@ struct KeyringRotate {
 
 pub(super) fn command() -> Command {
     Command::new("rotate", "Create a new root key", run)
+        .example("-full")
         .arity(Arity::exactly(0, "This command requires no arguments."))
 }
 

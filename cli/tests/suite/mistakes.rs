@@ -1,0 +1,49 @@
+//! What users type by mistake or from habit: a node's name for its ID, and a job for an allocation.
+
+use crate::agent::{Agent, job};
+
+#[test]
+fn a_node_is_found_by_its_name() {
+    let agent = Agent::with_node(&["-dev", "-node=worker"], "");
+    let run = |line: &str| agent.run(&line.split(' ').collect::<Vec<_>>());
+    let id = agent.get("/v1/nodes")[0]["ID"].as_str().unwrap().to_owned();
+    for line in
+        ["node status worker", "status worker", "ui -show-url worker", "node eligibility -disable worker"]
+    {
+        assert!(run(line).ok().contains(&id[..8]), "{line}");
+    }
+    run("node meta apply -node-id=worker rack=r2").ok();
+    assert!(run("node meta read -node-id=worker").ok().contains("r2"));
+    agent.file("volume.hcl", "type = \"host\"\nname = \"uploads\"\nplugin_id = \"mkdir\"\n");
+    run("node eligibility -enable worker").ok();
+    run("volume create volume.hcl").ok();
+    assert!(run("volume status -type=host -node=worker").ok().contains("uploads"));
+    for flag in ["drain", "lost-node", "like"] {
+        run(&format!("operator whatif -{flag}=worker")).ok();
+    }
+    assert_eq!(
+        run("node drain -enable wroker").failed(1),
+        "No node has the ID or name \"wroker\". Did you mean \"worker\"?\n"
+    );
+    run("node drain -enable -detach worker").ok();
+    agent.wait_for_log("a node's drain is complete");
+    assert!(agent.log().lines().any(|line| line.contains("drain is complete") && line.contains("worker")));
+}
+
+#[test]
+fn a_job_in_the_place_of_an_allocation_is_pointed_out() {
+    let agent = Agent::with_node(&["-dev"], "");
+    // The servers take the second ID for the prefix of an allocation's, and reject the first.
+    for id in ["example", "decade"] {
+        agent.submit(&job(id, "batch", "true", ""));
+        let mistake = format!("{id:?} is a job, not an allocation.");
+        assert_eq!(
+            agent.run(&["alloc", "logs", id]).failed(1),
+            format!("{mistake} Write '-job {id}' to use one of its allocations.\n")
+        );
+        assert_eq!(
+            agent.run(&["alloc", "status", id]).failed(1),
+            format!("{mistake} 'drover job allocs {id}' lists its allocations.\n")
+        );
+    }
+}
