@@ -14,7 +14,7 @@ use crate::http::{ApiClient, HttpError, path_segment};
 use crate::view;
 use api::allocations::AllocStub;
 use api::jobs::JobStub;
-use api::search::SearchResponse;
+use api::search::{SearchRequest, SearchResponse};
 
 /// Minimum prefix length. Shorter prefixes match too much.
 const PREFIX_MIN: usize = 2;
@@ -106,7 +106,7 @@ pub async fn alloc_with_advice(
 /// Searches all kinds of objects. Returns the search context and the full ID. An exact match wins, and a node's name
 /// wins over the beginning of a generated ID.
 pub async fn anything(client: &ApiClient, id: &str) -> Result<(String, String), Failure> {
-    let body = serde_json::json!({ "Prefix": id, "Context": "all" });
+    let body = SearchRequest { prefix: id.to_owned(), context: "all".to_owned() };
     let (answer, _) = client
         .put::<_, serde_json::Value>("/v1/search", &[], &body)
         .await

@@ -14,6 +14,7 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
 use crate::http::ApiClient;
 use crate::view;
+use api::actions::{DeploymentPauseRequest, DeploymentUnblockRequest};
 use api::deployments::Deployment;
 use clap::Args;
 use serde_json::{Value, json};
@@ -79,11 +80,13 @@ async fn act(args: &DeploymentAct, act: Act, console: Console) -> Result<u8, Fai
     let deployment: Deployment = decode(FIND_ERROR, &answer)?;
     let client = client.in_namespace(&deployment.namespace);
     let id = &deployment.id;
+    let pause = |pause| json!(DeploymentPauseRequest { deployment_id: id.clone(), pause });
+    let unblock = || json!(DeploymentUnblockRequest { deployment_id: id.clone() });
     let (verb, path, body, done) = match act {
         Act::Fail => ("failing", "fail", json!({}), "failed"),
-        Act::Pause => ("pausing", "pause", json!({ "DeploymentID": id, "Pause": true }), "paused"),
-        Act::Resume => ("resuming", "pause", json!({ "DeploymentID": id, "Pause": false }), "resumed"),
-        Act::Unblock => ("unblocking", "unblock", json!({ "DeploymentID": id }), "unblocked"),
+        Act::Pause => ("pausing", "pause", pause(true), "paused"),
+        Act::Resume => ("resuming", "pause", pause(false), "resumed"),
+        Act::Unblock => ("unblocking", "unblock", unblock(), "unblocked"),
     };
     let (answer, _) = client
         .put::<_, Value>(&format!("/v1/deployment/{path}/{id}"), &[], &body)

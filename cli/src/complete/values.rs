@@ -3,8 +3,8 @@
 use crate::args::General;
 use crate::console::client;
 use crate::definition::Completion;
-use api::search::SearchResponse;
-use serde_json::{Value, json};
+use api::search::{SearchRequest, SearchResponse};
+use serde_json::Value;
 use std::path::Path;
 use std::time::Duration;
 
@@ -68,7 +68,7 @@ async fn ids(contexts: &[&str], words: &[String], prefix: &str) -> Vec<String> {
     let Ok(client) = client(&general(words)) else { return Vec::new() };
     let mut found = Vec::new();
     for context in contexts {
-        let body = json!({ "Prefix": prefix, "Context": context });
+        let body = SearchRequest { prefix: prefix.to_owned(), context: (*context).to_owned() };
         let asking = client.put::<_, Value>("/v1/search", &[], &body);
         let Ok(Ok((answer, _))) = tokio::time::timeout(TIMEOUT, asking).await else { return found };
         let Ok(answer) = api::json::from_value::<SearchResponse>(&answer) else { return found };

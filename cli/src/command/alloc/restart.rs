@@ -4,8 +4,9 @@ use super::find_with_task;
 use crate::args::{General, TaskSelector};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use api::client::AllocRestartRequest;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct AllocRestart {
@@ -32,10 +33,7 @@ async fn run(args: &AllocRestart, _console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("The -all-tasks option is not allowed when restarting a specific task."));
     }
     let (client, stub) = find_with_task(&client, &args.of, task).await?;
-    let mut body = json!({ "AllTasks": args.all_tasks });
-    if !task.is_empty() {
-        body["TaskName"] = json!(task);
-    }
+    let body = AllocRestartRequest { all_tasks: args.all_tasks, task_name: task.to_owned() };
     let path = format!("/v1/client/allocation/{}/restart", stub.id);
     client
         .put::<_, Value>(&path, &[], &body)

@@ -4,8 +4,9 @@ use super::find_with_task;
 use crate::args::{General, TaskSelector};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use api::client::AllocSignalRequest;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct AllocSignal {
@@ -29,7 +30,8 @@ async fn run(args: &AllocSignal, _console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let task = args.of.name();
     let (client, stub) = find_with_task(&client, &args.of, task).await?;
-    let body = json!({ "Signal": args.s.as_deref().unwrap_or("SIGKILL"), "Task": task });
+    let signal = args.s.as_deref().unwrap_or("SIGKILL").to_owned();
+    let body = AllocSignalRequest { signal, task: task.to_owned() };
     let path = format!("/v1/client/allocation/{}/signal", stub.id);
     client
         .put::<_, Value>(&path, &[], &body)

@@ -5,9 +5,10 @@ use crate::args::{General, Watch};
 use crate::command::shared::{decode, monitor_or_detach};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use api::actions::DeploymentPromoteRequest;
 use api::deployments::Deployment;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct DeploymentPromote {
@@ -35,8 +36,9 @@ async fn run(args: &DeploymentPromote, console: Console) -> Result<u8, Failure> 
     let answer = find(&client, &args.deployment, args.watch.verbose).await?;
     let deployment: Deployment = decode(FIND_ERROR, &answer)?;
     let client = client.in_namespace(&deployment.namespace);
-    let groups = (!args.group.is_empty()).then_some(&args.group);
-    let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
+    let groups = (!args.group.is_empty()).then(|| args.group.clone());
+    let body =
+        DeploymentPromoteRequest { deployment_id: deployment.id.clone(), all: groups.is_none(), groups };
     let path = format!("/v1/deployment/promote/{}", deployment.id);
     let (answer, _) = client
         .put::<_, Value>(&path, &[], &body)

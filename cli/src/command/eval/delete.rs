@@ -5,8 +5,9 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::{ApiClient, path_segment};
 use crate::output;
+use api::actions::EvalDeleteRequest;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct EvalDelete {
@@ -45,7 +46,7 @@ async fn run(args: &EvalDelete, console: Console) -> Result<u8, Failure> {
             let failed = |e: &_| Failure::because("Error deleting evaluation", e);
             let path = format!("/v1/evaluation/{}", path_segment(id));
             client.get::<Value>(&path, &[]).await.map_err(|e| failed(&e))?;
-            let body = json!({ "EvalIDs": [id] });
+            let body = EvalDeleteRequest { eval_ids: Some(vec![id.to_owned()]), filter: String::new() };
             client.delete_with::<_, Value>("/v1/evaluations", &[], &body).await.map_err(|e| failed(&e))?;
             console.line(format!("Successfully deleted 1 evaluation: {:?}", output::id(id, true)));
             Ok(0)
@@ -92,7 +93,7 @@ async fn delete_matching(
     if !args.yes && !console.confirm(&question, "Cancelling eval deletion")? {
         return Ok(0);
     }
-    let body = json!({ "Filter": filter });
+    let body = EvalDeleteRequest { eval_ids: None, filter: filter.to_owned() };
     let (answer, _) =
         client.delete_with::<_, Value>("/v1/evaluations", &[], &body).await.map_err(|e| failed(&e))?;
     let count = answer["Count"].as_u64().unwrap_or(count);

@@ -7,8 +7,10 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::path_segment;
 use crate::{monitor, output};
+use api::job_actions::DispatchRequest;
 use clap::Args;
-use serde_json::{Map, Value, json};
+use model::wire::{Blob, Dict, Map};
+use serde_json::Value;
 use std::io::Read;
 
 /// Maximum payload bytes to read. The servers enforce and report a much lower limit.
@@ -50,16 +52,13 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     let prefix = args.arguments.first().map_or("", String::as_str);
-    let mut body = json!({ "Meta": meta(&args.meta)? });
-    if let Some(source) = args.arguments.get(1) {
-        body["Payload"] = json!(model::wire::Blob(payload(source)?));
-    }
-    if let Some(template) = &args.id_prefix_template {
-        body["IdPrefixTemplate"] = json!(template);
-    }
-    if let Some(priority) = args.priority {
-        body["Priority"] = json!(priority);
-    }
+    let body = DispatchRequest {
+        meta: meta(&args.meta)?,
+        payload: Blob(args.arguments.get(1).map(|source| payload(source)).transpose()?.unwrap_or_default()),
+        id_prefix_template: args.id_prefix_template.clone().unwrap_or_default(),
+        priority: args.priority.unwrap_or(0).into(),
+        ..DispatchRequest::default()
+    };
     let client = client(&args.general)?;
     let stub = of_kind(&client, prefix, "parameterized", |job| job.parameterized_job).await?;
     let client = client.in_namespace(&stub.namespace);
@@ -84,12 +83,12 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     monitor::evaluation(&client, console, &eval, args.watch.verbose).await
 }
 
-fn meta(given: &[String]) -> Result<Map<String, Value>, Failure> {
+fn meta(given: &[String]) -> Result<Dict, Failure> {
     let pair = |text: &String| match text.split_once('=') {
-        Some((key, value)) => Ok((key.to_owned(), json!(value))),
+        Some((key, value)) => Ok((key.to_owned(), value.to_owned())),
         None => Err(Failure::new(format!("Error parsing meta value: {text}"))),
     };
-    given.iter().map(pair).collect()
+    given.iter().map(pair).collect::<Result<_, _>>().map(Map)
 }
 
 fn payload(source: &str) -> Result<Vec<u8>, Failure> {

@@ -5,8 +5,9 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::http::path_segment;
+use api::job_actions::{EvalOptions, EvaluateRequest};
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct JobEval {
@@ -33,7 +34,8 @@ async fn run(args: &JobEval, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::job(&client, &args.job).await?;
     let client = client.in_namespace(&stub.namespace);
-    let body = json!({ "JobID": stub.id, "EvalOptions": { "ForceReschedule": args.force_reschedule } });
+    let eval_options = EvalOptions { force_reschedule: args.force_reschedule };
+    let body = EvaluateRequest { job_id: stub.id.clone(), eval_options };
     let path = format!("/v1/job/{}/evaluate", path_segment(&stub.id));
     let (answer, _) = client
         .put::<_, Value>(&path, &[], &body)

@@ -6,9 +6,10 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::http::path_segment;
+use api::actions::DeploymentPromoteRequest;
 use api::deployments::Deployment;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct JobPromote {
@@ -44,8 +45,9 @@ async fn run(args: &JobPromote, console: Console) -> Result<u8, Failure> {
     let Some(deployment) = deployment else {
         return Err(Failure::new(format!("Job {:?} has no deployment to promote", stub.id)));
     };
-    let groups = (!args.group.is_empty()).then_some(&args.group);
-    let body = json!({ "DeploymentID": deployment.id, "All": groups.is_none(), "Groups": groups });
+    let groups = (!args.group.is_empty()).then(|| args.group.clone());
+    let body =
+        DeploymentPromoteRequest { deployment_id: deployment.id.clone(), all: groups.is_none(), groups };
     let error_prefix = format!("Error promoting deployment {:?} for job {:?}", deployment.id, stub.id);
     let path = format!("/v1/deployment/promote/{}", deployment.id);
     let (answer, _) =

@@ -12,9 +12,10 @@ use crate::find;
 use crate::http::{ApiClient, path_segment};
 use crate::output::{self, monitor_line};
 use api::allocations::{AllocStub, Allocation};
+use api::client::AllocRestartRequest;
 use batching::{Batching, Pause};
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::io::BufRead;
 use std::time::Duration;
 
@@ -183,17 +184,20 @@ impl Restart<'_> {
         if self.args.task.is_empty() {
             let which = if self.args.all_tasks { "all tasks" } else { "running tasks" };
             self.say(false, &format!("Restarting {which} in {place}"));
-            self.restart(alloc, json!({ "AllTasks": self.args.all_tasks })).await?;
+            self.restart(alloc, "").await?;
         }
         let there = tasks(alloc);
         for task in self.args.task.iter().filter(|task| there.contains(&task.as_str())) {
             self.say(false, &format!("Restarting task {task:?} in {place}"));
-            self.restart(alloc, json!({ "AllTasks": false, "TaskName": task })).await?;
+            self.restart(alloc, task).await?;
         }
         self.until_running(alloc).await
     }
 
-    async fn restart(&self, alloc: &Allocation, body: Value) -> Result<(), Failure> {
+    /// Restarts one task, or with an empty name those that `-all-tasks` selects.
+    async fn restart(&self, alloc: &Allocation, task: &str) -> Result<(), Failure> {
+        let all_tasks = self.args.all_tasks && task.is_empty();
+        let body = AllocRestartRequest { all_tasks, task_name: task.to_owned() };
         let path = format!("/v1/client/allocation/{}/restart", path_segment(&alloc.id));
         let query: &[(&str, &str)] =
             if self.args.no_shutdown_delay { &[("no_shutdown_delay", "true")] } else { &[] };

@@ -6,8 +6,9 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::http::{ApiClient, path_segment};
+use api::job_actions::RevertRequest;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct JobRevert {
@@ -40,7 +41,7 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
         Ok(number) => number,
         Err(_) => tagged(&client, &path, version, &stub.id).await?,
     };
-    let body = json!({ "JobID": stub.id, "JobVersion": number });
+    let body = RevertRequest { job_id: stub.id.clone(), job_version: number, ..RevertRequest::default() };
     let (answer, _) = client
         .put::<_, Value>(&format!("{path}/revert"), &[], &body)
         .await

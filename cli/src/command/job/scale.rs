@@ -6,9 +6,12 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::http::path_segment;
+use api::job_actions::ScaleRequest;
 use api::job_actions::ScaleStatus;
+use api::time::Flag;
 use clap::Args;
-use serde_json::{Value, json};
+use model::wire::Map;
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct JobScale {
@@ -62,12 +65,15 @@ async fn run(args: &JobScale, console: Console) -> Result<u8, Failure> {
             )));
         }
     };
-    let mut body = json!({
-        "Count": wanted, "Target": { "Group": group }, "Message": "submitted using the Nomad CLI",
-    });
+    let mut body = ScaleRequest {
+        count: Some(wanted),
+        target: Map([("Group".to_owned(), group)].into()),
+        message: "submitted using the Nomad CLI".to_owned(),
+        ..ScaleRequest::default()
+    };
     if let Some(text) = args.check_index.as_deref().filter(|text| !text.is_empty()) {
-        body["EnforceIndex"] = json!(true);
-        body["JobModifyIndex"] = json!(parse_index("check-index", text)?);
+        body.enforce_index = Flag(true);
+        body.job_modify_index = parse_index("check-index", text)?;
     }
     let (answer, _) = client
         .put::<_, Value>(&format!("{path}/scale"), &[], &body)

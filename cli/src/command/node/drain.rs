@@ -6,8 +6,10 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::ApiClient;
 use crate::output;
+use api::actions::{DrainSpec, NodeUpdateDrainRequest};
 use clap::Args;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Polling interval for a drain's status.
@@ -91,19 +93,23 @@ async fn run(args: &NodeDrain, console: Console) -> Result<u8, Failure> {
             return Ok(0);
         }
     }
-    let mut meta = Map::new();
+    let mut meta = BTreeMap::new();
     for pair in &args.meta {
         let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-        meta.insert(key.to_owned(), json!(value));
+        meta.insert(key.to_owned(), value.to_owned());
     }
     if let Some(message) = args.m.as_deref().filter(|message| !message.is_empty()) {
-        meta.insert("message".to_owned(), json!(message));
+        meta.insert("message".to_owned(), message.to_owned());
     }
-    let mut body =
-        json!({ "NodeID": id, "Meta": meta, "MarkEligible": args.disable && !args.keep_ineligible });
-    if args.enable {
-        body["DrainSpec"] = json!({ "Deadline": deadline, "IgnoreSystemJobs": args.ignore_system });
-    }
+    let body = NodeUpdateDrainRequest {
+        node_id: id.clone(),
+        meta: Some(meta),
+        mark_eligible: args.disable && !args.keep_ineligible,
+        drain_spec: args.enable.then_some(DrainSpec {
+            deadline: api::time::Ns(deadline),
+            ignore_system_jobs: args.ignore_system,
+        }),
+    };
     client
         .put::<_, Value>(&format!("/v1/node/{id}/drain"), &[], &body)
         .await

@@ -4,8 +4,9 @@ use super::{target, usage};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use api::actions::NodeUpdateEligibilityRequest;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct NodeEligibility {
@@ -40,12 +41,9 @@ async fn run(args: &NodeEligibility, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let id = target(&client, args.own, args.node.as_deref(), "eligibility").await?;
     let word = if args.enable { "eligible" } else { "ineligible" };
+    let body = NodeUpdateEligibilityRequest { node_id: id.clone(), eligibility: word.to_owned() };
     client
-        .put::<_, Value>(
-            &format!("/v1/node/{id}/eligibility"),
-            &[],
-            &json!({ "NodeID": id, "Eligibility": word }),
-        )
+        .put::<_, Value>(&format!("/v1/node/{id}/eligibility"), &[], &body)
         .await
         .map_err(|e| Failure::because("Error updating scheduling eligibility", &e))?;
     console.line(format!("Node {id:?} scheduling eligibility set: {word} for scheduling"));

@@ -5,7 +5,7 @@ use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::{find, output};
-use api::client::NodeIdentity;
+use api::client::{NodeIdentity, NodeIdentityRenewRequest};
 use clap::Args;
 use serde_json::{Value, json};
 
@@ -62,7 +62,7 @@ async fn get(args: &NodeIdentityGet, console: Console) -> Result<u8, Failure> {
 
 async fn renew(args: &Target, _console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
-    let body = json!({ "NodeID": find::node(&client, &args.node).await?.id });
+    let body = NodeIdentityRenewRequest { node_id: find::node(&client, &args.node).await?.id };
     let renewed = client.put::<_, Value>("/v1/client/identity/renew", &[], &body).await;
     renewed.map(|_| 0).map_err(|e| Failure::because("Error requesting node identity renewal", &e))
 }

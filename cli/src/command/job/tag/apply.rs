@@ -7,8 +7,9 @@ use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
 use crate::http::path_segment;
+use api::job_actions::TagRequest;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct JobTagApply {
@@ -50,7 +51,8 @@ async fn run(args: &JobTagApply, console: Console) -> Result<u8, Failure> {
             job["Version"].as_u64().unwrap_or(0)
         }
     };
-    let body = json!({ "Version": version, "Description": args.description.clone().unwrap_or_default() });
+    let description = args.description.clone().unwrap_or_default();
+    let body = TagRequest { version: Some(version), description, latest: false };
     let path = format!("{job}/versions/{}/tag", path_segment(name));
     client.put::<_, Value>(&path, &[], &body).await.map_err(|e| failed(&e))?;
     console.line(format!("Job version {version} tagged with name {name:?}"));

@@ -4,8 +4,10 @@ use super::{PATH, target};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
+use api::client::NodeMetaApplyRequest;
 use clap::Args;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
+use std::collections::BTreeMap;
 
 #[derive(Debug, Args)]
 struct NodeMetaApply {
@@ -35,7 +37,7 @@ async fn run(args: &NodeMetaApply, _console: Console) -> Result<u8, Failure> {
     }
     let client = client(&args.general)?;
     let node = target(&client, args.node_id.as_deref()).await?;
-    let body = json!({ "NodeID": node, "Meta": changes(unset, &args.pairs) });
+    let body = NodeMetaApplyRequest { node_id: node, meta: Some(changes(unset, &args.pairs)) };
     client
         .put::<_, Value>(PATH, &[], &body)
         .await
@@ -43,15 +45,15 @@ async fn run(args: &NodeMetaApply, _console: Console) -> Result<u8, Failure> {
     Ok(0)
 }
 
-/// Builds the update: null removes a key, and a key without a value is set to the empty string.
-fn changes(unset: Option<&str>, pairs: &[String]) -> Map<String, Value> {
-    let mut changes = Map::new();
+/// Builds the update: `None` removes a key, and a key without a value is set to the empty string.
+fn changes(unset: Option<&str>, pairs: &[String]) -> BTreeMap<String, Option<String>> {
+    let mut changes = BTreeMap::new();
     for key in unset.into_iter().flat_map(|keys| keys.split(',')) {
-        changes.insert(key.to_owned(), Value::Null);
+        changes.insert(key.to_owned(), None);
     }
     for pair in pairs {
         let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
-        changes.insert(key.to_owned(), json!(value));
+        changes.insert(key.to_owned(), Some(value.to_owned()));
     }
     changes
 }
