@@ -3,6 +3,7 @@
 use super::{Found, PROGRAM, help};
 use crate::definition::Command;
 use crate::spelling::closest;
+use strsim::osa_distance;
 
 /// More commands than this are no help as a suggestion.
 const COMMANDS_MAX: usize = 3;
@@ -14,7 +15,9 @@ pub(super) fn command(root: &Command, group: &Found<'_>, word: &str) -> Option<S
     let in_group = |name: &str| vec![format!("{} {name}", group.full_name())];
     let mut begun = names().filter(|name| word.len() > 1 && name.starts_with(word));
     let elsewhere = named(root, PROGRAM, word);
-    let meant = match (word, closest(word, names()), begun.next().filter(|_| begun.next().is_none())) {
+    // `restart` is more likely `job restart` than a mistyped `start`, but `jobs` is more likely `job`.
+    let similar = closest(word, names()).filter(|name| elsewhere.is_empty() || osa_distance(word, name) == 1);
+    let meant = match (word, similar, begun.next().filter(|_| begun.next().is_none())) {
         ("help", ..) => in_group("-help"),
         // `job status` and `node status` list, where other groups have `list`.
         ("list" | "ls", None, _) if !group.path.is_empty() => {

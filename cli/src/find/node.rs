@@ -10,6 +10,7 @@ use crate::output::list;
 use crate::spelling::closest;
 use crate::view;
 use api::nodes::NodeStub;
+use std::io::IsTerminal;
 
 /// For the help of commands that take a node.
 pub(crate) const NODE_NOTE: &str = "<node> is the ID of a node, a prefix of the ID, or the node's name.";
@@ -38,6 +39,9 @@ pub async fn node(client: &ApiClient, given: &str) -> Result<NodeStub, Failure> 
     let all = nodes(client, &[]).await.unwrap_or_default();
     if let Some(name) = closest(given, all.iter().map(|node| node.name.as_str())) {
         failure.message = format!("No node has the ID or name {given:?}. Did you mean {name:?}?");
+    } else if std::io::stderr().is_terminal() {
+        // Scripts get Nomad's error, which speaks of hexadecimal digits.
+        failure.message = format!("No node has the ID or name {given:?}.");
     }
     Err(failure)
 }

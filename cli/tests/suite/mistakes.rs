@@ -25,7 +25,7 @@ fn a_node_is_found_by_its_name() {
         run("node drain -enable wroker").failed(1),
         "No node has the ID or name \"wroker\". Did you mean \"worker\"?\n"
     );
-    run("node drain -enable -detach worker").ok();
+    run("node drain -enable -detach -yes worker").ok();
     agent.wait_for_log("a node's drain is complete");
     assert!(agent.log().lines().any(|line| line.contains("drain is complete") && line.contains("worker")));
 }

@@ -8,9 +8,7 @@ use crate::view;
 use api::operator::Autopilot;
 
 pub(super) fn command() -> Command {
-    Command::new("get-config", "Display the autopilot configuration", run)
-        .example("-json")
-        .arity(Arity::none())
+    Command::new("get-config", "Display the autopilot configuration", run).arity(Arity::none())
 }
 
 async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
