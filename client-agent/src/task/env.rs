@@ -261,7 +261,8 @@ mod tests {
             to: 0,
             host_ip: "10.0.0.1".into(),
             shared: false,
-        }];
+        }]
+        .into();
         let mut task = Task { name: "t".into(), ..Task::default() };
         task.meta.insert("own-er".into(), "me".into());
         task.env.insert("node.role".into(), "data".into());

@@ -66,7 +66,8 @@ mod tests {
         let chosen = [("admin", 1), ("all", 2), ("http", 3), ("http", 4)];
         alloc.resources.ports = chosen
             .map(|(label, value)| AllocatedPort { label: label.into(), value, ..AllocatedPort::default() })
-            .to_vec();
+            .to_vec()
+            .into();
         let of = |name: &str| of_task(&alloc, name).iter().map(|port| port.value).collect::<Vec<_>>();
         assert_eq!((of("a"), of("b")), (vec![1, 2, 3], vec![1, 2, 4]));
         assert_eq!(of_task_alone(&alloc, "b")[0].value, 4);

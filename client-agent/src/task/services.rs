@@ -219,7 +219,8 @@ mod tests {
             to: 80,
             host_ip: "10.0.0.1".into(),
             shared: false,
-        }];
+        }]
+        .into();
         let node = Node { datacenter: "dc1".into(), ..Node::default() };
         let look = |group, tasks: &[&str]| {
             let up =

@@ -238,7 +238,7 @@ async fn successor_waits_for_its_predecessor() {
     let after = server
         .place_with(&after, |alloc| {
             alloc.previous_allocation = before;
-            alloc.preempted_allocations = vec![preempted];
+            alloc.preempted_allocations = vec![preempted].into();
         })
         .await;
     server.stop(before);

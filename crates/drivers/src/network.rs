@@ -167,7 +167,7 @@ impl Networks {
     }
 
     fn published(&self, alloc: &Allocation) -> Vec<AllocatedPort> {
-        let mut ports = alloc.resources.ports.clone();
+        let mut ports = alloc.resources.ports.to_vec();
         if self.bridge.ports_on_every_address {
             ports.iter_mut().for_each(|port| port.host_ip.clear());
         }

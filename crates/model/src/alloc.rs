@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 pub use task_event::{EventFacts, TaskEvent};
 pub use task_state::{TaskRunState, TaskState};
 
-use crate::ByName;
 use crate::eval::named;
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
 use crate::job::{Job, TaskGroup};
 use crate::resources::AllocatedResources;
 use crate::service_registration::ServiceRegistration;
+use crate::{ByName, Rare};
 
 named!(
     DesiredStatus {
@@ -158,15 +158,15 @@ pub struct Allocation {
     /// The allocation that replaces this one.
     pub next_allocation: AllocId,
     /// The allocations of its name that have to end before its node learns of it.
-    pub awaits: Vec<AllocId>,
+    pub awaits: Rare<AllocId>,
     /// The delayed evaluation that will replace this allocation.
     pub follow_up_eval: EvalId,
     /// The reschedule history, oldest first.
-    pub reschedule_events: Vec<RescheduleEvent>,
-    pub preempted_allocations: Vec<AllocId>,
+    pub reschedule_events: Rare<RescheduleEvent>,
+    pub preempted_allocations: Rare<AllocId>,
     pub preempted_by: AllocId,
     /// Changes of the client status to or from `unknown`, oldest first.
-    pub status_changes: Vec<StatusChange>,
+    pub status_changes: Rare<StatusChange>,
     pub create_index: u64,
     pub modify_index: u64,
     /// Index of the last change by the servers. The client agent acts when this changes.

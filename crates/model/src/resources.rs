@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ByName;
 use crate::job::{Task, TaskGroup};
+use crate::{ByName, Rare};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 #[serde(default)]
@@ -19,7 +19,7 @@ pub struct AllocatedResources {
     pub tasks: ByName<TaskResources>,
     /// Disk that the tasks share, MiB.
     pub disk_mb: i64,
-    pub ports: Vec<AllocatedPort>,
+    pub ports: Rare<AllocatedPort>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
@@ -126,7 +126,7 @@ impl AllocatedResources {
         AllocatedResources {
             tasks: tasks.collect(),
             disk_mb: group.ephemeral_disk.size_mb,
-            ports: given.ports.clone(),
+            ports: given.ports.clone().into(),
         }
     }
 }

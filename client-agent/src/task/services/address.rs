@@ -27,7 +27,7 @@ impl<'a> Addresses<'a> {
         driver: Option<&'a TaskAddress>,
     ) -> Self {
         let node_ip = node.resources.networks.first().map_or("", |network| &network.ip);
-        let ports = [ports::of_task_alone(alloc, task), alloc.resources.ports.clone()].concat();
+        let ports = [ports::of_task_alone(alloc, task), alloc.resources.ports.to_vec()].concat();
         Addresses { node_ip, alloc_ip: &network.ip, driver, ports }
     }
 

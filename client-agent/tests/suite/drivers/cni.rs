@@ -60,7 +60,7 @@ async fn place(server: &FakeServer, mode: &str, task: Task) -> AllocId {
         vec![NetworkAsk { mode, hostname, dynamic_ports: vec![port], ..NetworkAsk::default() }];
     let port =
         AllocatedPort { label: "web".into(), value: PORT, to: 80, host_ip: NODE.into(), shared: false };
-    server.place_with(&Arc::new(job), |alloc| alloc.resources.ports = vec![port]).await
+    server.place_with(&Arc::new(job), |alloc| alloc.resources.ports = vec![port].into()).await
 }
 
 fn serves(address: &str) -> bool {

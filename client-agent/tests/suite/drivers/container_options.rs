@@ -43,8 +43,9 @@ async fn translated_options_reach_the_container() {
     // With port 0 the engine chooses a free one.
     let port =
         AllocatedPort { label: "http".into(), host_ip: "127.0.0.1".into(), ..AllocatedPort::default() };
-    let id =
-        server.place_with(&batch("options", vec![task]), |alloc| alloc.resources.ports = vec![port]).await;
+    let id = server
+        .place_with(&batch("options", vec![task]), |alloc| alloc.resources.ports = vec![port].into())
+        .await;
     until_ready(&home, &server, id).await;
     server.stop(id);
     server.until(id, ClientStatus::Complete).await;
@@ -99,7 +100,7 @@ async fn ports_without_effect_are_named() {
         // With port 0 the engine chooses a free one.
         let port =
             AllocatedPort { label: "web".into(), to: 80, host_ip: "127.0.0.1".into(), ..Default::default() };
-        let id = server.place_with(&job.into(), |alloc| alloc.resources.ports = vec![port]).await;
+        let id = server.place_with(&job.into(), |alloc| alloc.resources.ports = vec![port].into()).await;
         server.until(id, ClientStatus::Complete).await;
         let expected = why.map(|why| format!(r#"Option "ports" has no effect: {why}"#));
         assert_eq!(told(&server, id, "no effect"), Vec::from_iter(expected));

@@ -135,7 +135,7 @@ async fn a_named_bridge_keeps_search_domains_usable_and_names_ports_in_both_spel
     // With port 0 the engine chooses a free one.
     let port =
         AllocatedPort { label: "a-b".into(), to: 80, host_ip: "127.0.0.1".into(), ..Default::default() };
-    let id = server.place_with(&Arc::new(job), |alloc| alloc.resources.ports = vec![port]).await;
+    let id = server.place_with(&Arc::new(job), |alloc| alloc.resources.ports = vec![port].into()).await;
     server.until(id, ClientStatus::Complete).await;
     let said = output(&home, id, "stdout");
     Remains::of(&home, &[id]).until_idle().await;

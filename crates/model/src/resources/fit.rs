@@ -208,7 +208,7 @@ mod tests {
             ("tidy", task(Span::After, 50, 300)),
         ];
         let tasks = tasks.map(|(name, task)| (name.to_owned(), task)).into();
-        let resources = AllocatedResources { tasks, disk_mb: 7, ports: Vec::new() };
+        let resources = AllocatedResources { tasks, disk_mb: 7, ports: crate::Rare::EMPTY };
         assert_eq!(
             ResourceAmount::of_alloc(&resources),
             ResourceAmount { cpu: 600, memory_mb: 300, disk_mb: 7 }

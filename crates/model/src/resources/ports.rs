@@ -212,7 +212,7 @@ mod tests {
 
     fn taking(ports: Vec<AllocatedPort>) -> PortsInUse {
         let mut used = PortsInUse::default();
-        used.take(&AllocatedResources { ports, ..AllocatedResources::default() });
+        used.take(&AllocatedResources { ports: ports.into(), ..AllocatedResources::default() });
         used
     }
 

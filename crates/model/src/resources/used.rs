@@ -106,7 +106,7 @@ mod tests {
         let first = AllocatedResources {
             tasks: [("a".into(), TaskResources { devices: vec![device], ..task })].into(),
             disk_mb: 7,
-            ports: vec![port],
+            ports: vec![port].into(),
         };
         let second = AllocatedResources { disk_mb: 1, ports: first.ports.clone(), ..Default::default() };
         let mut used = Used::default();

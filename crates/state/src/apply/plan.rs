@@ -255,8 +255,8 @@ impl Tx<'_> {
             deployment_status: (!placement.deployment_id.is_nil())
                 .then(|| DeploymentHealth { canary, ..DeploymentHealth::default() }),
             previous_allocation: placement.previous,
-            reschedule_events: self.reschedule_events(placement),
-            preempted_allocations: placement.preempted.clone(),
+            reschedule_events: self.reschedule_events(placement).into(),
+            preempted_allocations: placement.preempted.clone().into(),
             modify_time_ns: self.now_ns,
             trace: self.trace.to_owned(),
             ..Allocation::default()
@@ -293,7 +293,7 @@ impl Tx<'_> {
         let Some(previous) = self.state.alloc(placement.previous).filter(|_| inherits) else {
             return Vec::new();
         };
-        let mut events = previous.reschedule_events.clone();
+        let mut events = previous.reschedule_events.to_vec();
         if let Some(rescheduled) = placement.rescheduled {
             events.push(RescheduleEvent {
                 time_ns: rescheduled.time_ns,
