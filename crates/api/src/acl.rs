@@ -21,10 +21,16 @@ fn hash(contents: &impl serde::Serialize) -> String {
 shape! {
     /// Requests an introduction token for a new client node.
     IntroductionRequest {
+        /// If set, only a node of this name can use the token.
         "NodeName" node_name: String,
+        /// The node pool that the node may join.
         "NodePool" node_pool: String,
+        /// How long the token is valid.
         "TTL" ttl: crate::time::GoDuration,
     }
     /// A signed introduction token.
-    Introduction { "JWT" jwt: String }
+    Introduction {
+        /// The token, which the new agent shows when it first registers.
+        "JWT" jwt: String,
+    }
 }

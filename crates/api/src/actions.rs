@@ -10,40 +10,79 @@ use crate::time::Ns;
 shape! {
     /// Starts a drain, or ends it if `DrainSpec` is missing.
     NodeUpdateDrainRequest {
+        /// How to drain the node. Null ends a drain.
         "DrainSpec" drain_spec: Option<DrainSpec>,
+        /// When a drain is ended, true makes the node eligible again.
         "MarkEligible" mark_eligible: bool,
+        /// Notes that are kept with the node's `LastDrain`.
         "Meta" meta: Option<BTreeMap<String, String>>,
+        /// The id of the node. It overrides the path.
         "NodeID" node_id: String,
     }
-    DrainSpec { "Deadline" deadline: Ns, "IgnoreSystemJobs" ignore_system_jobs: bool }
-    NodeUpdateEligibilityRequest { "Eligibility" eligibility: String, "NodeID" node_id: String }
+    /// How a node is drained.
+    DrainSpec {
+        /// After this time the remaining allocations are stopped. 0 means no deadline, and a negative value stops them
+        /// at once.
+        "Deadline" deadline: Ns,
+        /// If true, the allocations of system jobs stay.
+        "IgnoreSystemJobs" ignore_system_jobs: bool,
+    }
+    /// Whether a node gets new allocations.
+    NodeUpdateEligibilityRequest {
+        /// `eligible` or `ineligible`.
+        "Eligibility" eligibility: String,
+        /// The id of the node. It overrides the path.
+        "NodeID" node_id: String,
+    }
     /// The response to a drain or an eligibility change.
     NodeChanged {
         "EvalCreateIndex" eval_create_index: u64,
+        /// The evaluations that the change created.
         "EvalIDs" eval_ids: Option<Vec<String>>,
         "Index" index: u64,
+        /// The node's `ModifyIndex` after the change.
         "NodeModifyIndex" node_modify_index: u64,
     }
     /// The response to evaluating or purging a node.
-    NodeUpdated {
+    NodeUpdated like NodeChanged {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalIDs" eval_ids: Option<Vec<String>>,
+        /// Always null.
         "Features" features: Option<Value> as Option<()>,
+        /// Always 0.
         "HeartbeatTTL" heartbeat_ttl: i64,
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
+        /// Always empty.
         "LeaderRPCAddr" leader_rpc_addr: String,
         "NextToken" next_token: String,
         "NodeModifyIndex" node_modify_index: u64,
+        /// Always 0.
         "NumNodes" num_nodes: u64,
+        /// Always empty.
         "SchedulingEligibility" scheduling_eligibility: String,
+        /// Always null.
         "Servers" servers: Option<Vec<Value>> as Option<()>,
+        /// Always null.
         "SignedIdentity" signed_identity: Option<String>,
     }
-    EvalDeleteRequest { "EvalIDs" eval_ids: Option<Vec<String>>, "Filter" filter: String }
-    EvalsDeleted { "Count" count: u64, "Index" index: u64 }
+    /// The evaluations to delete, either by id or by a filter.
+    EvalDeleteRequest {
+        /// Their ids.
+        "EvalIDs" eval_ids: Option<Vec<String>>,
+        /// A filter expression. Matching evaluations that are still needed stay.
+        "Filter" filter: String,
+    }
+    /// The result of deleting evaluations.
+    EvalsDeleted {
+        /// How many were deleted.
+        "Count" count: u64,
+        "Index" index: u64,
+    }
+    /// The number of evaluations that match.
     EvalCount {
+        /// The number.
         "Count" count: u64,
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
@@ -51,25 +90,38 @@ shape! {
         "NextToken" next_token: String,
     }
     /// Pauses or resumes a deployment.
-    DeploymentPauseRequest { "DeploymentID" deployment_id: String, "Pause" pause: bool }
-    DeploymentPromoteRequest {
+    DeploymentPauseRequest {
+        /// The id of the deployment, as in the path. Required.
+        "DeploymentID" deployment_id: String,
+        /// True pauses the deployment, and false resumes it.
+        "Pause" pause: bool,
+    }
+    /// The groups whose canaries are promoted.
+    DeploymentPromoteRequest like DeploymentPauseRequest {
+        /// If true, all groups.
         "All" all: bool,
         "DeploymentID" deployment_id: String,
+        /// The names of the groups.
         "Groups" groups: Option<Vec<String>>,
     }
-    DeploymentAllocHealthRequest {
+    /// Verdicts on allocations of a deployment.
+    DeploymentAllocHealthRequest like DeploymentPauseRequest {
         "DeploymentID" deployment_id: String,
+        /// The allocations that are healthy.
         "HealthyAllocationIDs" healthy: Option<Vec<String>>,
+        /// The allocations that are unhealthy.
         "UnhealthyAllocationIDs" unhealthy: Option<Vec<String>>,
     }
     /// Unblocks a multi-region deployment that is waiting for another region.
-    DeploymentUnblockRequest { "DeploymentID" deployment_id: String }
+    DeploymentUnblockRequest like DeploymentPauseRequest { "DeploymentID" deployment_id: String }
     /// The response to any deployment action.
     DeploymentUpdated {
+        /// The deployment's `ModifyIndex` after the change.
         "DeploymentModifyIndex" deployment_modify_index: u64,
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
         "Index" index: u64,
+        /// The version to which the job returned, if the change reverted it.
         "RevertedJobVersion" reverted_job_version: Option<u64>,
     }
 }

@@ -18,7 +18,8 @@ pub use task_state::{TaskEvent, TaskState};
 
 shape! {
     /// An allocation in a list.
-    AllocStub {
+    AllocStub like Allocation {
+        /// What is reserved for the allocation, if the request has `resources=true`.
         "AllocatedResources" allocated_resources: Option<Allocated> = empty,
         "ClientDescription" client_description: String,
         "ClientStatus" client_status: String,
@@ -32,6 +33,7 @@ shape! {
         "FollowupEvalID" followup_eval_id: String,
         "ID" id: String,
         "JobID" job_id: String,
+        /// The type of the job.
         "JobType" job_type: String,
         "JobVersion" job_version: u64,
         "ModifyIndex" modify_index: u64,
@@ -49,114 +51,202 @@ shape! {
         "TaskStates" task_states: Option<BTreeMap<String, TaskState>>,
     }
     /// The reschedule history of an allocation.
-    Tracker { "Events" events: Vec<Rescheduled>, "LastReschedule" last_reschedule: String }
-    /// One reschedule event.
-    Rescheduled {
+    Tracker as "RescheduleTracker" {
+        /// The failures that led to this allocation, oldest first.
+        "Events" events: Vec<Rescheduled>,
+        /// Always `ok`.
+        "LastReschedule" last_reschedule: String,
+    }
+    /// One replacement of a failed allocation.
+    Rescheduled as "RescheduleEvent" {
+        /// How long the servers waited before it, in nanoseconds.
         "Delay" delay: i64,
+        /// The allocation that failed.
         "PrevAllocID" prev_alloc_id: String,
+        /// The node of the allocation that failed.
         "PrevNodeID" prev_node_id: String,
+        /// When it was replaced, in nanoseconds since 1970.
         "RescheduleTime" reschedule_time: i64,
     }
     /// A client status change made by the servers.
-    StatusChange { "Field" field: String, "Time" time: String, "Value" value: String }
-    /// An allocation's desired transition.
-    Transition {
+    StatusChange as "AllocStatusChange" {
+        /// Always `ClientStatus`.
+        "Field" field: String,
+        /// When the status changed, in RFC 3339.
+        "Time" time: String,
+        /// The new status.
+        "Value" value: String,
+    }
+    /// What the scheduler has been asked to do with an allocation.
+    Transition as "DesiredTransition" {
+        /// True if it is to be replaced whatever its reschedule policy says.
         "ForceReschedule" force_reschedule: Option<bool>,
+        /// True if it is to be stopped and replaced, as in a drain.
         "Migrate" migrate: Option<bool>,
+        /// True if that migration is to place no replacement.
         "MigrateDisablePlacement" migrate_disable_placement: Option<bool>,
+        /// True if its tasks are to stop without their shutdown delays.
         "NoShutdownDelay" no_shutdown_delay: Option<bool>,
+        /// True if it is to be replaced as a failed allocation is.
         "Reschedule" reschedule: Option<bool>,
     }
-    /// Health in a deployment.
-    Health {
+    /// The health of an allocation in a deployment.
+    Health as "AllocHealth" {
+        /// True for a canary that has not been promoted.
         "Canary" canary: bool,
+        /// The verdict, or null while there is none.
         "Healthy" healthy: Option<bool>,
         "ModifyIndex" modify_index: u64,
+        /// When the verdict was given, in RFC 3339.
         "Timestamp" timestamp: String,
     }
-    /// An allocation. Empty fields are omitted.
+    /// One copy of a task group on one node. Empty fields are omitted.
     Allocation {
+        /// The index at which the servers last changed what the node should do.
         "AllocModifyIndex" alloc_modify_index: u64 = empty,
+        /// The changes of `ClientStatus` that the servers made, as when the node was lost.
         "AllocStates" alloc_states: Option<Vec<StatusChange>> = empty,
+        /// What is reserved for the allocation.
         "AllocatedResources" allocated_resources: Allocated,
+        /// The reason for `ClientStatus`, in words.
         "ClientDescription" client_description: String = empty,
+        /// What the allocation does: `pending`, `running`, `complete`, `failed`, `lost` or `unknown`.
         "ClientStatus" client_status: String = empty,
         "CreateIndex" create_index: u64 = empty,
         "CreateTime" create_time: i64 = empty,
+        /// The deployment that the allocation belongs to, if any.
         "DeploymentID" deployment_id: String = empty,
+        /// Its health, once it has a verdict or if it is a canary.
         "DeploymentStatus" deployment_status: Option<Health> = empty,
+        /// The reason for `DesiredStatus`, in words.
         "DesiredDescription" desired_description: String = empty,
+        /// What the servers want: `run`, `stop` or `evict`.
         "DesiredStatus" desired_status: String = empty,
+        /// What the scheduler has been asked to do with the allocation.
         "DesiredTransition" desired_transition: Option<Transition> = empty,
+        /// The evaluation that placed or last updated the allocation.
         "EvalID" eval_id: String = empty,
+        /// The evaluation that will replace the allocation after a delay, if any.
         "FollowupEvalID" followup_eval_id: String = empty,
+        /// The id of the allocation.
         "ID" id: String = empty,
+        /// The version of the job that the allocation runs.
         "Job" job: Option<Job> = empty,
         "JobID" job_id: String = empty,
+        /// How the scheduler chose the node.
         "Metrics" metrics: Option<Metric> = empty,
         "ModifyIndex" modify_index: u64 = empty,
         "ModifyTime" modify_time: i64 = empty,
+        /// The job, the group and the allocation's index, as in `web.app[0]`. A replacement has the same name.
         "Name" name: String = empty,
         "Namespace" namespace: String = empty,
+        /// Present for Nomad's clients once the tasks have a state. Its fields are empty.
         "NetworkStatus" network_status: Option<NetworkStatus> = empty,
+        /// The allocation that replaced this one, if any.
         "NextAllocation" next_allocation: String = empty,
         "NodeID" node_id: String = empty,
         "NodeName" node_name: String = empty,
+        /// The allocations that were evicted to make room for this one.
         "PreemptedAllocations" preempted_allocations: Option<Vec<String>> = empty,
+        /// The allocation for which this one was evicted, if any.
         "PreemptedByAllocation" preempted_by_allocation: String = empty,
+        /// The allocation that this one replaced, if any.
         "PreviousAllocation" previous_allocation: String = empty,
+        /// The failures that led to this allocation.
         "RescheduleTracker" reschedule_tracker: Option<Tracker> = empty,
+        /// The sum of `AllocatedResources`, in an older form.
         "Resources" resources: Option<legacy::Resources> = empty,
+        /// The shared part of `AllocatedResources`, in an older form.
         "SharedResources" shared_resources: Option<legacy::Resources> = empty,
+        /// The root key that signs the allocation's identities.
         "SigningKeyID" signing_key_id: String = empty,
+        /// The name of the task group.
         "TaskGroup" task_group: String = empty,
+        /// The tasks' parts of `AllocatedResources`, in an older form.
         "TaskResources" task_resources: BTreeMap<String, legacy::Resources> = empty,
+        /// The state of each task, by its name.
         "TaskStates" task_states: Option<BTreeMap<String, TaskState>> = empty,
     }
     /// The network shared by an allocation's tasks. An allocation in host mode has none.
     NetworkStatus {
+        /// The IPv4 address in that network.
         "Address" address: String,
+        /// The IPv6 address in that network.
         "AddressIPv6" address_ipv6: String,
+        /// The resolver settings of that network.
         "DNS" dns: Option<Value> as Option<Dns>,
+        /// The name of the interface in that network.
         "InterfaceName" interface_name: String,
     }
     /// The resources assigned to an allocation.
-    Allocated {
+    Allocated as "AllocatedResources" {
+        /// What the tasks share.
         "Shared" shared: Shared,
+        /// The lifecycle of each task, by its name. It is null for a main task.
         "TaskLifecycles" task_lifecycles: BTreeMap<String, Option<Value>> as BTreeMap<String, Option<Lifecycle>>,
+        /// What each task has, by its name.
         "Tasks" tasks: BTreeMap<String, AllocatedTask>,
     }
     /// The resources assigned to a task.
     AllocatedTask {
+        /// Its processor time and cores.
         "Cpu" cpu: Cpu,
+        /// Its devices.
         "Devices" devices: Option<Vec<Value>> as Option<Vec<AllocatedDevice>>,
+        /// Its memory.
         "Memory" memory: Memory,
+        /// Always null. Ports belong to the allocation.
         "Networks" networks: Option<Vec<Value>> as Option<Vec<legacy::Network>>,
     }
-    /// Devices of one kind.
-    AllocatedDevice {
+    /// Devices of one kind that a task has.
+    AllocatedDevice like crate::nodes::resources::NodeDevice {
+        /// The ids of the single devices.
         "DeviceIDs" device_ids: Vec<String>,
         "Name" name: String,
         "Type" kind: String,
         "Vendor" vendor: String,
     }
     /// When a task runs relative to the main tasks.
-    Lifecycle { "Hook" hook: String, "Sidecar" sidecar: bool }
+    Lifecycle as "AllocatedLifecycle" {
+        /// `prestart`, `poststart` or `poststop`.
+        "Hook" hook: String,
+        /// True if the task runs for as long as the main tasks.
+        "Sidecar" sidecar: bool,
+    }
     /// CPU of a task.
-    Cpu { "CpuShares" cpu_shares: i64, "ReservedCores" reserved_cores: Option<Vec<u16>> }
+    Cpu as "AllocatedCpu" {
+        /// Processor time, in MHz.
+        "CpuShares" cpu_shares: i64,
+        /// The numbers of the cores that only this task uses.
+        "ReservedCores" reserved_cores: Option<Vec<u16>>,
+    }
     /// Memory of a task.
-    Memory { "MemoryMB" memory_mb: i64, "MemoryMaxMB" memory_max_mb: i64 }
+    Memory as "AllocatedMemory" {
+        /// The memory that is reserved, in MiB.
+        "MemoryMB" memory_mb: i64,
+        /// The most memory that the task may use, in MiB. With 0, it is `MemoryMB`.
+        "MemoryMaxMB" memory_max_mb: i64,
+    }
     /// The resources shared by an allocation's tasks.
-    Shared {
+    Shared as "AllocatedShared" {
+        /// Disk space, in MiB.
         "DiskMB" disk_mb: i64,
+        /// The ports by address, in an older form.
         "Networks" networks: Option<Vec<Value>> as Option<Vec<legacy::Network>>,
+        /// The ports.
         "Ports" ports: Option<Vec<PortMapping>>,
     }
+    /// A port that an allocation holds on its node.
     PortMapping {
+        /// The node's address for the port.
         "HostIP" host_ip: String,
+        /// Always `default`.
         "HostNetwork" host_network: String,
+        /// The label of the port in the job.
         "Label" label: String,
+        /// The port inside the allocation's network to which it is forwarded, as the job gives it.
         "To" to: i64,
+        /// The number on the node.
         "Value" value: u16,
     }
 }

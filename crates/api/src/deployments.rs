@@ -6,36 +6,56 @@ use crate::shape::shape;
 use crate::time::rfc3339_or_null;
 
 shape! {
+    /// The rollout of one version of a job.
     Deployment {
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
+        /// The priority of the evaluations that the deployment creates.
         "EvalPriority" eval_priority: i64,
+        /// The id of the deployment.
         "ID" id: String,
+        /// Always false.
         "IsMultiregion" is_multiregion: bool,
         "JobCreateIndex" job_create_index: u64,
         "JobID" job_id: String,
+        /// The `ModifyIndex` of the job when the deployment began.
         "JobModifyIndex" job_modify_index: u64,
+        /// The `JobModifyIndex` of the job when the deployment began.
         "JobSpecModifyIndex" job_spec_modify_index: u64,
+        /// The version that is rolled out.
         "JobVersion" job_version: u64,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time: i64,
         "Namespace" namespace: String,
+        /// `running`, `paused`, `successful`, `failed` or `cancelled`.
         "Status" status: String,
         "StatusDescription" status_description: String,
+        /// The progress by the name of the group.
         "TaskGroups" task_groups: BTreeMap<String, GroupDeployment>,
     }
-    /// Progress of one group.
+    /// The progress of one group in a deployment.
     GroupDeployment {
+        /// True if healthy canaries are promoted without an operator.
         "AutoPromote" auto_promote: bool,
+        /// True if a failure returns the job to its last stable version.
         "AutoRevert" auto_revert: bool,
+        /// How many canaries the group should have.
         "DesiredCanaries" desired_canaries: i64,
+        /// How many allocations the group should have.
         "DesiredTotal" desired_total: i64,
+        /// How many allocations of the deployment are healthy.
         "HealthyAllocs" healthy_allocs: i64,
+        /// How many allocations the deployment has placed.
         "PlacedAllocs" placed_allocs: i64,
+        /// The ids of the canaries.
         "PlacedCanaries" placed_canaries: Option<Vec<String>>,
+        /// How long the group may go without progress, in nanoseconds.
         "ProgressDeadline" progress_deadline: i64,
+        /// True if the canaries have been promoted.
         "Promoted" promoted: bool,
+        /// When the deployment fails unless another allocation becomes healthy, in RFC 3339.
         "RequireProgressBy" require_progress_by: Option<String>,
+        /// How many allocations of the deployment are unhealthy.
         "UnhealthyAllocs" unhealthy_allocs: i64,
     }
 }

@@ -20,38 +20,58 @@ pub const DELETED: &str = "Deleted";
 pub const EDITED: &str = "Edited";
 
 shape! {
+    /// How two versions of a job differ.
     JobDiff {
+        /// The plain fields that differ.
         "Fields" fields: Option<Vec<FieldDiff>>,
+        /// The id of the job.
         "ID" id: String,
+        /// The nested blocks that differ.
         "Objects" objects: Option<Vec<ObjectDiff>>,
+        /// The differences of each group.
         "TaskGroups" task_groups: Option<Vec<GroupDiff>>,
+        /// `Added`, `Deleted`, `Edited` or `None`.
         "Type" kind: String,
     }
-    GroupDiff {
+    /// How two versions of a group differ.
+    GroupDiff like JobDiff {
         "Fields" fields: Option<Vec<FieldDiff>>,
+        /// The name of the group.
         "Name" name: String,
         "Objects" objects: Option<Vec<ObjectDiff>>,
+        /// The differences of each task.
         "Tasks" tasks: Option<Vec<TaskDiff>>,
         "Type" kind: String,
+        /// In a plan, the number of allocations for each kind of change, such as `create` or `in-place update`.
         "Updates" updates: Option<std::collections::BTreeMap<String, u64>>,
     }
-    TaskDiff {
+    /// How two versions of a task differ.
+    TaskDiff like JobDiff {
+        /// In a plan, what the change causes, such as `forces create/destroy update`.
         "Annotations" annotations: Option<Vec<String>>,
         "Fields" fields: Option<Vec<FieldDiff>>,
+        /// The name of the task.
         "Name" name: String,
         "Objects" objects: Option<Vec<ObjectDiff>>,
         "Type" kind: String,
     }
-    ObjectDiff {
+    /// How two versions of a block differ.
+    ObjectDiff like JobDiff {
         "Fields" fields: Option<Vec<FieldDiff>>,
+        /// The name of the block.
         "Name" name: String,
         "Objects" objects: Option<Vec<ObjectDiff>>,
         "Type" kind: String,
     }
-    FieldDiff {
+    /// How two versions of a field differ.
+    FieldDiff like JobDiff {
+        /// In a plan, what the change causes, such as `forces create`.
         "Annotations" annotations: Option<Vec<String>>,
+        /// The name of the field.
         "Name" name: String,
+        /// The new value, as text.
         "New" new: String,
+        /// The old value, as text.
         "Old" old: String,
         "Type" kind: String,
     }

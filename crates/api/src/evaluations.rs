@@ -10,40 +10,65 @@ use crate::allocations::{AllocStub, legacy};
 use crate::shape::shape;
 
 shape! {
+    /// A request to the scheduler to bring one job's allocations in line with the job, and its result.
     Evaluation {
+        /// Present for Nomad's clients, and always false.
         "AnnotatePlan" annotate_plan: bool,
+        /// The evaluation that waits for room for what this one could not place.
         "BlockedEval" blocked_eval: String,
+        /// For a blocked evaluation, whether each computed class of nodes can run the job.
         "ClassEligibility" class_eligibility: Option<BTreeMap<String, bool>>,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
+        /// The deployment that the evaluation belongs to, if any.
         "DeploymentID" deployment_id: String,
+        /// True if the job's constraints tell nodes of one computed class apart.
         "EscapedComputedClass" escaped_computed_class: bool,
+        /// Why allocations found no node, by the name of the group.
         "FailedTGAllocs" failed_tg_allocs: Option<BTreeMap<String, Metric>>,
+        /// The id of the evaluation.
         "ID" id: String,
         "JobID" job_id: String,
+        /// The index of the job when the evaluation was created.
         "JobModifyIndex" job_modify_index: u64,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time: i64,
         "Namespace" namespace: String,
+        /// The evaluation that follows this one, if any.
         "NextEval" next_eval: String,
+        /// The node whose change caused the evaluation, if any.
         "NodeID" node_id: String,
+        /// The index of that change.
         "NodeModifyIndex" node_modify_index: u64,
+        /// What the scheduler set out to do.
         "PlanAnnotations" plan_annotations: Option<Annotations>,
+        /// The evaluation that created this one, if any.
         "PreviousEval" previous_eval: String,
+        /// Evaluations of higher priority are processed first.
         "Priority" priority: i64,
+        /// How many allocations still wait for a node, by the name of the group.
         "QueuedAllocations" queued_allocations: Option<BTreeMap<String, i64>>,
+        /// The quota that holds back a placement, if any.
         "QuotaLimitReached" quota_limit_reached: String,
+        /// With `related=true`, the evaluations before and after this one.
         "RelatedEvals" related_evals: Option<Vec<Value>> as Option<Vec<EvaluationStub>>,
+        /// The index of the state that the scheduler saw.
         "SnapshotIndex" snapshot_index: u64,
+        /// `pending`, `blocked`, `complete`, `failed` or `canceled`. A complete evaluation may still have
+        /// `FailedTGAllocs`.
         "Status" status: String,
         "StatusDescription" status_description: String,
+        /// The cause, such as `job-register`, `job-deregister`, `node-update`, `alloc-failure` or `deployment-watcher`.
         "TriggeredBy" triggered_by: String,
+        /// The type of the job. The evaluation of a stop always has `service`.
         "Type" kind: String,
+        /// Always 0. See `WaitUntil`.
         "Wait" wait: i64,
+        /// The evaluation is not processed before this time, in RFC 3339.
         "WaitUntil" wait_until: Option<String>,
     }
     /// A related evaluation.
-    EvaluationStub {
+    EvaluationStub like Evaluation {
         "BlockedEval" blocked_eval: String,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
@@ -63,28 +88,45 @@ shape! {
         "Type" kind: String,
         "WaitUntil" wait_until: Option<String>,
     }
-    /// The placement metrics of one group.
-    Metric {
+    /// What the scheduler saw when it looked for a node for one group.
+    Metric as "AllocMetric" {
+        /// How long the search took, in nanoseconds.
         "AllocationTime" allocation_time: i64,
+        /// The nodes without room, by node class.
         "ClassExhausted" class_exhausted: Option<BTreeMap<String, u64>>,
+        /// The nodes that constraints excluded, by node class.
         "ClassFiltered" class_filtered: Option<BTreeMap<String, u64>>,
+        /// How many further allocations of the group failed for the same reasons.
         "CoalescedFailures" coalesced_failures: u64,
+        /// How many nodes each constraint excluded.
         "ConstraintFiltered" constraint_filtered: Option<BTreeMap<String, u64>>,
+        /// How many nodes lacked each resource.
         "DimensionExhausted" dimension_exhausted: Option<BTreeMap<String, u64>>,
+        /// In a plan, which drivers the nodes lack, and why.
         "MissingDrivers" missing_drivers: Vec<String> = empty,
+        /// The node pool that was searched.
         "NodePool" node_pool: String,
+        /// The nodes that were ready, by datacenter.
         "NodesAvailable" nodes_available: BTreeMap<String, u64>,
+        /// How many nodes were looked at.
         "NodesEvaluated" nodes_evaluated: u64,
+        /// How many nodes had no room.
         "NodesExhausted" nodes_exhausted: u64,
+        /// How many nodes the constraints excluded.
         "NodesFiltered" nodes_filtered: u64,
+        /// How many nodes the pool has.
         "NodesInPool" nodes_in_pool: u64,
+        /// The limits of the quota that were reached.
         "QuotaExhausted" quota_exhausted: Option<Vec<String>>,
+        /// What each task asked for of the resources that were lacking.
         "ResourcesExhausted" resources_exhausted: Option<BTreeMap<String, Exhausted>>,
+        /// The scores of the best nodes.
         "ScoreMetaData" score_meta_data: Option<Vec<Score>>,
+        /// Always null. See `ScoreMetaData`.
         "Scores" scores: Option<BTreeMap<String, f64>>,
     }
     /// The amount that a task requested of an exhausted resource.
-    Exhausted {
+    Exhausted as "ExhaustedResources" like legacy::Resources {
         "CPU" cpu: i64,
         "Cores" cores: i64,
         "Devices" devices: Option<Vec<Value>> as Option<Vec<RequestedDevice>>,
@@ -93,33 +135,50 @@ shape! {
         "MemoryMB" memory_mb: i64,
         "MemoryMaxMB" memory_max_mb: i64,
         "NUMA" numa: Option<Value> as Option<Numa>,
+        /// Always null.
         "Networks" networks: Option<Vec<Value>> as Option<Vec<legacy::Network>>,
         "SecretsMB" secrets_mb: i64,
     }
-    /// Score of one node.
-    Score {
+    /// How well a node suits an allocation.
+    Score as "NodeScore" {
         "NodeID" node_id: String,
+        /// The final score. The node with the highest is chosen.
         "NormScore" norm_score: f64,
+        /// The parts of the score, such as `binpack` and `node-affinity`.
         "Scores" scores: BTreeMap<String, f64>,
     }
     /// The changes that a plan intended.
-    Annotations {
+    Annotations as "PlanAnnotations" {
+        /// The changes by the name of the group.
         "DesiredTGUpdates" desired_tg_updates: BTreeMap<String, Updates>,
+        /// The allocations that would be evicted to make room.
         "PreemptedAllocs" preempted_allocs: Option<Vec<AllocStub>>,
     }
-    /// The intended changes for one group.
-    Updates {
+    /// How many allocations of one group the scheduler means to treat in each way.
+    Updates as "DesiredUpdates" {
+        /// Canaries to place.
         "Canary" canary: u64,
+        /// Allocations to replace with the new version.
         "DestructiveUpdate" destructive_update: u64,
+        /// Allocations to mark as `unknown`.
         "Disconnect" disconnect: u64,
+        /// Allocations to leave as they are.
         "Ignore" ignore: u64,
+        /// Allocations to update without a restart.
         "InPlaceUpdate" in_place_update: u64,
+        /// Allocations to move to another node.
         "Migrate" migrate: u64,
+        /// New allocations.
         "Place" place: u64,
+        /// Allocations of other jobs to evict.
         "Preemptions" preemptions: u64,
+        /// Allocations whose node has returned.
         "Reconnect" reconnect: u64,
+        /// Failed allocations to replace after a delay.
         "RescheduleLater" reschedule_later: u64,
+        /// Failed allocations to replace now.
         "RescheduleNow" reschedule_now: u64,
+        /// Allocations to stop.
         "Stop" stop: u64,
     }
 }

@@ -7,14 +7,27 @@ use crate::shape::shape;
 
 shape! {
     /// One line of the stream: all events of one index. An empty object is a heartbeat.
-    Batch { "Events" events: Vec<Event> = empty, "Index" index: u64 = empty }
+    Batch as "EventBatch" {
+        /// The events.
+        "Events" events: Vec<Event> = empty,
+        /// The index of the write that caused them.
+        "Index" index: u64 = empty,
+    }
+    /// One change of the cluster's state.
     Event {
+        /// Further keys that select the event in a `topic`, such as the job of an allocation.
         "FilterKeys" filter_keys: Vec<String>,
+        /// The index of the write that caused the event.
         "Index" index: u64,
+        /// The id of the object that changed.
         "Key" key: String,
+        /// The namespace of the object, if it has one.
         "Namespace" namespace: String,
+        /// The object after the change, under the name of its kind.
         "Payload" payload: Value as Payload,
+        /// The kind of object, such as `Job`, `Allocation`, `Evaluation`, `Deployment` or `Node`.
         "Topic" topic: String,
+        /// What happened, such as `JobRegistered`.
         "Type" kind: String,
     }
 }
@@ -27,7 +40,11 @@ impl Described for Payload {
         // For a purged job, only its name is left.
         let gone = json!({
             "type": "object",
-            "properties": { "ID": { "type": "string" }, "Namespace": { "type": "string" }, "Stop": { "const": true } },
+            "properties": {
+                "ID": { "type": "string", "description": "The id of the purged job." },
+                "Namespace": { "type": "string", "description": "The namespace that it was in." },
+                "Stop": { "const": true, "description": "Always true." },
+            },
             "required": ["ID", "Namespace", "Stop"],
         });
         let job = json!({ "anyOf": [crate::job::Job::schema(registry), gone] });
@@ -40,7 +57,10 @@ impl Described for Payload {
             ("NodePool", crate::node_pools::NodePool::schema(registry)),
             ("Service", crate::services::ServiceRegistration::schema(registry)),
         ];
-        let one = |(noun, schema): (&str, Value)| json!({ "type": "object", "properties": { noun: schema }, "required": [noun] });
+        let one = |(noun, mut schema): (&str, Value)| {
+            schema["description"] = "The object after the change.".into();
+            json!({ "type": "object", "properties": { noun: schema }, "required": [noun] })
+        };
         json!({ "oneOf": nouns.into_iter().map(one).collect::<Vec<_>>() })
     }
 }

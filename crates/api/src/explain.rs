@@ -9,73 +9,110 @@ use crate::shape::shape;
 pub const MISSING_DRIVERS: &str = "missing drivers";
 
 shape! {
-    /// `Halted` says why the job will not reach its desired allocations by itself, and is empty while it may. `Waits`
-    /// says what its deployment and the drains of its nodes wait for.
-    JobExplanation {
+    /// Why a job's allocations are where they are, and what the job waits for.
+    JobExplanation like crate::job::Job {
+        /// The failed deployment of this version or of the one before it, if any.
         "FailedDeployment" failed_deployment: Option<FailedDeployment>,
+        /// One entry for each group.
         "Groups" groups: Vec<GroupExplanation>,
+        /// Why the job will not reach its desired allocations by itself. Empty while it may.
         "Halted" halted: String,
         "ID" id: String,
         "Index" index: u64,
         "Namespace" namespace: String,
         "Status" status: String,
         "Version" version: u64,
+        /// What its deployment and the drains of its nodes wait for, in words.
         "Waits" waits: Vec<String>,
     }
     /// The failed deployment of the present version or of the one before it, with the allocations that failed.
     FailedDeployment {
+        /// The allocations that failed.
         "Failures" failures: Vec<Failure>,
+        /// The id of the deployment.
         "ID" id: String,
         "JobVersion" job_version: u64,
         "StatusDescription" status_description: String,
     }
-    /// An allocation that has failed or restarts. `NextAttempt` is a time in RFC 3339, or null if none is set.
-    Failure {
+    /// An allocation that has failed or restarts.
+    Failure as "AllocFailure" {
         "AllocID" alloc_id: String,
+        /// The exit code of the task, if it exited.
         "ExitCode" exit_code: Option<i64>,
         "JobVersion" job_version: u64,
+        /// The name of the allocation.
         "Name" name: String,
+        /// When it is restarted or replaced, in RFC 3339. Null if no time is set.
         "NextAttempt" next_attempt: Option<String>,
         "NodeName" node_name: String,
+        /// The cause, in words.
         "Reason" reason: String,
+        /// How often the task was restarted.
         "Restarts" restarts: u64,
+        /// The task that failed.
         "Task" task: String,
     }
-    /// One group: where its allocations are, and which nodes could take one more. `Ready` counts those of the
-    /// present version that run or have completed; older servers leave it out.
+    /// One group: where its allocations are, and which nodes could take one more.
     GroupExplanation {
+        /// How many allocations have not ended.
         "Alive" alive: i64,
+        /// The best nodes for one more allocation.
         "Best" best: Vec<Score>,
+        /// How many allocations of a batch job have completed.
         "Done" done: i64,
+        /// Allocations that have failed or restart.
         "Failures" failures: Vec<Failure>,
+        /// Which drivers the nodes lack, and why.
         "MissingDrivers" missing_drivers: Vec<String>,
+        /// The name of the group.
         "Name" name: String,
+        /// If no node has room, those that lack the least.
         "Nearest" nearest: Vec<Nearest>,
+        /// The allocations that have not ended.
         "Placements" placements: Vec<Placement>,
+        /// How many allocations of the present version run or have completed. Older servers leave it out.
         "Ready" ready: Option<i64>,
+        /// The steps from all nodes to those that could take one more allocation.
         "Rules" rules: Vec<Rule>,
+        /// The state of the group, in words.
         "Summary" summary: String,
+        /// How many allocations the group should have.
         "Wanted" wanted: i64,
     }
-    /// One feasibility rule, in evaluation order, with the number of nodes that it excludes and leaves.
-    Rule { "Left" left: u64, "Rule" rule: String, "RuledOut" ruled_out: u64 }
-    /// A feasible node and the resources that it lacks: `cpu` in MHz, `memory` and `disk` in MiB.
-    Nearest {
+    /// One rule that excludes nodes, in the order in which the scheduler applies them.
+    Rule as "FeasibilityRule" {
+        /// How many nodes remain after it.
+        "Left" left: u64,
+        /// The rule, in words.
+        "Rule" rule: String,
+        /// How many nodes it excludes.
+        "RuledOut" ruled_out: u64,
+    }
+    /// A node that meets the constraints and lacks room.
+    Nearest as "NearestNode" {
+        /// What it lacks: `cpu` in MHz, `memory` and `disk` in MiB.
         "Missing" missing: BTreeMap<String, i64>,
         "NodeID" node_id: String,
         "NodeName" node_name: String,
     }
-    /// An allocation with the metrics of its placement.
+    /// An allocation, and why it is on its node.
     Placement {
+        /// The evaluation that placed it.
         "EvalID" eval_id: String,
+        /// The id of the allocation.
         "ID" id: String,
+        /// The name of the allocation.
         "Name" name: String,
         "NodeID" node_id: String,
         "NodeName" node_name: String,
+        /// The score that its node had.
         "Score" score: Option<Score>,
+        /// The reason, in words.
         "Why" why: String,
     }
-    EvaluationExplanation {
+    /// What an evaluation saw and decided.
+    EvaluationExplanation like crate::evaluations::Evaluation {
+        /// The result by the name of the group.
         "Groups" groups: BTreeMap<String, EvaluatedGroup>,
         "ID" id: String,
         "JobID" job_id: String,
@@ -87,10 +124,15 @@ shape! {
     }
     /// An evaluation's result for one group.
     EvaluatedGroup {
+        /// What the scheduler saw when it found no node.
         "Failed" failed: Option<Metric>,
+        /// What the scheduler saw when it placed an allocation.
         "Placed" placed: Option<Metric>,
+        /// The allocations that it placed.
         "Placements" placements: Vec<Placement>,
+        /// How many allocations still wait for a node.
         "Queued" queued: i64,
+        /// What it set out to do.
         "Updates" updates: Option<Updates>,
     }
 }

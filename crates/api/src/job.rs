@@ -23,47 +23,88 @@ pub use group::TaskGroup;
 pub use task::Task;
 
 shape! {
-    /// A job in requests and responses.
+    /// A job: what to run, how many of it and where. A request may leave out every field that has a default, and the
+    /// servers ignore the fields that they set themselves.
     Job {
+        /// Preferences among the nodes, for all groups.
         "Affinities" affinities: List<Affinity>,
+        /// If true, the servers apply a plan of this job whole or not at all. It does not make tasks start together.
         "AllAtOnce" all_at_once: Option<bool>,
+        /// Conditions that a node must meet, for all groups.
         "Constraints" constraints: List<Constraint>,
+        /// Stored and without effect, because Consul's namespaces are not supported.
         "ConsulNamespace" consul_namespace: Option<String>,
+        /// Accepted from older clients and discarded.
         "ConsulToken" consul_token: Option<String>,
         "CreateIndex" create_index: Option<u64>,
+        /// The datacenters whose nodes may run the job. `*` in a name matches any text.
         "Datacenters" datacenters: Option<Vec<String>>,
+        /// The token of the dispatch that created this job. The servers set it.
         "DispatchIdempotencyToken" dispatch_idempotency_token: Option<String>,
+        /// True if a dispatch created this job. A registration that sets it is refused.
         "Dispatched" dispatched: bool,
+        /// The id, unique in the namespace. Registering an id that exists updates that job.
         "ID" id: Option<String>,
+        /// The index of the write that last changed the job's definition. `EnforceIndex` compares with it.
         "JobModifyIndex" job_modify_index: Option<u64>,
+        /// Metadata, which tasks get as `NOMAD_META_<key>`. A group's and a task's own values take precedence.
         "Meta" meta: Dict,
+        /// Defaults for the `Migrate` of each group. The servers store them in the groups.
         "Migrate" migrate: Option<Migrate> = empty,
         "ModifyIndex" modify_index: Option<u64>,
+        /// Not supported. A job that sets it is refused.
         "Multiregion" multiregion: Option<Value> as Option<()>,
+        /// A name for display. It need not be unique.
         "Name" name: Option<String>,
+        /// The namespace of the job. It must exist.
         "Namespace" namespace: Option<String>,
+        /// The node pool whose nodes may run the job. The pool `all` has every node.
         "NodePool" node_pool: Option<String>,
+        /// The accessor id of the token that registered this version. The servers set it.
         "NomadTokenID" nomad_token_id: Option<String>,
+        /// Makes a batch or sysbatch job a template that runs only when it is dispatched.
         "ParameterizedJob" parameterized_job: Option<ParameterizedJob>,
+        /// The periodic or parameterized job that launched this one. The servers set it.
         "ParentID" parent_id: Option<String>,
+        /// The payload of the dispatch that created this job. A registration may not have one.
         "Payload" payload: Blob,
+        /// Makes a batch or sysbatch job launch a child on a schedule.
         "Periodic" periodic: Option<PeriodicConfig>,
+        /// A job of higher priority is scheduled first and may preempt others. From 1 to `server.job_max_priority`; the
+        /// default comes from `server.job_default_priority`.
         "Priority" priority: Option<i64>,
+        /// The region of the cluster. `global` stands for it too, and any other name is refused.
         "Region" region: Option<String>,
+        /// Defaults for the `ReschedulePolicy` of each group. The servers store them in the groups.
         "Reschedule" reschedule: Option<Reschedule> = empty,
+        /// How to distribute the allocations of every group over the nodes.
         "Spreads" spreads: List<Spread>,
+        /// True if a deployment of this version succeeded, or an operator marked it. An automatic revert returns to the
+        /// last stable version.
         "Stable" stable: Option<bool>,
+        /// `pending`, `running` or `dead`. The servers set it.
         "Status" status: Option<String>,
         "StatusDescription" status_description: Option<String>,
+        /// True if the job is stopped. Registering it with false starts it again.
         "Stop" stop: Option<bool>,
+        /// When this version was registered, in nanoseconds since 1970.
         "SubmitTime" submit_time: Option<i64>,
+        /// The groups of tasks. A job needs at least one.
         "TaskGroups" task_groups: Option<Vec<TaskGroup>>,
+        /// `service` runs until it is stopped, and `batch` until its tasks succeed. `system` and `sysbatch` do the same
+        /// on every node that fits.
         "Type" kind: Option<String>,
+        /// A description and links for people who look at the job.
         "UI" ui: Option<JobUi>,
+        /// Defaults for the `Update` of each group.
         "Update" update: Option<Update>,
+        /// Stored and without effect, because Vault's namespaces are not supported.
         "VaultNamespace" vault_namespace: Option<String>,
+        /// Accepted from older clients and discarded.
         "VaultToken" vault_token: Option<String>,
+        /// The version, from 0. Each change of the definition raises it.
         "Version" version: Option<u64>,
+        /// The tag of this version, if it has one.
         "VersionTag" version_tag: Option<VersionTag>,
     }
 }

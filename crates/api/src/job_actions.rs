@@ -9,82 +9,147 @@ use crate::shape::shape;
 use crate::time::Flag;
 
 shape! {
-    RevertRequest {
+    /// The version to which a job returns.
+    RevertRequest as "JobRevertRequest" {
+        /// If set, the job is reverted only while this is its current version.
         "EnforcePriorVersion" enforce_prior_version: Option<u64>,
+        /// The id of the job, as in the path. Required.
         "JobID" job_id: String,
+        /// The version to return to.
         "JobVersion" job_version: u64,
+        /// The tag of the version to return to. It overrides `JobVersion`.
         "TaggedVersion" tagged_version: String,
     }
-    StableRequest { "JobID" job_id: String, "JobVersion" job_version: u64, "Stable" stable: bool }
-    /// Current Nomad returns only `Index`; its documentation shows `JobModifyIndex`.
-    StableResponse { "Index" index: u64, "JobModifyIndex" job_modify_index: u64 }
-    EvaluateRequest { "EvalOptions" eval_options: EvalOptions, "JobID" job_id: String }
-    EvalOptions { "ForceReschedule" force_reschedule: bool }
-    DispatchRequest {
-        "IdPrefixTemplate" id_prefix_template: String,
+    /// Marks a version of a job as stable or not.
+    StableRequest as "JobStableRequest" {
+        /// The id of the job, as in the path. Required.
         "JobID" job_id: String,
+        /// The version to mark.
+        "JobVersion" job_version: u64,
+        /// Whether the version is stable.
+        "Stable" stable: bool,
+    }
+    /// The result of marking a version.
+    StableResponse as "JobStableResponse" { "Index" index: u64, "JobModifyIndex" job_modify_index: u64 }
+    /// Asks for a new evaluation of a job.
+    EvaluateRequest as "JobEvaluateRequest" {
+        /// What the evaluation does beyond the usual.
+        "EvalOptions" eval_options: EvalOptions,
+        /// The id of the job, as in the path. Required.
+        "JobID" job_id: String,
+    }
+    /// Options of a forced evaluation.
+    EvalOptions {
+        /// If true, failed allocations are replaced now, whatever their reschedule policy says.
+        "ForceReschedule" force_reschedule: bool,
+    }
+    /// The input for one run of a parameterized job.
+    DispatchRequest as "JobDispatchRequest" {
+        /// A text to put into the child's id: at most 128 characters, without spaces.
+        "IdPrefixTemplate" id_prefix_template: String,
+        /// The id of the parameterized job, as in the path. Optional.
+        "JobID" job_id: String,
+        /// Metadata for the child. The job says which keys are allowed and which are required.
         "Meta" meta: Dict,
+        /// The payload, of at most 16 KiB.
         "Payload" payload: Blob,
+        /// The priority of the child. With 0, it is the parent's.
         "Priority" priority: i64,
     }
-    DispatchResponse {
+    /// The child that a dispatch launched.
+    DispatchResponse as "JobDispatchResponse" {
+        /// The id of the child.
         "DispatchedJobID" dispatched_job_id: String,
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
         "Index" index: u64,
+        /// The index of the write that created the child.
         "JobCreateIndex" job_create_index: u64,
     }
+    /// The result of launching a periodic job.
     PeriodicForceResponse {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
         "Index" index: u64,
     }
-    TagRequest { "Description" description: String, "Latest" latest: bool, "Version" version: Option<u64> }
+    /// The version to tag.
+    TagRequest as "JobTagRequest" {
+        "Description" description: String,
+        /// If true, the latest version is tagged, whatever `Version` says.
+        "Latest" latest: bool,
+        /// The version to tag. Without one, it is the latest.
+        "Version" version: Option<u64>,
+    }
     /// The response to tagging or untagging a version.
-    TagResponse {
+    TagResponse as "JobTagResponse" {
         "Description" description: String,
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
+        /// The name of the tag. Empty after a removal.
         "Name" name: String,
         "NextToken" next_token: String,
+        /// When the version was tagged, in nanoseconds since 1970.
         "TaggedTime" tagged_time: i64,
     }
-    ScaleRequest {
+    /// A new count for a group, or only an event for its history.
+    ScaleRequest as "JobScaleRequest" {
+        /// The new count. Without one, only the event is recorded.
         "Count" count: Option<i64>,
+        /// If true, the group is scaled only if `JobModifyIndex` is still that of the job.
         "EnforceIndex" enforce_index: Flag,
+        /// True if the event reports a failure. It cannot be combined with `Count`.
         "Error" error: Failed,
+        /// The index that the job must have. Any value but 0 is enforced.
         "JobModifyIndex" job_modify_index: u64,
+        /// The reason, for the event.
         "Message" message: String,
+        /// Further data for the event.
         "Meta" meta: Free,
+        /// Has no effect.
         "PolicyOverride" policy_override: bool,
+        /// The name of the group, under the key `Group`. Required.
         "Target" target: Dict,
     }
     /// The counts and scaling events of a job's groups.
-    ScaleStatus {
+    ScaleStatus as "JobScaleStatus" {
         "JobCreateIndex" job_create_index: u64,
         "JobID" job_id: String,
+        /// The `ModifyIndex` of the job.
         "JobModifyIndex" job_modify_index: u64,
+        /// True if the job is stopped.
         "JobStopped" job_stopped: bool,
         "Namespace" namespace: String,
+        /// The status by the name of the group.
         "TaskGroups" task_groups: BTreeMap<String, GroupScale>,
     }
+    /// The count of a group, and how many of its allocations that have not ended are in each state.
     GroupScale {
+        /// The count in the job.
         "Desired" desired: i64,
+        /// The latest scaling events, newest first.
         "Events" events: List<ScalingEvent>,
+        /// Allocations that were judged healthy.
         "Healthy" healthy: i64,
+        /// Allocations that have a node.
         "Placed" placed: i64,
+        /// Allocations that run.
         "Running" running: i64,
+        /// Allocations that were judged unhealthy.
         "Unhealthy" unhealthy: i64,
     }
-    JobAction {
+    /// An action, with the task that defines it.
+    JobAction like model::job::Action {
         "Args" args: List<String>,
         "Command" command: String,
         "Name" name: String,
+        /// The name of the task's group.
         "TaskGroupName" task_group_name: String,
+        /// The name of the task.
         "TaskName" task_name: String,
     }
-    ScalingPolicyStub {
+    /// A scaling policy in a list.
+    ScalingPolicyStub like model::job::ScalingPolicy {
         "CreateIndex" create_index: u64,
         "Enabled" enabled: bool,
         "ID" id: String,
@@ -92,7 +157,8 @@ shape! {
         "Target" target: Dict,
         "Type" kind: String,
     }
-    ScalingPolicyAnswer {
+    /// A scaling policy as the servers store it.
+    ScalingPolicyAnswer as "ScalingPolicyResponse" like model::job::ScalingPolicy {
         "CreateIndex" create_index: u64,
         "Enabled" enabled: bool,
         "ID" id: String,

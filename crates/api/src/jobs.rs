@@ -10,20 +10,34 @@ use crate::shape::shape;
 use crate::time::Flag;
 
 shape! {
-    RegisterRequest {
+    /// A job to register, and how.
+    RegisterRequest as "JobRegisterRequest" {
+        /// If true, the job is registered only if `JobModifyIndex` is still that of the stored job.
         "EnforceIndex" enforce_index: Flag,
+        /// The priority of the evaluation, from 1 to 100. With 0, it is the job's.
         "EvalPriority" eval_priority: i64,
+        /// The job. Required.
         "Job" job: Option<Job>,
+        /// The index that `EnforceIndex` expects. 0 means that the job must not exist.
         "JobModifyIndex" job_modify_index: u64,
+        /// Overrides the job's namespace. The query parameter overrides both.
         "Namespace" namespace: String,
+        /// Has no effect, but needs the capability `sentinel-override`.
         "PolicyOverride" policy_override: bool,
+        /// If true, groups that exist keep their counts.
         "PreserveCounts" preserve_counts: bool,
+        /// If true, tasks that exist keep their resources.
         "PreserveResources" preserve_resources: bool,
+        /// Has no effect.
         "Region" region: String,
+        /// The source of the job, to be stored with this version.
         "Submission" submission: Option<JobSubmission>,
     }
-    RegisterResponse {
+    /// The result of a write to a job. The write is durable, but the scheduler may not have acted yet: the evaluation
+    /// says when it has.
+    RegisterResponse as "JobRegisterResponse" {
         "EvalCreateIndex" eval_create_index: u64,
+        /// The evaluation that schedules the change. Empty if there is none, as for a periodic or parameterized job.
         "EvalID" eval_id: String,
         "Index" index: u64,
         "JobModifyIndex" job_modify_index: u64,
@@ -32,7 +46,8 @@ shape! {
         "NextToken" next_token: String,
         "Warnings" warnings: String,
     }
-    DeregisterResponse {
+    /// The result of stopping a job.
+    DeregisterResponse as "JobDeregisterResponse" {
         "EvalCreateIndex" eval_create_index: u64,
         "EvalID" eval_id: String,
         "Index" index: u64,
@@ -40,25 +55,33 @@ shape! {
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
         "NextToken" next_token: String,
+        /// Always empty.
         "VolumeEvalID" volume_eval_id: String,
+        /// Always 0.
         "VolumeEvalIndex" volume_eval_index: u64,
     }
     /// A job in a list.
-    JobStub {
+    JobStub like Job {
         "CreateIndex" create_index: u64,
         "Datacenters" datacenters: Vec<String>,
         "ID" id: String,
         "JobModifyIndex" job_modify_index: u64,
+        /// The job's allocations by group and status.
         "JobSummary" job_summary: JobSummary,
+        /// The job's metadata, if the request has `meta=true`.
         "Meta" meta: Option<BTreeMap<String, String>>,
         "ModifyIndex" modify_index: u64,
+        /// Always null.
         "Multiregion" multiregion: Option<()>,
         "Name" name: String,
         "Namespace" namespace: String,
         "NodePool" node_pool: String,
+        /// True if the job is parameterized.
         "ParameterizedJob" parameterized_job: bool,
         "ParentID" parent_id: String,
+        /// True if the job is periodic.
         "Periodic" periodic: bool,
+        /// The priority of the job.
         "Priority" priority: i64,
         "Status" status: String,
         "StatusDescription" status_description: String,
@@ -68,31 +91,50 @@ shape! {
     }
     /// Allocations of a job by group and status.
     JobSummary {
+        /// The jobs that a periodic or parameterized job has launched.
         "Children" children: Option<Children>,
         "CreateIndex" create_index: u64,
         "JobID" job_id: String,
         "ModifyIndex" modify_index: u64,
         "Namespace" namespace: String,
+        /// The counts by the name of the group.
         "Summary" summary: BTreeMap<String, GroupSummary>,
     }
     /// Allocations of a group by status.
     GroupSummary {
+        /// Allocations that have ended without a failure.
         "Complete" complete: i64,
+        /// Allocations that have failed.
         "Failed" failed: i64,
+        /// Allocations that were lost with their node.
         "Lost" lost: i64,
+        /// Allocations that wait for a node.
         "Queued" queued: i64,
+        /// Allocations that run.
         "Running" running: i64,
+        /// Allocations that have a node and do not run yet.
         "Starting" starting: i64,
+        /// Allocations on a disconnected node.
         "Unknown" unknown: i64,
     }
     /// Jobs that a periodic or parameterized job started.
-    Children { "Dead" dead: i64, "Pending" pending: i64, "Running" running: i64 }
+    Children as "JobChildren" {
+        /// Children that have ended.
+        "Dead" dead: i64,
+        /// Children that wait.
+        "Pending" pending: i64,
+        /// Children that run.
+        "Running" running: i64,
+    }
+    /// The versions of a job that the servers keep.
     JobVersions {
+        /// With `diffs=true`, how each version differs from the one before it, or from the one that the request names.
         "Diffs" diffs: Option<Vec<JobDiff>>,
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
         "NextToken" next_token: String,
+        /// The versions, newest first.
         "Versions" versions: Vec<Job>,
     }
 }

@@ -10,32 +10,49 @@ use serde_json::Value;
 use crate::shape::shape;
 
 shape! {
+    /// A set of jobs, variables and volumes with names and rights of its own.
     Namespace {
+        /// The drivers and network modes that its jobs may use.
         "Capabilities" capabilities: Option<Capabilities>,
+        /// Not supported. A namespace that sets it is refused.
         "ConsulConfiguration" consul_configuration: Option<Value> as Option<Allowance>,
         "CreateIndex" create_index: u64,
         "Description" description: String,
         "Hash" hash: Option<String>,
+        /// Metadata for operators.
         "Meta" meta: Option<BTreeMap<String, String>>,
         "ModifyIndex" modify_index: u64,
+        /// The name of the namespace.
         "Name" name: String,
+        /// Not supported. A namespace that sets it is refused.
         "NodePoolConfiguration" node_pool_configuration: Option<Value> as Option<Allowance>,
+        /// Not supported. A namespace that sets it is refused.
         "OptionalExtraClaims" optional_extra_claims: Option<Vec<String>>,
+        /// The quota that limits its jobs, if any.
         "Quota" quota: String,
+        /// Not supported. A namespace that sets it is refused.
         "RequiredExtraClaims" required_extra_claims: Option<Vec<String>>,
+        /// Not supported. A namespace that sets it is refused.
         "VaultConfiguration" vault_configuration: Option<Value> as Option<Allowance>,
     }
-    /// The clusters or pools that a namespace's jobs may use. Only Nomad Enterprise implements this.
-    Allowance {
+    /// The clusters or pools that a namespace's jobs may use. Drover refuses it.
+    Allowance as "NamespaceAllowance" {
+        /// The names that are allowed.
         "Allowed" allowed: Option<Vec<String>>,
+        /// The name for jobs that give none.
         "Default" default: String,
+        /// The names that are denied.
         "Denied" denied: Option<Vec<String>>,
     }
     /// The drivers and network modes that a namespace's jobs may use.
-    Capabilities {
+    Capabilities as "NamespaceCapabilities" {
+        /// Network modes that are refused.
         "DisabledNetworkModes" disabled_network_modes: Option<Vec<String>>,
+        /// Drivers that are refused.
         "DisabledTaskDrivers" disabled_task_drivers: Option<Vec<String>>,
+        /// If not empty, the only network modes that are allowed.
         "EnabledNetworkModes" enabled_network_modes: Option<Vec<String>>,
+        /// If not empty, the only drivers that are allowed.
         "EnabledTaskDrivers" enabled_task_drivers: Option<Vec<String>>,
     }
 }

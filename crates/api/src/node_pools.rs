@@ -11,18 +11,23 @@ use crate::shape::shape;
 use crate::time::TextOrNs;
 
 shape! {
+    /// A set of nodes that jobs ask for by name. The pools `default` and `all` are built in.
     NodePool {
         "CreateIndex" create_index: u64,
         "Description" description: String,
         "Hash" hash: Option<String>,
+        /// Metadata for operators.
         "Meta" meta: Option<BTreeMap<String, String>>,
         "ModifyIndex" modify_index: u64,
+        /// The name of the pool.
         "Name" name: String,
+        /// How long the identities of its nodes are valid.
         "NodeIdentityTTL" node_identity_ttl: TextOrNs,
+        /// Not supported. A pool that sets it is refused.
         "SchedulerConfiguration" scheduler_configuration: Option<Value> as Option<PoolScheduler>,
     }
-    /// A pool's scheduler settings, which in Nomad are an Enterprise feature.
-    PoolScheduler {
+    /// Scheduler settings for one pool. Drover refuses them.
+    PoolScheduler as "NodePoolScheduler" like crate::operator::SchedulerConfiguration {
         "MemoryOversubscriptionEnabled" memory_oversubscription: Option<bool>,
         "SchedulerAlgorithm" algorithm: String,
     }

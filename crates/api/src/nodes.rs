@@ -12,8 +12,10 @@ use resources::{HostNetwork, HostVolume, NodeResources, ReservedResources};
 
 shape! {
     /// A node in a list.
-    NodeStub {
+    NodeStub like Node {
+        /// The node's IP address.
         "Address" address: String,
+        /// With `os=true`, the attribute `os.name`.
         "Attributes" attributes: Option<BTreeMap<String, String>> = empty,
         "CreateIndex" create_index: u64,
         "Datacenter" datacenter: String,
@@ -26,76 +28,132 @@ shape! {
         "Name" name: String,
         "NodeClass" node_class: String,
         "NodePool" node_pool: String,
+        /// With `resources=true`, what the node has.
         "NodeResources" node_resources: Option<Value> as Option<NodeResources> = empty,
+        /// With `resources=true`, what the node keeps from allocations.
         "ReservedResources" reserved_resources: Option<Value> as Option<ReservedResources> = empty,
         "SchedulingEligibility" scheduling_eligibility: String,
         "Status" status: String,
         "StatusDescription" status_description: String,
+        /// The version that the node's agent reports.
         "Version" version: String,
     }
     /// A driver of a node.
-    Driver {
+    Driver as "NodeDriver" {
+        /// What the driver found, such as its version.
         "Attributes" attributes: Option<BTreeMap<String, String>>,
+        /// True if the node has what the driver needs.
         "Detected" detected: bool,
+        /// Why it is healthy or not, in words.
         "HealthDescription" health_description: String,
+        /// True if it can run tasks.
         "Healthy" healthy: bool,
+        /// When this last changed, in RFC 3339.
         "UpdateTime" update_time: String,
     }
+    /// A machine whose client agent runs allocations.
     Node {
+        /// What the agent found on the machine. Constraints read them as `${attr.NAME}`.
         "Attributes" attributes: BTreeMap<String, String>,
+        /// Always null.
         "CSIControllerPlugins" csi_controller_plugins: Option<Value> as Option<()>,
+        /// Always null.
         "CSINodePlugins" csi_node_plugins: Option<Value> as Option<()>,
+        /// The cgroup below which the node runs tasks.
         "CgroupParent" cgroup_parent: String,
+        /// A hash that nodes share if constraints cannot tell them apart, except by unique attributes.
         "ComputedClass" computed_class: String,
         "CreateIndex" create_index: u64,
+        /// The datacenter of the node.
         "Datacenter" datacenter: String,
+        /// True while the node is drained.
         "Drain" drain: bool,
+        /// The drain in progress, if any.
         "DrainStrategy" drain_strategy: Option<DrainStrategy>,
+        /// The task drivers, by name.
         "Drivers" drivers: BTreeMap<String, Driver>,
+        /// The latest events of the node.
         "Events" events: Vec<Event>,
+        /// Always false.
         "GCVolumesOnNodeGC" gc_volumes_on_node_gc: bool,
+        /// The address of the agent's HTTP API.
         "HTTPAddr" http_addr: String,
+        /// Always null.
         "HostNetworks" host_networks: Option<BTreeMap<String, Value>> as Option<BTreeMap<String, HostNetwork>>,
+        /// The host volumes, by name.
         "HostVolumes" host_volumes: BTreeMap<String, Value> as BTreeMap<String, HostVolume>,
+        /// The id of the node.
         "ID" id: String,
+        /// Always empty.
         "IdentitySigningKeyID" identity_signing_key_id: String,
+        /// The index at which the node last reported on its allocations.
         "LastAllocUpdateIndex" last_alloc_update_index: u64,
+        /// The latest drain, if there was one.
         "LastDrain" last_drain: Option<LastDrain>,
+        /// The index at which the node last missed its heartbeat.
         "LastMissedHeartbeatIndex" last_missed_heartbeat_index: u64,
+        /// Always empty.
         "Links" links: BTreeMap<String, String>,
+        /// Metadata from the operator. Constraints read it as `${meta.NAME}`.
         "Meta" meta: BTreeMap<String, String>,
         "ModifyIndex" modify_index: u64,
+        /// The name of the node. It need not be unique.
         "Name" name: String,
+        /// A label from the operator, for constraints.
         "NodeClass" node_class: String,
+        /// The most allocations that the node takes. 0 means no limit.
         "NodeMaxAllocs" node_max_allocs: i64,
+        /// The node pool that the node is in.
         "NodePool" node_pool: String,
+        /// What the node has.
         "NodeResources" node_resources: Value as NodeResources,
+        /// What the node keeps from allocations.
         "ReservedResources" reserved_resources: Value as ReservedResources,
+        /// `eligible` if the node may get new allocations, and otherwise `ineligible`.
         "SchedulingEligibility" scheduling_eligibility: String,
+        /// Always empty.
         "SecretID" secret_id: String,
+        /// `initializing`, `ready`, `down` or `disconnected`.
         "Status" status: String,
         "StatusDescription" status_description: String,
+        /// When the status last changed, in seconds since 1970.
         "StatusUpdatedAt" status_updated_at: i64,
+        /// True if the agent's HTTP API uses TLS.
         "TLSEnabled" tls_enabled: bool,
     }
+    /// A drain in progress.
     DrainStrategy {
+        /// How long the drain may take, in nanoseconds. 0 means no deadline.
         "Deadline" deadline: i64,
+        /// When the remaining allocations are stopped, in RFC 3339.
         "ForceDeadline" force_deadline: String,
+        /// True if the allocations of system jobs stay.
         "IgnoreSystemJobs" ignore_system_jobs: bool,
+        /// When the drain began, in RFC 3339.
         "StartedAt" started_at: String,
     }
-    LastDrain {
+    /// The latest drain of a node.
+    LastDrain like DrainStrategy {
+        /// The accessor id of the token that asked for it.
         "AccessorID" accessor_id: String,
+        /// The notes that came with the request.
         "Meta" meta: Option<BTreeMap<String, String>>,
         "StartedAt" started_at: String,
+        /// `draining`, `complete` or `canceled`.
         "Status" status: String,
+        /// When it last changed, in RFC 3339.
         "UpdatedAt" updated_at: String,
     }
-    Event {
+    /// Something that happened to a node.
+    Event as "NodeEvent" {
         "CreateIndex" create_index: u64,
+        /// The facts of the event, by name.
         "Details" details: Option<BTreeMap<String, String>>,
+        /// The event in words.
         "Message" message: String,
+        /// The part that it concerns, such as `Cluster` or `Drain`.
         "Subsystem" subsystem: String,
+        /// When it happened, in RFC 3339.
         "Timestamp" timestamp: String,
     }
 }

@@ -1,5 +1,7 @@
 //! Builds the OpenAPI 3.1 document from the server's route table and the types of this crate.
 
+mod about;
+mod aliases;
 mod free;
 mod operation;
 mod parameters;
@@ -9,46 +11,87 @@ use std::collections::BTreeMap;
 use model::openapi_schema::SchemaRegistry;
 use serde_json::{Map, Value, json};
 
+use about::About;
 pub use free::{FREE, free_form};
 pub use operation::{Content, Operation, Schema, no_query, query};
 pub use parameters::known_parameters;
 
 /// Error statuses that any request may get, with a plain-text body.
 const COMMON_ERRORS: &[(u16, &str)] = &[
-    (400, "invalid request"),
-    (403, "permission denied"),
-    (404, "resource not found"),
-    (413, "request body too large"),
-    (429, "too many pending requests"),
-    (500, "the request was rejected or failed"),
+    (400, "A parameter or the body is malformed."),
+    (403, "The token is unknown or has expired, or it lacks a right."),
+    (404, "The path or the object is unknown."),
+    (413, "The body is larger than a limit allows."),
+    (
+        429,
+        "The server is overloaded, or the caller is past a limit. Try again after the seconds in `Retry-After`.",
+    ),
+    (
+        500,
+        "The request was refused or has failed, and the text says why. If it begins with `outcome unknown`, a write \
+         may or may not have happened.",
+    ),
 ];
 
 /// Error statuses that only some operations return.
 const OTHER_ERRORS: &[(u16, &str)] = &[
-    (401, "the login was refused"),
-    (409, "conflict with another write"),
-    (415, "the requested format is disabled"),
-    (501, "not supported or not implemented"),
+    (401, "The login was refused."),
+    (409, "The request conflicts with another write."),
+    (415, "The requested format is disabled."),
+    (501, "Drover does not support this."),
 ];
 
-/// Builds the document from (lower-case method, path, operation). PUT and POST are equivalent, so a `put` route is
-/// listed under both.
-pub fn document(routes: impl Iterator<Item = (&'static str, &'static str, &'static Operation)>) -> Value {
+/// One row of the server's route table.
+pub struct Endpoint {
+    /// The title of the row's part of the table, which becomes the operation's tag.
+    pub section: &'static str,
+    /// In lower case. PUT and POST are equivalent, so a `put` route is listed under both.
+    pub method: &'static str,
+    pub path: &'static str,
+    /// The row's comment: a summary, further paragraphs, a paragraph `Rights: …`, and errors as `- 404: …`.
+    pub comment: &'static str,
+    /// The rights that the row's rule checks, as a sentence. The comment's rights follow it.
+    pub rights: Option<String>,
+    pub operation: &'static Operation,
+}
+
+/// Builds the document. `refused` has the paths that refuse every method, each with the reason.
+pub fn document(endpoints: &[Endpoint], refused: &[(&str, &str)]) -> Value {
     let mut registry = SchemaRegistry::default();
     let mut paths: BTreeMap<String, Map<String, Value>> = BTreeMap::new();
-    for (method, path, row) in routes {
-        let shown = operation(path, row, &mut registry);
-        let methods = paths.entry(templated(path)).or_default();
-        if method == "put" {
+    for endpoint in endpoints {
+        let shown = operation(endpoint, &mut registry);
+        let methods = paths.entry(templated(endpoint.path)).or_default();
+        if endpoint.method == "put" {
             methods.insert("post".to_owned(), shown.clone());
         }
-        methods.insert(method.to_owned(), shown);
+        methods.insert(endpoint.method.to_owned(), shown);
     }
+    let mut tags: Vec<Value> = endpoints.iter().map(|endpoint| json!({ "name": endpoint.section })).collect();
+    tags.dedup();
+    let refused: Map<String, Value> =
+        refused.iter().map(|(path, why)| (templated(path), About::read(why).summary.into())).collect();
+    aliases::add(&mut registry.schemas);
     json!({
         "openapi": "3.1.0",
-        "info": { "title": "Drover", "version": "v1" },
+        "info": {
+            "title": "Drover",
+            "version": "v1",
+            "description": "The HTTP API of Drover. PUT and POST mean the same on every path. `x-rights` says what \
+                            a token needs while access control is on.",
+        },
+        "tags": tags,
         "paths": paths,
-        "components": { "schemas": registry.schemas, "responses": refusals() },
+        "x-refused-paths": refused,
+        "security": [{}, { "token": [] }, { "bearer": [] }],
+        "components": {
+            "schemas": registry.schemas,
+            "responses": refusals(),
+            "securitySchemes": {
+                "token": { "type": "apiKey", "in": "header", "name": "X-Nomad-Token" },
+                "bearer": { "type": "http", "scheme": "bearer" },
+            },
+        },
     })
 }
 
@@ -60,31 +103,52 @@ fn refusals() -> Map<String, Value> {
     COMMON_ERRORS.iter().chain(OTHER_ERRORS).map(refusal).collect()
 }
 
-fn operation(path: &'static str, row: &Operation, registry: &mut SchemaRegistry) -> Value {
-    let mut parameters: Vec<Value> = names(path).map(parameters::in_path).collect();
+fn operation(endpoint: &Endpoint, registry: &mut SchemaRegistry) -> Value {
+    let (row, about) = (endpoint.operation, About::read(endpoint.comment));
+    let mut parameters: Vec<Value> = names(endpoint.path).map(parameters::in_path).collect();
     parameters.extend(parameters::in_query(row.query));
-    let refused = COMMON_ERRORS.iter().map(|(status, _)| *status).chain(row.may_fail_with.iter().copied());
-    let mut responses: Map<String, Value> = refused
-        .map(|status| (status.to_string(), json!({ "$ref": format!("#/components/responses/{status}") })))
-        .collect();
-    for (status, content) in row.other {
-        let text = json!({ "description": "error details", "content": contents(&[*content], registry) });
-        responses.insert(status.to_string(), text);
+    let rights: Vec<&str> = endpoint.rights.iter().chain(&about.rights).map(String::as_str).collect();
+    let mut operation = json!({
+        "tags": [endpoint.section],
+        "summary": about.summary,
+        "x-rights": rights.join(" "),
+        "parameters": parameters,
+        "responses": responses(row, &about, registry),
+    });
+    if !about.description.is_empty() {
+        operation["description"] = about.description.join("\n\n").into();
     }
-    if let Some(status) = row.status {
-        let mut answer = json!({ "description": "success" });
-        if !row.answer.is_empty() {
-            answer["content"] = contents(row.answer, registry);
-        }
-        responses.insert(status.to_string(), answer);
+    if row.status.is_none() {
+        operation["x-refused"] = true.into();
     }
-    let mut operation = json!({ "parameters": parameters, "responses": responses });
     if let Some((content, required)) = row.body {
         registry.requests = true;
         operation["requestBody"] = json!({ "content": contents(&[content], registry), "required": required });
         registry.requests = false;
     }
     operation
+}
+
+fn responses(row: &Operation, about: &About, registry: &mut SchemaRegistry) -> Map<String, Value> {
+    let mut responses = Map::new();
+    for status in COMMON_ERRORS.iter().map(|(status, _)| status).chain(about.errors.keys()) {
+        responses.insert(status.to_string(), json!({ "$ref": format!("#/components/responses/{status}") }));
+    }
+    for (status, content) in row.other {
+        let other = json!({ "description": "The reason.", "content": contents(&[*content], registry) });
+        responses.insert(status.to_string(), other);
+    }
+    for (status, when) in &about.errors {
+        responses[&status.to_string()]["description"] = when.as_str().into();
+    }
+    if let Some(status) = row.status {
+        let mut answer = json!({ "description": "Success." });
+        if !row.answer.is_empty() {
+            answer["content"] = contents(row.answer, registry);
+        }
+        responses.insert(status.to_string(), answer);
+    }
+    responses
 }
 
 fn contents(all: &[Content], registry: &mut SchemaRegistry) -> Value {
@@ -98,7 +162,7 @@ fn contents(all: &[Content], registry: &mut SchemaRegistry) -> Value {
             Content::JsonAsText(schema) => ("text/plain", schema(registry)),
             Content::Text => ("text/plain", json!({ "type": "string" })),
             Content::Html => ("text/html", json!({ "type": "string" })),
-            Content::Bytes => ("*/*", json!({ "type": "string", "contentEncoding": "binary" })),
+            Content::Bytes => ("application/octet-stream", json!({ "type": "string", "format": "binary" })),
         };
         (kind.to_owned(), json!({ "schema": schema }))
     };

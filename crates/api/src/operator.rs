@@ -7,63 +7,102 @@ use crate::time::GoDuration;
 
 shape! {
     /// The response to reading the scheduler configuration.
-    SchedulerAnswer {
+    SchedulerAnswer as "SchedulerConfigurationResponse" {
         "Index" index: u64,
         "KnownLeader" known_leader: bool,
         "LastContact" last_contact: u64,
         "NextToken" next_token: String,
+        /// The configuration.
         "SchedulerConfig" scheduler_config: SchedulerConfiguration,
     }
     /// The response to changing the scheduler configuration.
-    SchedulerUpdated { "Index" index: u64, "Updated" updated: bool }
+    SchedulerUpdated {
+        "Index" index: u64,
+        /// False if `cas` did not match, so that nothing changed.
+        "Updated" updated: bool,
+    }
+    /// The scheduler's settings for the whole cluster.
     SchedulerConfiguration {
         "CreateIndex" create_index: u64,
+        /// If true, a task may use memory up to its `MemoryMaxMB`.
         "MemoryOversubscriptionEnabled" memory_oversubscription: bool,
         "ModifyIndex" modify_index: u64,
+        /// Stored and without effect.
         "NodeLimitForFeasibilityChecks" node_limit_for_feasibility_checks: u64,
+        /// If true, no evaluation is processed.
         "PauseEvalBroker" pause_eval_broker: bool,
+        /// The job types that may evict allocations of lower priority.
         "PreemptionConfig" preemption: Preemption,
+        /// If true, only management tokens may register, dispatch and scale jobs.
         "RejectJobRegistration" reject_job_registration: bool,
+        /// `binpack` fills few nodes, and `spread` prefers the emptiest.
         "SchedulerAlgorithm" algorithm: String,
     }
     /// The job types that may preempt others.
-    Preemption {
+    Preemption as "PreemptionConfig" {
+        /// True if batch jobs may.
         "BatchSchedulerEnabled" batch: bool,
+        /// True if service jobs may.
         "ServiceSchedulerEnabled" service: bool,
+        /// True if sysbatch jobs may.
         "SysBatchSchedulerEnabled" sysbatch: bool,
+        /// True if system jobs may.
         "SystemSchedulerEnabled" system: bool,
     }
-    /// The autopilot configuration.
-    Autopilot {
+    /// When a server counts as healthy, and when the leader removes a dead one.
+    Autopilot as "AutopilotConfiguration" {
+        /// If true, the leader removes dead servers, as long as three voters remain.
         "CleanupDeadServers" cleanup_dead_servers: bool,
         "CreateIndex" create_index: u64,
+        /// Has no effect.
         "DisableUpgradeMigration" disable_upgrade_migration: bool,
+        /// Has no effect.
         "EnableCustomUpgrades" enable_custom_upgrades: bool,
+        /// Has no effect.
         "EnableRedundancyZones" enable_redundancy_zones: bool,
+        /// A server that has been silent for longer is unhealthy.
         "LastContactThreshold" last_contact_threshold: GoDuration,
+        /// A server that is more entries behind the leader is unhealthy.
         "MaxTrailingLogs" max_trailing_logs: u64,
+        /// The leader removes no server if fewer voters than this would remain.
         "MinQuorum" min_quorum: u64,
         "ModifyIndex" modify_index: u64,
+        /// A server that has not answered for this long is dead.
         "ServerStabilizationTime" server_stabilization_time: GoDuration,
     }
+    /// The health of the servers.
     AutopilotHealth {
+        /// How many more servers may fail before the quorum is lost.
         "FailureTolerance" failure_tolerance: u64,
+        /// True if all servers are healthy.
         "Healthy" healthy: bool,
+        /// The id of the leader.
         "Leader" leader: String,
+        /// One entry for each server.
         "Servers" servers: Vec<ServerHealth>,
+        /// The ids of the servers that vote.
         "Voters" voters: Vec<String>,
     }
-    ServerHealth {
+    /// The health of one server.
+    ServerHealth like crate::agent::RaftServer {
         "Address" address: String,
+        /// True if it answers and keeps up with the log.
         "Healthy" healthy: bool,
         "ID" id: String,
+        /// The time since its last contact with the leader.
         "LastContact" last_contact: GoDuration,
+        /// The index of its last log entry.
         "LastIndex" last_index: u64,
+        /// The term of its last log entry.
         "LastTerm" last_term: u64,
         "Leader" leader: bool,
+        /// Its name.
         "Name" name: String,
+        /// Whether it answers, such as `alive` or `failed`.
         "SerfStatus" serf_status: String,
+        /// When its health last changed, in RFC 3339.
         "StableSince" stable_since: String,
+        /// The version that it reports.
         "Version" version: String,
         "Voter" voter: bool,
     }

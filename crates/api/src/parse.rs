@@ -1,18 +1,21 @@
 //! Types of `/v1/jobs/parse`.
 
-use model::openapi_schema::{Described, SchemaRegistry};
-use serde_json::{Value, json};
+use model::openapi_schema::{Described, SchemaRegistry, reference};
+use serde_json::Value;
 
 use crate::job::Job;
-use crate::job::block::{Migrate, Reschedule};
 use crate::shape::shape;
 
 shape! {
-    /// `hclv1` is accepted and ignored, because one parser reads both syntaxes.
-    ParseRequest {
+    /// A job file to turn into JSON.
+    ParseRequest as "JobParseRequest" {
+        /// If true, the answer has the defaults filled in.
         "Canonicalize" canonicalize: bool,
+        /// The text of the job file. Required.
         "JobHCL" job_hcl: String,
+        /// Values for the file's variables, written as in a variables file.
         "Variables" variables: String,
+        /// Has no effect, because one parser reads both syntaxes.
         "hclv1" hcl_v1: bool,
     }
 }
@@ -26,23 +29,17 @@ const LEGACY_FIELDS: [&str; 2] = ["ConsulToken", "VaultToken"];
 
 impl Described for ParsedJob {
     fn schema(registry: &mut SchemaRegistry) -> Value {
-        let path = concat!(module_path!(), "::ParsedJob");
-        let job = Job::schema(registry);
-        let name = job["$ref"].as_str().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
-        let mut schema = registry.schemas[name].clone();
-        let further = [
-            ("Migrate", Option::<Migrate>::schema(registry)),
-            ("Reschedule", Option::<Reschedule>::schema(registry)),
-        ];
+        const NAME: &str = "ParsedJob";
+        Job::schema(registry);
+        let mut schema = registry.schemas[Job::OBJECT.name].clone();
+        schema["description"] = "A job as its file says it, in the form that a registration takes.".into();
         if let Some(fields) = schema["properties"].as_object_mut() {
             LEGACY_FIELDS.iter().for_each(|gone| drop(fields.remove(*gone)));
-            fields.extend(further.map(|(name, schema)| (name.to_owned(), schema)));
         }
         if let Some(always) = schema["required"].as_array_mut() {
             always.retain(|name| !LEGACY_FIELDS.iter().any(|gone| name == gone));
         }
-        let name = path.replace("::", ".");
-        registry.schemas.insert(name.clone(), schema);
-        json!({ "$ref": format!("#/components/schemas/{name}") })
+        registry.schemas.insert(NAME.to_owned(), schema);
+        reference(NAME)
     }
 }

@@ -9,14 +9,31 @@ use crate::shape::shape;
 use model::eval::DesiredUpdates;
 
 shape! {
-    PlanRequest { "Diff" diff: bool, "Job" job: Option<Job>, "PolicyOverride" policy_override: bool }
-    PlanResponse {
+    /// A job to try out.
+    PlanRequest as "JobPlanRequest" {
+        /// If true, the answer says how the job differs from the stored one.
+        "Diff" diff: bool,
+        /// The job. Its id must be that in the path.
+        "Job" job: Option<Job>,
+        /// Has no effect, but needs the capability `sentinel-override`.
+        "PolicyOverride" policy_override: bool,
+    }
+    /// What the scheduler would do if the job were registered now.
+    PlanResponse as "JobPlanResponse" {
+        /// How many allocations of each group would be placed, updated and stopped.
         "Annotations" annotations: Option<Annotations>,
+        /// The blocked evaluation that would wait for room, if any.
         "CreatedEvals" created_evals: Option<Vec<Evaluation>>,
+        /// How the job differs from the stored one, if the request asked for that.
         "Diff" diff: Option<JobDiff>,
+        /// Why allocations would find no node, by the name of the group.
         "FailedTGAllocs" failed_tg_allocs: Option<BTreeMap<String, Metric>>,
+        /// The same as `JobModifyIndex`.
         "Index" index: u64,
+        /// That of the stored job, or 0 if there is none. Register with `EnforceIndex` and this value to be sure that
+        /// the job has not changed since.
         "JobModifyIndex" job_modify_index: u64,
+        /// When a periodic job would launch next, in RFC 3339.
         "NextPeriodicLaunch" next_periodic_launch: Option<String>,
         "Warnings" warnings: String,
     }

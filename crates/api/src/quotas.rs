@@ -11,40 +11,68 @@ use crate::namespaces::hash;
 use crate::shape::shape;
 
 shape! {
+    /// Limits on what the namespaces that name this quota may use together.
     QuotaSpec {
         "CreateIndex" create_index: u64,
         "Description" description: String,
+        /// The limits, for the cluster's own region.
         "Limits" limits: Option<Vec<QuotaLimit>>,
         "ModifyIndex" modify_index: u64,
+        /// The name of the quota.
         "Name" name: String,
     }
-    /// The limits of one region, or their usage. `VariablesLimit` is the older name of `Storage.VariablesMB`.
+    /// The limits of one region, or their usage.
     QuotaLimit {
         "Hash" hash: Option<String>,
+        /// The region of the cluster.
         "Region" region: String,
+        /// The amounts.
         "RegionLimit" region_limit: Option<QuotaResources>,
+        /// The older name of `Storage.VariablesMB`.
         "VariablesLimit" variables_limit: Option<i64>,
     }
-    /// `Count`, the number of allocations, is Drover's own. `NodePool` names an entry of `NodePools`.
+    /// Amounts in a quota. As a limit, 0 or null means unlimited, and -1 allows nothing.
     QuotaResources {
+        /// Processor time, in MHz, including reserved cores.
         "CPU" cpu: Option<i64>,
+        /// Reserved cores.
         "Cores" cores: Option<i64>,
+        /// The number of allocations. Nomad does not have this field.
         "Count" count: Option<i64>,
+        /// Devices by kind.
         "Devices" devices: Option<Vec<QuotaDevice>>,
+        /// Reserved memory, in MiB.
         "MemoryMB" memory_mb: Option<i64>,
+        /// The memory that tasks may use at most, in MiB.
         "MemoryMaxMB" memory_max_mb: Option<i64>,
+        /// In an entry of `NodePools`, the name of the pool.
         "NodePool" node_pool: String = empty,
+        /// Further amounts for the jobs of single node pools.
         "NodePools" node_pools: Option<Vec<QuotaResources>>,
+        /// Variables and host volumes.
         "Storage" storage: Option<QuotaStorage>,
     }
-    /// Here a count of 0 allows nothing.
-    QuotaDevice { "Count" count: Option<i64>, "Name" name: String }
-    QuotaStorage { "HostVolumesMB" host_volumes_mb: Option<i64>, "VariablesMB" variables_mb: Option<i64> }
-    /// `Used` has the hashes of the limits as its keys.
+    /// An amount of devices in a quota.
+    QuotaDevice {
+        /// The number of devices. As a limit, 0 allows none.
+        "Count" count: Option<i64>,
+        /// The kind of device: `type`, `vendor/type` or `vendor/type/model`.
+        "Name" name: String,
+    }
+    /// Amounts of storage in a quota.
+    QuotaStorage {
+        /// The capacity that dynamic host volumes ask for, in MiB.
+        "HostVolumesMB" host_volumes_mb: Option<i64>,
+        /// The encrypted items of variables, in MiB.
+        "VariablesMB" variables_mb: Option<i64>,
+    }
+    /// What the namespaces of a quota use.
     QuotaUsage {
         "CreateIndex" create_index: u64,
         "ModifyIndex" modify_index: u64,
+        /// The name of the quota.
         "Name" name: String,
+        /// The usage, by the `Hash` of each limit.
         "Used" used: BTreeMap<String, QuotaLimit>,
     }
 }

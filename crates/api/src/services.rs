@@ -5,27 +5,36 @@ use crate::shape::shape;
 shape! {
     /// One allocation's instance of a service.
     ServiceRegistration {
+        /// The address of the instance.
         "Address" address: String,
         "AllocID" alloc_id: String,
         "CreateIndex" create_index: u64,
+        /// The datacenter of its node.
         "Datacenter" datacenter: String,
+        /// The id of the registration.
         "ID" id: String,
         "JobID" job_id: String,
         "ModifyIndex" modify_index: u64,
         "Namespace" namespace: String,
         "NodeID" node_id: String,
+        /// The port of the instance.
         "Port" port: i64,
+        /// The name of the service.
         "ServiceName" service_name: String,
+        /// The tags of the instance.
         "Tags" tags: Vec<String>,
     }
     /// The services of one namespace.
     NamespaceServices {
+        /// The name of the namespace.
         "Namespace" namespace: String,
+        /// Its services.
         "Services" services: Vec<ServiceStub>,
     }
     /// A service in a list, with the tags of all of its registrations.
-    ServiceStub {
+    ServiceStub like ServiceRegistration {
         "ServiceName" service_name: String,
+        /// The tags of all its instances.
         "Tags" tags: Vec<String>,
     }
 }

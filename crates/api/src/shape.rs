@@ -1,19 +1,24 @@
 //! The `shape!` macro, which defines an API type, its JSON names and its schema from one list of fields.
 //!
 //! Fields are sorted by JSON name, because Nomad's encoder sorts them. A field marked `= empty` is omitted when empty.
-//! A field written `A as B` has the Rust type `A` and the schema of `B`.
+//! A field written `A as B` has the Rust type `A` and the schema of `B`. [`model::describe`] says what the comments
+//! do, and `as` and `like` after the name of a type.
 
 use std::collections::BTreeMap;
 
 macro_rules! shape {
-    ($($(#[$doc:meta])* $name:ident { $($wire:literal $field:ident: $ty:ty $(as $shown:ty)? $(= $omit:ident)?),* $(,)? })+) => {
+    ($(
+        $(#[doc = $doc:literal])* $name:ident $(as $public:literal)? $(like $like:ty)? {
+            $($(#[doc = $about:literal])* $wire:literal $field:ident: $ty:ty $(as $shown:ty)? $(= $omit:ident)?),* $(,)?
+        }
+    )+) => {
         $(
-            $(#[$doc])*
+            $(#[doc = $doc])*
             #[derive(Debug, Clone, Default, PartialEq, serde::Serialize, serde::Deserialize)]
             #[serde(default)]
             pub struct $name {
                 $(
-                    #[doc = concat!("`", $wire, "` of the documented object.")]
+                    $(#[doc = $about])*
                     #[serde(rename = $wire)]
                     $(
                         #[doc = concat!("Left out while ", stringify!($omit), ".")]
@@ -22,15 +27,12 @@ macro_rules! shape {
                     pub $field: $ty,
                 )*
             }
-            impl model::openapi_schema::Described for $name {
-                fn schema(registry: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
-                    registry.object(concat!(module_path!(), "::", stringify!($name)), |_registry, _fields| {
-                        $(_fields.add(
-                            $wire,
-                            crate::shape::schema_of!(_registry, $ty $(, $shown)?),
-                            crate::shape::always!($($omit)?),
-                        );)*
-                    })
+            model::describe! {
+                $(#[doc = $doc])* $name $(as $public)? $(like $like)? {
+                    $(
+                        $(#[doc = $about])*
+                        $wire: crate::shape::shown!($ty $(, $shown)?) = crate::shape::always!($($omit)?),
+                    )*
                 }
             }
         )+
@@ -38,16 +40,16 @@ macro_rules! shape {
 }
 pub(crate) use shape;
 
-/// The schema of a field, using its `as` type if it has one.
-macro_rules! schema_of {
-    ($registry:ident, $ty:ty) => {
-        <$ty as model::openapi_schema::Described>::schema($registry)
+/// The type whose schema a field has: its `as` type if it has one.
+macro_rules! shown {
+    ($ty:ty) => {
+        $ty
     };
-    ($registry:ident, $ty:ty, $shown:ty) => {
-        <$shown as model::openapi_schema::Described>::schema($registry)
+    ($ty:ty, $shown:ty) => {
+        $shown
     };
 }
-pub(crate) use schema_of;
+pub(crate) use shown;
 
 /// Whether a field is present in every response.
 macro_rules! always {

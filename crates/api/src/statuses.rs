@@ -3,22 +3,40 @@
 use crate::shape::shape;
 
 shape! {
-    JobStatusesRequest { "IncludeChildren" include_children: bool, "Jobs" jobs: Option<Vec<JobName>> }
-    JobName { "ID" id: String, "Namespace" namespace: String }
+    /// The jobs whose status is wanted.
+    JobStatusesRequest {
+        /// Has no effect: the answer has the jobs that are named.
+        "IncludeChildren" include_children: bool,
+        /// The jobs. At least one is required.
+        "Jobs" jobs: Option<Vec<JobName>>,
+    }
+    /// Names a job.
+    JobName {
+        /// The id of the job.
+        "ID" id: String,
+        /// The namespace of the job. Without one, it is the request's.
+        "Namespace" namespace: String,
+    }
     /// A job with its allocations and latest deployment.
-    JobStatus {
+    JobStatus like crate::job::Job {
+        /// The job's allocations.
         "Allocs" allocs: Option<Vec<AllocStatus>>,
+        /// The status of each child of a periodic or parameterized job.
         "ChildStatuses" child_statuses: Option<Vec<String>>,
         "Datacenters" datacenters: Vec<String>,
+        /// The counts of all groups together.
         "GroupCountSum" group_count_sum: i64,
         "ID" id: String,
+        /// True if the job's metadata has the key `pack.name`.
         "IsPack" is_pack: bool,
+        /// The job's newest deployment, if any.
         "LatestDeployment" latest_deployment: Option<LatestDeployment>,
         "ModifyIndex" modify_index: u64,
         "Name" name: String,
         "Namespace" namespace: String,
         "NodePool" node_pool: String,
         "ParentID" parent_id: String,
+        /// The priority of the job.
         "Priority" priority: i64,
         "Status" status: String,
         "Stop" stop: bool,
@@ -26,22 +44,33 @@ shape! {
         "Type" kind: String,
         "Version" version: u64,
     }
-    AllocStatus {
+    /// An allocation in the status of a job.
+    AllocStatus as "JobAllocStatus" like crate::allocations::Allocation {
         "ClientStatus" client_status: String,
         "DeploymentStatus" deployment_status: HealthStatus,
         "FollowupEvalID" followup_eval_id: String,
+        /// The name of the task group.
         "Group" group: String,
+        /// Always false.
         "HasPausedTask" has_paused_task: bool,
         "ID" id: String,
         "JobVersion" job_version: u64,
         "NodeID" node_id: String,
     }
-    HealthStatus { "Canary" canary: bool, "Healthy" healthy: Option<bool> }
-    LatestDeployment {
+    /// The health of an allocation in the status of a job.
+    HealthStatus as "JobAllocHealth" like crate::allocations::Health {
+        "Canary" canary: bool,
+        "Healthy" healthy: Option<bool>,
+    }
+    /// A deployment in the status of a job.
+    LatestDeployment like crate::deployments::Deployment {
+        /// True if the deployment runs and every group with canaries promotes them by itself.
         "AllAutoPromote" all_auto_promote: bool,
         "ID" id: String,
+        /// True if the deployment has not ended.
         "IsActive" is_active: bool,
         "JobVersion" job_version: u64,
+        /// True if the deployment runs and has canaries that are not promoted.
         "RequiresPromotion" requires_promotion: bool,
         "Status" status: String,
         "StatusDescription" status_description: String,

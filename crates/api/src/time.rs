@@ -128,9 +128,9 @@ pub fn rfc3339_or_null(ns: i64) -> Option<String> {
 impl model::openapi_schema::Described for GoDuration {
     fn schema(registry: &mut model::openapi_schema::SchemaRegistry) -> serde_json::Value {
         if registry.requests {
-            return serde_json::json!({ "type": ["string", "number"], "description": "a Go duration such as 24h, or nanoseconds" });
+            return serde_json::json!({ "type": ["string", "number"], "description": "A text such as `24h`, or nanoseconds." });
         }
-        serde_json::json!({ "type": "string", "description": "a Go duration such as 24h0m0s" })
+        serde_json::json!({ "type": "string", "description": "A text such as `24h0m0s`." })
     }
 }
 

@@ -4,10 +4,22 @@ use crate::job::Job;
 use crate::shape::shape;
 
 shape! {
-    JobValidateRequest { "Job" job: Option<Job>, "Namespace" namespace: String, "Region" region: String }
+    /// A job to check.
+    JobValidateRequest {
+        /// The job. Required.
+        "Job" job: Option<Job>,
+        /// Has no effect. The job's own namespace counts, or else the query parameter.
+        "Namespace" namespace: String,
+        /// Has no effect.
+        "Region" region: String,
+    }
+    /// What is wrong with a job.
     JobValidateResponse {
+        /// Always true. A node checks the options of the driver only when it starts the task.
         "DriverConfigValidated" driver_config_validated: bool,
+        /// All errors as one text. Empty if the job is valid.
         "Error" error: String,
+        /// The errors one by one, or null if the job is valid.
         "ValidationErrors" validation_errors: Option<Vec<String>>,
         "Warnings" warnings: String,
     }

@@ -6,17 +6,29 @@ use crate::shape::shape;
 use crate::time::GoDuration;
 
 shape! {
-    VariableDecrypted {
+    /// Keys and values under one path, which the servers store encrypted.
+    VariableDecrypted as "Variable" {
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: i64,
+        /// The keys and values, of at most 64 KiB together. Lists leave them out.
         "Items" items: Option<BTreeMap<String, String>> = empty,
+        /// The lock, if the variable is locked. Only its holder and management tokens see it.
         "Lock" lock: Option<VariableLock> = empty,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time: i64,
         "Namespace" namespace: String,
+        /// The path of the variable. In a request, the path of the URL counts.
         "Path" path: String,
     }
-    VariableLock { "ID" id: String = empty, "LockDelay" lock_delay: GoDuration, "TTL" ttl: GoDuration }
+    /// A lock on a variable.
+    VariableLock {
+        /// The id that renews and releases the lock.
+        "ID" id: String = empty,
+        /// How long the lock stays unavailable after it has expired.
+        "LockDelay" lock_delay: GoDuration,
+        /// How long the lock lasts without a renewal.
+        "TTL" ttl: GoDuration,
+    }
 }
 
 impl VariableDecrypted {

@@ -25,18 +25,37 @@ impl Described for HostVolume {
 }
 
 shape! {
-    /// Body of a creation or registration of a host volume.
-    HostVolumeRequest { "Volume" volume: Option<DynamicVolume> }
+    /// A host volume to create or register.
+    HostVolumeRequest {
+        /// The volume. Required.
+        "Volume" volume: Option<DynamicVolume>,
+    }
     /// The response to creating or registering a host volume.
-    HostVolumeWritten { "Index" index: u64, "Volume" volume: DynamicVolume, "Warnings" warnings: String }
+    HostVolumeWritten {
+        "Index" index: u64,
+        /// The volume as it now is.
+        "Volume" volume: DynamicVolume,
+        "Warnings" warnings: String,
+    }
+    /// The result of deleting a host volume.
     HostVolumeDeleted { "Index" index: u64 }
-    /// Body of a registration of CSI volumes.
-    VolumesRequest { "Volumes" volumes: Vec<Volume> }
+    /// CSI volumes to register. Drover refuses them.
+    VolumesRequest as "CsiVolumesRequest" {
+        /// The volumes.
+        "Volumes" volumes: Vec<Volume>,
+    }
     /// A CSI volume.
-    Volume {
+    Volume as "CsiVolume" {
+        /// The id of the volume.
         "ID" id: String,
+        /// The CSI plugin that provides it.
         "PluginID" plugin_id: String,
+        /// The ways in which jobs may use it.
         "RequestedCapabilities" requested_capabilities: Vec<Value> as Vec<Capability>,
     }
-    Capability { "AccessMode" access_mode: String, "AttachmentMode" attachment_mode: String }
+    /// One way in which jobs may use a CSI volume.
+    Capability as "CsiCapability" like model::node::volume::VolumeCapability {
+        "AccessMode" access_mode: String,
+        "AttachmentMode" attachment_mode: String,
+    }
 }

@@ -1,24 +1,18 @@
 //! Types of the `whatif` API, a Drover extension that simulates changes to nodes or jobs.
 
-use model::openapi_schema::{Described, SchemaRegistry};
 use serde::Deserialize;
-use serde_json::Value;
 
 use crate::evaluations::Metric;
 use crate::job::Job;
 use crate::shape::shape;
 
-/// The changes to simulate. At least one is required.
+/// The body of a request. Unlike other bodies it refuses unknown fields, so it is described below.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase", deny_unknown_fields)]
 pub struct WhatIfRequest {
-    /// Id or id prefix of a node to drain.
     pub drain: String,
-    /// Id or id prefix of a node to mark as down.
     pub lost_node: String,
-    /// Nodes to add.
     pub new_node: Option<NewNode>,
-    /// A job to register.
     pub job: Option<Job>,
 }
 
@@ -26,9 +20,7 @@ pub struct WhatIfRequest {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase", deny_unknown_fields)]
 pub struct NewNode {
-    /// Id or id prefix of the node to copy.
     pub like: String,
-    /// Defaults to 1.
     #[serde(default)]
     pub count: Option<u32>,
 }
@@ -36,48 +28,62 @@ pub struct NewNode {
 shape! {
     /// The result of a simulation.
     WhatIf {
+        /// How many evaluations the simulation ran.
         "Evaluations" evaluations: u64,
         "Index" index: u64,
+        /// The allocations that would stop, start or move.
         "Moves" moves: Vec<Move>,
+        /// The allocations that would find no node.
         "Unplaced" unplaced: Vec<Unplaced>,
     }
     /// An allocation that would stop, start or move to another node.
-    Move {
+    Move as "WhatIfMove" {
         "AllocID" alloc_id: String,
+        /// The id of the node that it would leave. Empty for a new allocation.
         "From" from: String,
+        /// The name of the task group.
         "Group" group: String,
         "JobID" job_id: String,
+        /// The name of the allocation.
         "Name" name: String,
         "Namespace" namespace: String,
+        /// The id of the node that it would go to. Empty if it would only stop.
         "To" to: String,
+        /// The reason, in words.
         "Why" why: String,
     }
     /// Allocations of a group that could not be placed.
-    Unplaced {
+    Unplaced as "WhatIfUnplaced" like Move {
+        /// How many allocations.
         "Count" count: i64,
         "Group" group: String,
         "JobID" job_id: String,
+        /// What the scheduler saw.
         "Metric" metric: Option<Metric>,
         "Namespace" namespace: String,
     }
 }
 
-impl Described for WhatIfRequest {
-    fn schema(registry: &mut SchemaRegistry) -> Value {
-        registry.object(concat!(module_path!(), "::WhatIfRequest"), |registry, fields| {
-            fields.add("Drain", String::schema(registry), false);
-            fields.add("Job", Option::<Job>::schema(registry), false);
-            fields.add("LostNode", String::schema(registry), false);
-            fields.add("NewNode", Option::<NewNode>::schema(registry), false);
-        })
+model::describe! {
+    /// The changes to simulate. At least one is required.
+    WhatIfRequest {
+        /// The id or id prefix of a node to drain.
+        "Drain": String = false,
+        /// A job to register.
+        "Job": Option<Job> = false,
+        /// The id or id prefix of a node to mark as down.
+        "LostNode": String = false,
+        /// Nodes to add.
+        "NewNode": Option<NewNode> = false,
     }
 }
 
-impl Described for NewNode {
-    fn schema(registry: &mut SchemaRegistry) -> Value {
-        registry.object(concat!(module_path!(), "::NewNode"), |registry, fields| {
-            fields.add("Count", Option::<u32>::schema(registry), false);
-            fields.add("Like", String::schema(registry), true);
-        })
+model::describe! {
+    /// Copies of an existing node.
+    NewNode {
+        /// The number of copies. The default is 1.
+        "Count": Option<u32> = false,
+        /// The id or id prefix of the node to copy.
+        "Like": String = true,
     }
 }

@@ -39,3 +39,4 @@ pub use options::{FileError, Files, Given, Options, Request};
 pub use parse::{parse, parse_request};
 pub use position::Position;
 pub use schema::keys::keys;
+pub use schema::outline::{BlockOutline, KeyOutline, outline};

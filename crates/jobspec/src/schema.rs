@@ -1,4 +1,7 @@
 //! The job specification as data: its attributes and blocks, and their API names.
+//!
+//! `docs/reference/job-files.md` takes the meaning of a key from the comment on its field in the API. Only a key
+//! that has no such field, or means something else, says so here with `about`.
 
 pub(crate) mod connect;
 pub(crate) mod gateway;
@@ -6,6 +9,7 @@ pub(crate) mod group;
 pub(crate) mod job;
 pub(crate) mod keys;
 pub(crate) mod network;
+pub(crate) mod outline;
 pub(crate) mod service;
 pub(crate) mod task;
 
@@ -34,6 +38,8 @@ pub(crate) struct Attribute {
     /// If set, an omitted or null attribute becomes null. Otherwise it becomes empty, zero or false.
     pub(crate) null: bool,
     pub(crate) required: bool,
+    /// What the key means, if its field in the API does not say it.
+    pub(crate) about: &'static str,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,6 +77,8 @@ pub(crate) struct Sub {
     pub(crate) name: &'static str,
     pub(crate) json: &'static str,
     pub(crate) form: Form,
+    /// What the block means, if its field in the API does not say it.
+    pub(crate) about: &'static str,
 }
 
 #[derive(Clone, Copy)]
@@ -100,8 +108,8 @@ pub(crate) enum Form {
     TaskScaling,
 }
 
-const fn attribute(name: &'static str, json: &'static str, kind: Kind) -> Attribute {
-    Attribute { name, json, kind, null: false, required: false }
+pub(crate) const fn attribute(name: &'static str, json: &'static str, kind: Kind) -> Attribute {
+    Attribute { name, json, kind, null: false, required: false, about: "" }
 }
 
 impl Attribute {
@@ -111,6 +119,16 @@ impl Attribute {
 
     pub(crate) const fn required(self) -> Self {
         Self { required: true, ..self }
+    }
+
+    pub(crate) const fn about(self, about: &'static str) -> Self {
+        Self { about, ..self }
+    }
+}
+
+impl Sub {
+    pub(crate) const fn about(self, about: &'static str) -> Self {
+        Self { about, ..self }
     }
 }
 
@@ -139,5 +157,5 @@ pub(crate) const fn texts(name: &'static str, json: &'static str) -> Attribute {
 }
 
 pub(crate) const fn sub(name: &'static str, json: &'static str, form: Form) -> Sub {
-    Sub { name, json, form }
+    Sub { name, json, form, about: "" }
 }

@@ -1,12 +1,16 @@
 //! OpenAPI 3.1 schemas, generated from the same definitions as the types. The server also derives the types that
 //! filters see from them.
 
+mod object;
+mod shared_fields;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
 use crate::wire::{self, Blob, Free, List, Ns};
+pub use object::{Field, Object};
 
 /// The named schemas of one document.
 ///
@@ -15,48 +19,65 @@ use crate::wire::{self, Blob, Free, List, Ns};
 #[derive(Debug, Default)]
 pub struct SchemaRegistry {
     pub schemas: BTreeMap<String, Value>,
+    /// What each schema was made from, by the same names.
+    pub objects: BTreeMap<String, &'static Object>,
     /// True while bodies of requests are described.
     pub requests: bool,
 }
 
-/// The fields of an object.
-#[derive(Debug, Default)]
-pub struct Fields {
-    properties: Map<String, Value>,
-    always: Vec<&'static str>,
-    requests: bool,
-}
-
-impl Fields {
-    /// Adds a field. `always` is false if responses omit it when empty.
-    pub fn add(&mut self, name: &'static str, schema: Value, always: bool) {
-        // In a request `null` stands for "left out".
-        let schema = if self.requests && !takes_null(&schema) { or_null(&schema) } else { schema };
-        self.properties.insert(name.to_owned(), schema);
-        if always {
-            self.always.push(name);
-        }
-    }
-}
-
 impl SchemaRegistry {
-    /// Registers an object under its type's path, once, and returns a reference to it.
-    pub fn object(&mut self, path: &str, describe: impl FnOnce(&mut Self, &mut Fields)) -> Value {
-        let name = path.replace("::", ".");
-        let name = if self.requests { format!("request.{name}") } else { name };
-        if !self.schemas.contains_key(&name) {
-            // Insert a placeholder first, because the type may be recursive.
-            self.schemas.insert(name.clone(), Value::Null);
-            let mut fields = Fields { requests: self.requests, ..Fields::default() };
-            describe(self, &mut fields);
-            let mut schema = json!({ "type": "object", "properties": fields.properties });
-            if !self.requests && !fields.always.is_empty() {
-                schema["required"] = fields.always.into();
+    /// Registers an object, once, and returns a reference to it.
+    ///
+    /// # Panics
+    ///
+    /// Another type has the same name. The test that builds the document finds that.
+    pub fn object(&mut self, object: &'static Object) -> Value {
+        let name = if self.requests { request_name(object.name) } else { object.name.to_owned() };
+        // The object is noted before its fields are described, because the type may be recursive.
+        match self.objects.insert(name.clone(), object) {
+            Some(known) => assert_eq!(known.rust_path, object.rust_path, "two schemas are called {name}"),
+            None => {
+                let schema = self.describe(object);
+                self.schemas.insert(name.clone(), schema);
             }
-            self.schemas.insert(name.clone(), schema);
         }
-        json!({ "$ref": format!("#/components/schemas/{name}") })
+        reference(&name)
     }
+
+    fn describe(&mut self, object: &Object) -> Value {
+        let mut properties = Map::new();
+        for field in object.fields {
+            let schema = (field.schema)(self);
+            // The type says how a value is written, such as the unit of a duration.
+            let of_type = schema["description"].as_str().or(schema["anyOf"][0]["description"].as_str());
+            let description = match (object.about_field(field.name), of_type) {
+                (Some(about), Some(of_type)) => format!("{about} {of_type}"),
+                (about, _) => about.unwrap_or_default().to_owned(),
+            };
+            // In a request `null` stands for "left out".
+            let mut schema = if self.requests && !takes_null(&schema) { or_null(&schema) } else { schema };
+            schema["description"] = description.into();
+            properties.insert(field.name.to_owned(), schema);
+        }
+        let mut schema =
+            json!({ "type": "object", "description": object.about.trim(), "properties": properties });
+        let always: Vec<_> =
+            object.fields.iter().filter(|field| field.always).map(|field| field.name).collect();
+        if !self.requests && !always.is_empty() {
+            schema["required"] = always.into();
+        }
+        schema
+    }
+}
+
+/// The name of an object's schema in requests: `JobInput` for `Job`. A name that ends in `Request` stays.
+pub fn request_name(name: &str) -> String {
+    if name.ends_with("Request") { name.to_owned() } else { format!("{name}Input") }
+}
+
+/// A reference to the schema of this name.
+pub fn reference(name: &str) -> Value {
+    json!({ "$ref": format!("#/components/schemas/{name}") })
 }
 
 /// A type with a JSON schema.
@@ -97,9 +118,9 @@ plain! {
     u16 => { "type": "integer", "minimum": 0, "maximum": 65535 },
     u8 => { "type": "integer", "minimum": 0, "maximum": 255 },
     usize => { "type": "integer", "minimum": 0 },
-    Blob => { "type": ["string", "null"], "contentEncoding": "base64" },
-    Free => { "type": ["object", "null"], "description": "free-form object" },
-    Value => { "description": "free-form" },
+    Blob => { "type": ["string", "null"], "contentEncoding": "base64", "description": "In base64." },
+    Free => { "type": ["object", "null"] },
+    Value => {},
 }
 
 impl<T: Described> Described for Option<T> {
@@ -148,9 +169,11 @@ impl Described for Ns {
     fn schema(registry: &mut SchemaRegistry) -> Value {
         match registry.requests {
             true => {
-                json!({ "type": ["integer", "string"], "description": "nanoseconds, or a text such as 30s" })
+                json!({ "type": ["integer", "string"], "description": "In nanoseconds, or a text such as `30s`." })
             }
-            false => json!({ "type": "integer", "format": "int64", "description": "nanoseconds" }),
+            false => json!({
+                "type": "integer", "format": "int64", "x-unit": "nanoseconds", "description": "In nanoseconds.",
+            }),
         }
     }
 }

@@ -14,26 +14,27 @@ use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-/// Defines a struct, its serialized field names and its schema from one list of fields.
+/// Defines a struct, its serialized field names and its schema from one list of fields. [`crate::describe`] says what
+/// the comments, `as` and `like` do.
 macro_rules! wire {
-    ($($(#[$doc:meta])* $name:ident { $($wire:literal $field:ident: $ty:ty),* $(,)? })+) => {
+    ($(
+        $(#[doc = $doc:literal])* $name:ident $(as $public:literal)? $(like $like:ty)? {
+            $($(#[doc = $about:literal])* $wire:literal $field:ident: $ty:ty),* $(,)?
+        }
+    )+) => {
         $(
-            $(#[$doc])*
+            $(#[doc = $doc])*
             #[derive(Debug, Clone, Default, PartialEq, serde::Serialize, serde::Deserialize)]
             #[serde(default)]
             pub struct $name {
                 $(
-                    #[doc = concat!("`", $wire, "` of the documented object.")]
+                    $(#[doc = $about])*
                     #[serde(rename = $wire)]
                     pub $field: $ty,
                 )*
             }
-            impl crate::openapi_schema::Described for $name {
-                fn schema(registry: &mut crate::openapi_schema::SchemaRegistry) -> serde_json::Value {
-                    registry.object(concat!(module_path!(), "::", stringify!($name)), |_registry, _fields| {
-                        $(_fields.add($wire, <$ty as crate::openapi_schema::Described>::schema(_registry), true);)*
-                    })
-                }
+            crate::describe! {
+                $(#[doc = $doc])* $name $(as $public)? $(like $like)? { $($(#[doc = $about])* $wire: $ty = true,)* }
             }
         )+
     };

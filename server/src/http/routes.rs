@@ -6,6 +6,7 @@
 
 #[cfg(test)]
 mod contract_tests;
+mod document;
 #[cfg(test)]
 mod openapi_tests;
 mod pattern;
@@ -22,6 +23,7 @@ use crate::app::App;
 use crate::app::access::Rule;
 use crate::error::ApiError;
 use crate::message::{Request, Response};
+pub(super) use document::openapi_document;
 pub(super) use pattern::Args;
 
 /// Which server can answer a route.
@@ -61,6 +63,8 @@ pub(super) struct Row {
     /// Who may ask while ACLs are on.
     pub(super) rule: Rule,
     pub(super) handler: Handler,
+    /// What the reference says about the route; `rows!` explains the form.
+    comment: &'static str,
     /// Query parameters, request body and responses. `None` only for [`Verb::Other`].
     operation: Option<api::openapi::Operation>,
 }
@@ -69,19 +73,6 @@ pub(super) struct Row {
 pub(super) struct Route {
     pub(super) row: &'static Row,
     pub(super) args: Args,
-}
-
-/// Builds the OpenAPI document from the route table.
-pub(super) fn openapi_document() -> serde_json::Value {
-    api::openapi::document(table::all().filter_map(|row| {
-        let method = match row.verb {
-            Verb::Get | Verb::Act => "get",
-            Verb::Put => "put",
-            Verb::Delete => "delete",
-            Verb::Other => return None,
-        };
-        Some((method, row.path, row.operation.as_ref()?))
-    }))
 }
 
 /// The name and value of the first parameter in a request's path, such as `job` and its id.
@@ -127,7 +118,7 @@ impl Route {
         if fitting.is_some() {
             return Err(ApiError::MethodNotAllowed);
         }
-        match table::NOT_IMPLEMENTED.iter().any(|later| pattern::fit(later, &path).is_some()) {
+        match table::NOT_IMPLEMENTED.iter().any(|(later, _)| pattern::fit(later, &path).is_some()) {
             true => Err(ApiError::NotImplemented(path)),
             false => Err(ApiError::NoRoute),
         }

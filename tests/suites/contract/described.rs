@@ -33,7 +33,7 @@ impl Described {
         // Requests may contain unknown fields.
         schemas
             .iter_mut()
-            .filter(|(name, _)| !name.starts_with("request."))
+            .filter(|(name, _)| !name.ends_with("Input") && !name.ends_with("Request"))
             .for_each(|(_, schema)| close(schema));
         Described { document, validators: BTreeMap::new(), answered: BTreeSet::new() }
     }
@@ -70,8 +70,9 @@ impl Described {
         if recorded.body.is_empty() && EMPTY.iter().any(|(known, _)| *known == name) {
             return None;
         }
-        let kind =
-            [recorded.content_type.as_str(), "*/*"].into_iter().find(|kind| contents.contains_key(*kind));
+        let kind = [recorded.content_type.as_str(), "application/octet-stream"]
+            .into_iter()
+            .find(|kind| contents.contains_key(*kind));
         let Some(kind) = kind else { return say("the document does not have this content type") };
         let content = contents[kind].clone();
         let values = match values(&content, kind, &recorded.body) {
@@ -126,7 +127,7 @@ impl Described {
     }
 
     /// Finds a request's operation: the matching path with the most literal segments.
-    fn find(&self, recorded: &Exchange) -> Option<(String, String)> {
+    pub(crate) fn find(&self, recorded: &Exchange) -> Option<(String, String)> {
         let path = api::query::percent_decode(recorded.target.split('?').next()?, false);
         let fitting =
             self.document["paths"].as_object()?.iter().filter(|(template, _)| fits(template, &path));
@@ -171,8 +172,23 @@ fn values(content: &Value, kind: &str, body: &[u8]) -> Result<Vec<Value>, String
 
 fn validator(document: &Value, schema: &Value) -> Validator {
     let mut root: Map<String, Value> = schema.as_object().cloned().unwrap_or_default();
-    root.insert("components".to_owned(), json!({ "schemas": document["components"]["schemas"] }));
+    let mut needed = Map::new();
+    collect(document, schema, &mut needed);
+    root.insert("components".to_owned(), json!({ "schemas": needed }));
     jsonschema::draft202012::new(&root.into()).unwrap()
+}
+
+/// Collects the named schemas that a schema refers to. Compiling all of them for each validator would be slow.
+fn collect(document: &Value, schema: &Value, needed: &mut Map<String, Value>) {
+    if let Some(name) = schema["$ref"].as_str().and_then(|reference| reference.rsplit('/').next()) {
+        let named = &document["components"]["schemas"][name];
+        if !needed.contains_key(name) {
+            needed.insert(name.to_owned(), named.clone());
+            collect(document, named, needed);
+        }
+    }
+    let members = schema.as_object().into_iter().flat_map(Map::values);
+    members.chain(schema.as_array().into_iter().flatten()).for_each(|inner| collect(document, inner, needed));
 }
 
 /// Forbids additional properties in every object schema that lists its fields.

@@ -6,21 +6,32 @@ use crate::shape::shape;
 use crate::time::{GoDuration, OptionalDuration, rfc3339};
 
 shape! {
+    /// A provider whose users or tokens may log in.
     AuthMethod {
+        /// How to reach the provider and check its tokens.
         "Config" config: Option<AuthMethodConfig>,
         "CreateIndex" create_index: u64,
+        /// When this object was created, in RFC 3339.
         "CreateTime" create_time: String,
+        /// True if `drover login` uses this method when it is given none.
         "Default" default: bool,
         "Hash" hash: String,
+        /// How long the token from a login is valid.
         "MaxTokenTTL" max_token_ttl: OptionalDuration as GoDuration,
         "ModifyIndex" modify_index: u64,
+        /// When this object was last changed, in RFC 3339.
         "ModifyTime" modify_time: String,
+        /// The name of the method.
         "Name" name: String,
+        /// `local` or `global`. A cluster has one region, so both work alike.
         "TokenLocality" token_locality: String,
+        /// The name of the token from a login, with variables such as `${auth_method_name}`.
         "TokenNameFormat" token_name_format: String,
+        /// `OIDC` for people with a browser, or `JWT` for programs that have a token.
         "Type" kind: String,
     }
-    AuthMethodStub {
+    /// An auth method in a list.
+    AuthMethodStub like AuthMethod {
         "CreateIndex" create_index: u64,
         "Default" default: bool,
         "Hash" hash: String,
@@ -28,45 +39,79 @@ shape! {
         "Name" name: String,
         "Type" kind: String,
     }
+    /// How the servers reach a provider and check its tokens.
     AuthMethodConfig {
+        /// The addresses to which an OIDC login may return.
         "AllowedRedirectURIs" allowed_redirect_uris: List<String>,
+        /// A token must have one of these audiences.
         "BoundAudiences" bound_audiences: List<String>,
+        /// A token must have one of these issuers.
         "BoundIssuer" bound_issuer: List<String>,
+        /// Claims, each with the name under which binding rules see it as `value.NAME`.
         "ClaimMappings" claim_mappings: Dict,
+        /// How far the provider's clock may be off.
         "ClockSkewLeeway" clock_skew_leeway: OptionalDuration as GoDuration,
+        /// Authorities to trust for `OIDCDiscoveryURL`, in PEM.
         "DiscoveryCaPem" discovery_ca_pem: List<String>,
+        /// How long after its expiry a token is still accepted.
         "ExpirationLeeway" expiration_leeway: OptionalDuration as GoDuration,
+        /// The authority to trust for `JWKSURL`, in PEM.
         "JWKSCACert" jwks_ca_cert: String,
+        /// The address of the provider's public keys.
         "JWKSURL" jwks_url: String,
+        /// The provider's public keys, in PEM.
         "JWTValidationPubKeys" jwt_validation_pub_keys: List<String>,
+        /// Claims that are lists, each with the name under which binding rules see it as `list.NAME`.
         "ListClaimMappings" list_claim_mappings: Dict,
+        /// How long before its start a token is already accepted.
         "NotBeforeLeeway" not_before_leeway: OptionalDuration as GoDuration,
+        /// Not supported. A method that sets it is refused.
         "OIDCClientAssertion" oidc_client_assertion: Option<ClientAssertion>,
+        /// Drover's client id at the provider.
         "OIDCClientID" oidc_client_id: String,
+        /// Drover's client secret at the provider. Answers do not show it.
         "OIDCClientSecret" oidc_client_secret: String,
+        /// If true, the servers do not ask the provider for further claims about the user.
         "OIDCDisableUserInfo" oidc_disable_user_info: bool,
+        /// The address of the provider.
         "OIDCDiscoveryURL" oidc_discovery_url: String,
+        /// If true, logins use PKCE.
         "OIDCEnablePKCE" oidc_enable_pkce: bool,
+        /// The scopes to ask for, beside `openid`.
         "OIDCScopes" oidc_scopes: List<String>,
+        /// The signature algorithms that are accepted.
         "SigningAlgs" signing_algs: List<String>,
+        /// If true, the server logs the claims of each login.
         "VerboseLogging" verbose_logging: bool,
     }
-    /// Read only to refuse it: Drover identifies itself to a provider by its client secret.
-    ClientAssertion { "KeySource" key_source: String }
+    /// Not supported: Drover identifies itself to a provider by its client secret.
+    ClientAssertion {
+        /// Where the key of the assertion would come from.
+        "KeySource" key_source: String,
+    }
+    /// A rule that gives rights to the logins of an auth method.
     BindingRule {
+        /// The name of the auth method.
         "AuthMethod" auth_method: String,
+        /// The name of the role or policy. It may contain claims, such as `${value.team}`.
         "BindName" bind_name: String,
+        /// What the login gets: `role`, `policy` or `management`.
         "BindType" bind_type: String,
         "CreateIndex" create_index: u64,
+        /// When this object was created, in RFC 3339.
         "CreateTime" create_time: String,
         "Description" description: String,
         "Hash" hash: String,
+        /// The id of the rule. The servers choose it.
         "ID" id: String,
         "ModifyIndex" modify_index: u64,
+        /// When this object was last changed, in RFC 3339.
         "ModifyTime" modify_time: String,
+        /// A filter expression on the mapped claims. An empty one matches every login.
         "Selector" selector: String,
     }
-    BindingRuleStub {
+    /// A binding rule in a list.
+    BindingRuleStub like BindingRule {
         "AuthMethod" auth_method: String,
         "CreateIndex" create_index: u64,
         "Description" description: String,
@@ -74,19 +119,38 @@ shape! {
         "ID" id: String,
         "ModifyIndex" modify_index: u64,
     }
-    LoginRequest { "AuthMethodName" auth_method_name: String, "LoginToken" login_token: String }
-    AuthUrlRequest {
+    /// A login with a provider's token.
+    LoginRequest {
+        /// The name of the auth method.
         "AuthMethodName" auth_method_name: String,
+        /// The JWT from the provider.
+        "LoginToken" login_token: String,
+    }
+    /// The start of an OIDC login.
+    AuthUrlRequest as "OidcAuthUrlRequest" like LoginRequest {
+        "AuthMethodName" auth_method_name: String,
+        /// A random text that the caller repeats when it completes the login.
         "ClientNonce" client_nonce: String,
+        /// Where the provider sends the browser afterwards. The method must allow it.
         "RedirectURI" redirect_uri: String,
     }
-    AuthUrl { "AuthURL" auth_url: String }
-    CompleteAuthRequest {
+    /// Where an OIDC login goes on.
+    AuthUrl as "OidcAuthUrl" {
+        /// The provider's page to open in a browser.
+        "AuthURL" auth_url: String,
+    }
+    /// The end of an OIDC login.
+    CompleteAuthRequest as "OidcCompleteAuthRequest" like LoginRequest {
         "AuthMethodName" auth_method_name: String,
+        /// The same as at the start of the login.
         "ClientNonce" client_nonce: String,
+        /// The parameter `code` from the provider's redirect.
         "Code" code: String,
+        /// The parameter `iss` from the provider's redirect, if it has one.
         "Iss" iss: String,
+        /// The same as at the start of the login.
         "RedirectURI" redirect_uri: String,
+        /// The parameter `state` from the provider's redirect.
         "State" state: String,
     }
 }

@@ -6,24 +6,35 @@ use crate::shape::shape;
 use crate::time::{GoDuration, OptionalDuration, rfc3339, rfc3339_or_null};
 
 shape! {
-    /// Nomad sends the secret second, unlike the fields of its other objects, which are sorted.
-    Token {
+    // Nomad sends the secret second, unlike the fields of its other objects, which are sorted.
+    /// A secret that gives its holder rights.
+    Token as "AclToken" {
+        /// The public id, by which the token is read, changed and deleted.
         "AccessorID" accessor_id: String,
+        /// The secret that requests carry.
         "SecretID" secret_id: String,
         "CreateIndex" create_index: u64,
+        /// When this object was created, in RFC 3339.
         "CreateTime" create_time: String,
+        /// How long a new token is valid. Without this or `ExpirationTime`, it does not expire.
         "ExpirationTTL" expiration_ttl: OptionalDuration as GoDuration,
+        /// When the token expires, in RFC 3339.
         "ExpirationTime" expiration_time: Option<String>,
+        /// Stored and without effect, because a cluster has one region. It cannot be changed.
         "Global" global: bool,
         "Hash" hash: Option<String>,
         "ModifyIndex" modify_index: u64,
+        /// A name for people to read.
         "Name" name: String,
+        /// The names of the token's policies.
         "Policies" policies: List<String>,
+        /// The token's roles.
         "Roles" roles: List<RoleLink>,
+        /// `client` has the rights of its policies and roles, and `management` has all rights.
         "Type" kind: String,
     }
     /// A token in a list, without its secret.
-    TokenStub {
+    TokenStub as "AclTokenStub" like Token {
         "AccessorID" accessor_id: String,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time: String,
@@ -36,29 +47,64 @@ shape! {
         "Roles" roles: List<RoleLink>,
         "Type" kind: String,
     }
-    /// A request needs only one of the two fields.
-    RoleLink { "ID" id: String, "Name" name: String }
-    BootstrapRequest { "BootstrapSecret" bootstrap_secret: String }
+    /// Names a role. A request needs only one of the two fields.
+    RoleLink as "AclRoleLink" {
+        /// The id of the role.
+        "ID" id: String,
+        /// The name of the role.
+        "Name" name: String,
+    }
+    /// The first management token.
+    BootstrapRequest as "AclBootstrapRequest" {
+        /// A UUID to use as its secret. Without one, the server makes one.
+        "BootstrapSecret" bootstrap_secret: String,
+    }
+    /// A secret that can be exchanged for a token once.
     OneTimeToken {
+        /// The accessor id of that token.
         "AccessorID" accessor_id: String,
         "CreateIndex" create_index: u64,
+        /// When the secret expires, in RFC 3339.
         "ExpiresAt" expires_at: String,
         "ModifyIndex" modify_index: u64,
+        /// The secret.
         "OneTimeSecretID" one_time_secret_id: String,
     }
-    OneTimeTokenCreated { "Index" index: u64, "OneTimeToken" one_time_token: OneTimeToken }
-    ExchangeRequest { "OneTimeSecretID" one_time_secret_id: String }
-    Exchanged { "Index" index: u64, "Token" token: Token }
-    Role {
+    /// The result of creating a one-time token.
+    OneTimeTokenCreated {
+        "Index" index: u64,
+        /// The one-time token.
+        "OneTimeToken" one_time_token: OneTimeToken,
+    }
+    /// A one-time token to exchange.
+    ExchangeRequest as "OneTimeTokenExchangeRequest" {
+        /// Its secret.
+        "OneTimeSecretID" one_time_secret_id: String,
+    }
+    /// The result of exchanging a one-time token.
+    Exchanged as "OneTimeTokenExchanged" {
+        "Index" index: u64,
+        /// The token that it stood for.
+        "Token" token: Token,
+    }
+    /// A named set of policies that tokens can share.
+    Role as "AclRole" {
         "CreateIndex" create_index: u64,
         "Description" description: String,
         "Hash" hash: String,
+        /// The id of the role. The servers choose it.
         "ID" id: String,
         "ModifyIndex" modify_index: u64,
+        /// The name of the role, which is unique.
         "Name" name: String,
+        /// The role's policies.
         "Policies" policies: List<PolicyLink>,
     }
-    PolicyLink { "Name" name: String }
+    /// Names a policy.
+    PolicyLink as "AclPolicyLink" {
+        /// The name of the policy.
+        "Name" name: String,
+    }
 }
 
 impl Token {

@@ -8,34 +8,56 @@ use serde_json::{Value, json};
 use crate::shape::shape;
 
 shape! {
-    /// Resources of a task, or of an allocation as a whole.
-    Resources {
+    /// Resources of a task or of a whole allocation, in the form that older clients read.
+    Resources as "LegacyResources" {
+        /// Processor time, in MHz.
         "CPU" cpu: i64,
+        /// The number of whole cores.
         "Cores" cores: i64,
+        /// Always null.
         "Devices" devices: Option<Vec<Value>> as Option<Vec<RequestedDevice>>,
+        /// Disk space, in MiB.
         "DiskMB" disk_mb: i64,
+        /// Always 0.
         "IOPS" iops: i64,
+        /// Reserved memory, in MiB.
         "MemoryMB" memory_mb: i64,
+        /// The most memory that may be used, in MiB.
         "MemoryMaxMB" memory_max_mb: i64,
+        /// Always null.
         "NUMA" numa: Option<Value> as Option<Numa>,
+        /// The ports by address.
         "Networks" networks: Option<Vec<Value>> as Option<Vec<Network>>,
+        /// Always 0.
         "SecretsMB" secrets_mb: i64,
     }
-    /// The ports held on one address.
-    Network {
+    /// The ports that an allocation holds on one address.
+    Network as "LegacyNetwork" {
+        /// Always empty.
         "CIDR" cidr: String,
+        /// Always null.
         "CNI" cni: Option<Cni>,
+        /// Always null.
         "DNS" dns: Option<Dns>,
+        /// Always empty.
         "Device" device: String,
+        /// The ports whose numbers the scheduler chose.
         "DynamicPorts" dynamic_ports: Option<Vec<Port>>,
+        /// Always empty.
         "Hostname" hostname: String,
+        /// The address.
         "IP" ip: String,
+        /// Always 0.
         "MBits" mbits: i64,
+        /// Always `host`.
         "Mode" mode: String,
+        /// The ports with fixed numbers.
         "ReservedPorts" reserved_ports: Option<Vec<Port>>,
     }
-    Port {
+    /// A port that an allocation holds, in the form that older clients read.
+    Port as "LegacyPort" like super::PortMapping {
         "HostNetwork" host_network: String,
+        /// Always false.
         "IgnoreCollision" ignore_collision: bool,
         "Label" label: String,
         "To" to: i64,

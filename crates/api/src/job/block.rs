@@ -6,36 +6,68 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
-    Update {
+    /// How a deployment replaces the allocations of a service or system job with a new version.
+    Update as "UpdateStrategy" {
+        /// If true, the deployment is promoted as soon as all canaries are healthy. It needs `Canary` above 0.
         "AutoPromote" auto_promote: Option<bool>,
+        /// If true, a failed deployment returns the job to its last stable version.
         "AutoRevert" auto_revert: Option<bool>,
+        /// How many allocations of the new version start beside the old ones. The update goes on when they are
+        /// promoted.
         "Canary" canary: Option<i64>,
+        /// What makes an allocation healthy: `checks` (its tasks run and its checks pass), `task_states` (its tasks
+        /// run) or `manual` (a call of the API).
         "HealthCheck" health_check: Option<String>,
+        /// An allocation that is not healthy after this time counts as unhealthy.
         "HealthyDeadline" healthy_deadline: Option<Ns>,
+        /// How many allocations are replaced at a time. With 0, all are replaced at once, without a deployment.
         "MaxParallel" max_parallel: Option<i64>,
+        /// How long an allocation must be well before it counts as healthy.
         "MinHealthyTime" min_healthy_time: Option<Ns>,
+        /// The deployment fails if no further allocation becomes healthy for this long. With 0, it fails at the first
+        /// unhealthy one.
         "ProgressDeadline" progress_deadline: Option<Ns>,
+        /// Has no effect. `MinHealthyTime` sets the pace.
         "Stagger" stagger: Option<Ns>,
     }
-    Migrate {
+    /// How the allocations of a service leave a node that is drained.
+    Migrate as "MigrateStrategy" {
+        /// What makes a replacement healthy: `checks` or `task_states`.
         "HealthCheck" health_check: Option<String>,
+        /// A replacement that is not healthy after this time counts as unhealthy.
         "HealthyDeadline" healthy_deadline: Option<Ns>,
+        /// How many allocations of the group move at a time.
         "MaxParallel" max_parallel: Option<i64>,
+        /// How long a replacement must be well before it counts as healthy.
         "MinHealthyTime" min_healthy_time: Option<Ns>,
     }
-    Restart {
+    /// How a node restarts a failed task in its allocation.
+    Restart as "RestartPolicy" {
+        /// How many restarts are allowed in one `Interval`.
         "Attempts" attempts: Option<i64>,
+        /// How long the node waits before a restart.
         "Delay" delay: Option<Ns>,
+        /// The period in which `Attempts` are counted.
         "Interval" interval: Option<Ns>,
+        /// What happens when the attempts are used up: `fail` fails the allocation, and `delay` waits for the next
+        /// interval.
         "Mode" mode: Option<String>,
+        /// If true, a restart waits until the task's templates are rendered again.
         "RenderTemplates" render_templates: Option<bool>,
     }
-    Reschedule {
+    /// How the servers replace a failed allocation with a new one. System and sysbatch jobs have none.
+    Reschedule as "ReschedulePolicy" {
+        /// How many replacements are allowed in one `Interval`. It must be 0 with `Unlimited`.
         "Attempts" attempts: Option<i64>,
+        /// How long the servers wait before the first replacement. At least 5 seconds.
         "Delay" delay: Option<Ns>,
+        /// How the delay grows with each further failure: `constant`, `exponential` or `fibonacci`.
         "DelayFunction" delay_function: Option<String>,
+        /// The period in which `Attempts` are counted.
         "Interval" interval: Option<Ns>,
+        /// The longest that a growing delay becomes.
         "MaxDelay" max_delay: Option<Ns>,
+        /// If true, the servers never stop replacing.
         "Unlimited" unlimited: Option<bool>,
     }
 }

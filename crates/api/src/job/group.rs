@@ -14,54 +14,101 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
+    /// Tasks that run together on one node. Each running copy of a group is an allocation.
     TaskGroup {
+        /// Preferences among the nodes, beside those of the job.
         "Affinities" affinities: List<Affinity>,
+        /// Conditions that a node must meet, beside those of the job.
         "Constraints" constraints: List<Constraint>,
+        /// Which Consul the group's services and templates use.
         "Consul" consul: Option<Consul>,
+        /// How many allocations run. A system job has 0 or 1 on each node. With `Scaling`, the default is its minimum.
         "Count" count: Option<i64>,
+        /// What becomes of the allocations on a node that loses contact with the servers.
         "Disconnect" disconnect: Option<Disconnect>,
+        /// The disk space that the tasks share.
         "EphemeralDisk" ephemeral_disk: Option<Disk>,
+        /// Obsolete and discarded. Use `Disconnect`.
         "MaxClientDisconnect" max_client_disconnect: Option<Ns>,
+        /// Stops an allocation of a batch or sysbatch job this long after it reached its node. It then counts as
+        /// complete.
         "MaxRunDuration" max_run_duration: Option<Ns>,
+        /// Metadata for the group's tasks. It takes precedence over the job's.
         "Meta" meta: Dict,
+        /// How the allocations leave a node that is drained.
         "Migrate" migrate: Option<Migrate>,
+        /// The name, unique in the job.
         "Name" name: Option<String>,
+        /// The network that the tasks share, and its ports.
         "Networks" networks: List<Network>,
+        /// Obsolete and discarded. Use `Disconnect`.
         "PreventRescheduleOnLost" prevent_reschedule_on_lost: Option<bool>,
+        /// How the servers replace a failed allocation.
         "ReschedulePolicy" reschedule_policy: Option<Reschedule>,
+        /// How the node restarts failed tasks.
         "RestartPolicy" restart_policy: Option<Restart>,
+        /// The limits within which `Count` may be scaled.
         "Scaling" scaling: Option<ScalingPolicy>,
+        /// Services that each allocation registers while it runs.
         "Services" services: List<Service>,
+        /// How long the node waits between withdrawing the group's services and stopping its tasks.
         "ShutdownDelay" shutdown_delay: Option<Ns>,
+        /// How to distribute the allocations over the nodes.
         "Spreads" spreads: List<Spread>,
+        /// Obsolete and discarded. Use `Disconnect`.
         "StopAfterClientDisconnect" stop_after_client_disconnect: Option<Ns>,
+        /// The tasks. At least one must be a main task, without a lifecycle hook.
         "Tasks" tasks: Option<Vec<Task>>,
+        /// How a new version replaces the allocations.
         "Update" update: Option<Update>,
+        /// The volumes that the tasks may mount, by name.
         "Volumes" volumes: Map<VolumeRequest>,
     }
-    /// An ephemeral disk.
-    Disk {
+    /// The disk space of an allocation, for its files and logs.
+    Disk as "EphemeralDisk" {
+        /// If true, a replacement gets the data of its predecessor, also from another node.
         "Migrate" migrate: Option<bool>,
+        /// The space to reserve, in MiB. Tasks that write more get an event and are not stopped.
         "SizeMB" size_mb: Option<i64>,
+        /// If true, a replacement prefers the node of its predecessor and gets its data there.
         "Sticky" sticky: Option<bool>,
     }
+    /// The network that a group asks for.
     Network {
+        /// Has no effect.
         "CIDR" cidr: String,
+        /// Arguments for the CNI plugins that make the network.
         "CNI" cni: Option<Cni>,
+        /// The resolver settings of the tasks.
         "DNS" dns: Option<Dns>,
+        /// Has no effect.
         "Device" device: String,
+        /// Ports whose numbers the scheduler chooses.
         "DynamicPorts" dynamic_ports: List<Port>,
+        /// The host name of the tasks in a `bridge` or `cni/NAME` network.
         "Hostname" hostname: String,
+        /// Has no effect.
         "IP" ip: String,
+        /// Obsolete. A job that sets it gets a warning.
         "MBits" mbits: Option<i64>,
+        /// `host` or empty for the node's network, `bridge` for a network of the allocation's own, `cni/NAME` for one
+        /// of the operator's, or `none`.
         "Mode" mode: String,
+        /// Ports with fixed numbers.
         "ReservedPorts" reserved_ports: List<Port>,
     }
+    /// A port on the node. Tasks find its number in `NOMAD_PORT_<label>`.
     Port {
+        /// The node's `host_network` whose address the port gets.
         "HostNetwork" host_network: Option<String>,
+        /// If true, several allocations on a node may have this fixed port. Only for the mode `host`.
         "IgnoreCollision" ignore_collision: bool,
+        /// The name by which services, checks and tasks refer to the port.
         "Label" label: String,
+        /// The port inside the allocation's network or the container to which this one is forwarded. -1 means the same
+        /// number as on the node.
         "To" to: i64,
+        /// The fixed number on the node. With 0, the scheduler chooses one.
         "Value" value: i64,
     }
 }

@@ -14,55 +14,111 @@ use crate::shape::shape;
 use crate::time::Ns;
 
 shape! {
+    /// One process or container.
     Task {
+        /// Commands that users may run in the task by name.
         "Actions" actions: List<Action>,
+        /// Preferences among the nodes, beside those of the job and the group.
         "Affinities" affinities: List<Affinity>,
+        /// Files that the node downloads before the task starts.
         "Artifacts" artifacts: List<Artifact>,
+        /// Not supported. A task that has it fails at its start.
         "CSIPluginConfig" csi_plugin_config: Option<CsiPluginConfig>,
+        /// The options of the driver, such as `command` and `args`, or `image`.
         "Config" config: Free,
+        /// Conditions that a node must meet, beside those of the job and the group.
         "Constraints" constraints: List<Constraint>,
+        /// Which Consul the task's services and templates use.
         "Consul" consul: Option<Consul>,
+        /// Where the payload of a dispatch is written.
         "DispatchPayload" dispatch_payload: Option<DispatchPayload>,
+        /// What runs the task: `docker`, `exec`, `raw_exec`, `java` or `qemu`. A task must name one.
         "Driver" driver: Option<String>,
+        /// Environment variables of the task.
         "Env" env: Dict,
+        /// Signed tokens that tell other programs who the task is.
         "Identities" identities: List<WorkloadIdentity>,
+        /// How the task gets its default identity, with which it can call the API.
         "Identity" identity: Option<WorkloadIdentity>,
+        /// The signal that asks the task to stop. Without one, a process gets `SIGINT`, and a container its image's
+        /// stop signal or `SIGTERM`.
         "KillSignal" kill_signal: Option<String>,
+        /// How long the node waits after the stop signal before it kills the task.
         "KillTimeout" kill_timeout: Option<Ns>,
+        /// Marks the proxies of a service mesh. It has no effect.
         "Kind" kind: Option<String>,
+        /// If true, the other tasks of the group are stopped when this one ends. A group has at most one leader.
         "Leader" leader: Option<bool>,
+        /// Runs the task before, beside or after the main tasks.
         "Lifecycle" lifecycle: Option<Lifecycle>,
+        /// How much of the task's output the node keeps.
         "LogConfig" log_config: Option<Logs>,
+        /// Metadata for the task. It takes precedence over the group's and the job's.
         "Meta" meta: Dict,
+        /// The name, unique in the group.
         "Name" name: Option<String>,
+        /// What the scheduler reserves for the task.
         "Resources" resources: Option<TaskResources>,
+        /// How the node restarts this task. What is left out comes from the group.
         "RestartPolicy" restart_policy: Option<Restart>,
+        /// Limits for an autoscaler that changes the task's CPU or memory. Drover only stores them.
         "ScalingPolicies" scaling_policies: List<ScalingPolicy>,
+        /// The times of day at which the task runs.
         "Schedule" schedule: Option<Schedule>,
+        /// Secrets that the node fetches before the task starts.
         "Secrets" secrets: List<Secret>,
+        /// Services that the task registers while it runs.
         "Services" services: List<Service>,
+        /// How long the node waits between withdrawing the task's services and sending the stop signal.
         "ShutdownDelay" shutdown_delay: Option<Ns>,
+        /// Files that the node renders for the task and keeps current.
         "Templates" templates: List<Template>,
+        /// The user that the task runs as. Without one, the driver chooses.
         "User" user: Option<String>,
+        /// Gives the task a Vault token.
         "Vault" vault: Option<Vault>,
+        /// Where the task sees the group's volumes.
         "VolumeMounts" volume_mounts: List<VolumeMount>,
     }
-    Lifecycle { "Hook" hook: String, "Sidecar" sidecar: bool }
+    /// When a task runs, relative to the main tasks of its group.
+    Lifecycle as "TaskLifecycle" {
+        /// `prestart` starts before the main tasks, `poststart` once they run, and `poststop` after they have ended.
+        "Hook" hook: String,
+        /// If true, the task runs for as long as the main tasks. Otherwise it runs once. A `poststop` task cannot be a
+        /// sidecar.
+        "Sidecar" sidecar: bool,
+    }
+    /// What the scheduler reserves for a task.
     TaskResources {
+        /// Processor time, in MHz. A task sets either this or `Cores`.
         "CPU" cpu: Option<i64>,
+        /// The number of cores that only this task uses.
         "Cores" cores: Option<i64>,
+        /// Devices such as GPUs.
         "Devices" devices: List<RequestedDevice>,
+        /// Obsolete and discarded. Disk space belongs to the group.
         "DiskMB" disk_mb: Option<i64>,
+        /// Obsolete. A job that sets it gets a warning.
         "IOPS" iops: Option<i64>,
+        /// Memory, in MiB. At least 10.
         "MemoryMB" memory_mb: Option<i64>,
+        /// The memory that the task may use beyond what is reserved, as a total in MiB. It counts only if the
+        /// scheduler's configuration allows oversubscription.
         "MemoryMaxMB" memory_max_mb: Option<i64>,
+        /// Not supported. Only the affinity `none` is accepted.
         "NUMA" numa: Option<Numa>,
+        /// Obsolete. Use the network of the group.
         "Networks" networks: List<Network>,
+        /// The size of the task's `secrets` directory, in MiB.
         "SecretsMB" secrets_mb: Option<i64>,
     }
-    Logs {
+    /// How much of a task's standard output and standard error the node keeps.
+    Logs as "LogConfig" {
+        /// If true, the node keeps no output.
         "Disabled" disabled: Option<bool>,
+        /// The size at which a new file begins, in MiB.
         "MaxFileSizeMB" max_file_size_mb: Option<i64>,
+        /// How many files are kept for each of the two streams.
         "MaxFiles" max_files: Option<i64>,
     }
 }

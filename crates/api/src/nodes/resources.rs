@@ -5,78 +5,160 @@ use std::collections::BTreeMap;
 use crate::shape::shape;
 
 shape! {
+    /// What a node has, including what it keeps from allocations.
     NodeResources {
+        /// Its processors.
         "Cpu" cpu: NodeCpu,
+        /// Its devices.
         "Devices" devices: Option<Vec<NodeDevice>>,
+        /// Its disk space.
         "Disk" disk: Disk,
+        /// The highest port that the scheduler chooses.
         "MaxDynamicPort" max_dynamic_port: u16,
+        /// Its memory.
         "Memory" memory: Memory,
+        /// The lowest port that the scheduler chooses.
         "MinDynamicPort" min_dynamic_port: u16,
+        /// Its networks, in an older form.
         "Networks" networks: Vec<Network>,
+        /// Its networks.
         "NodeNetworks" node_networks: Vec<NodeNetwork>,
+        /// Present for Nomad's clients.
         "Processors" processors: Processors,
     }
-    /// Total MHz, number of cores, and the cores that tasks may reserve.
+    /// The processors of a node.
     NodeCpu {
+        /// The processor time of all cores, in MHz.
         "CpuShares" cpu_shares: i64,
+        /// The numbers of the cores that tasks may reserve.
         "ReservableCpuCores" reservable_cpu_cores: Vec<u16>,
+        /// The number of cores.
         "TotalCpuCores" total_cpu_cores: i64,
     }
-    Memory { "MemoryMB" memory_mb: i64 }
-    Disk { "DiskMB" disk_mb: i64 }
+    /// An amount of memory.
+    Memory as "NodeMemory" {
+        /// The amount, in MiB.
+        "MemoryMB" memory_mb: i64,
+    }
+    /// An amount of disk space.
+    Disk as "NodeDisk" {
+        /// The amount, in MiB.
+        "DiskMB" disk_mb: i64,
+    }
     /// The CPU topology, which Drover does not use.
-    Processors { "Topology" topology: Option<()> }
-    /// A network in the legacy format.
-    Network {
+    Processors as "NodeProcessors" {
+        /// Always null.
+        "Topology" topology: Option<()>,
+    }
+    /// A network of a node, in the form that older clients read.
+    Network as "LegacyNodeNetwork" like NodeNetwork {
+        /// The address with its prefix length.
         "CIDR" cidr: String,
         "Device" device: String,
+        /// The node's address in it.
         "IP" ip: String,
+        /// The speed, in Mbit/s.
         "MBits" mbits: i64,
         "Mode" mode: String,
     }
     /// A network and its addresses.
     NodeNetwork {
+        /// The node's addresses in it.
         "Addresses" addresses: Vec<NodeAddress>,
+        /// The name of the interface.
         "Device" device: String,
+        /// Always empty.
         "MacAddress" mac_address: String,
+        /// The network mode that it serves, such as `host` or `bridge`.
         "Mode" mode: String,
+        /// The speed, in Mbit/s.
         "Speed" speed: i64,
     }
     /// An address of a network.
     NodeAddress {
+        /// The IP address.
         "Address" address: String,
+        /// The name by which a port's `HostNetwork` asks for it.
         "Alias" alias: String,
+        /// `ipv4` or `ipv6`.
         "Family" family: String,
+        /// Always empty.
         "Gateway" gateway: String,
+        /// Always empty.
         "ReservedPorts" reserved_ports: String,
     }
     /// Devices of one kind.
     NodeDevice {
+        /// Their properties, by name.
         "Attributes" attributes: BTreeMap<String, DeviceAttribute>,
+        /// The single devices.
         "Instances" instances: Vec<DeviceInstance>,
+        /// The model.
         "Name" name: String,
+        /// The type, such as `gpu`.
         "Type" kind: String,
+        /// The vendor.
         "Vendor" vendor: String,
     }
-    DeviceAttribute { "String" text: String }
+    /// A property of a device.
+    DeviceAttribute {
+        /// The value, as text.
+        "String" text: String,
+    }
+    /// One device.
     DeviceInstance {
+        /// Always empty.
         "HealthDescription" health_description: String,
+        /// True if tasks may get it.
         "Healthy" healthy: bool,
+        /// The id of the device.
         "ID" id: String,
+        /// Always null.
         "Locality" locality: Option<()>,
     }
     /// Resources that are not available to allocations.
-    ReservedResources { "Cpu" cpu: ReservedCpu, "Disk" disk: Disk, "Memory" memory: Memory, "Networks" networks: ReservedNetworks }
-    ReservedCpu { "CpuShares" cpu_shares: i64, "ReservedCpuCores" reserved_cpu_cores: Option<Vec<u16>> }
-    /// Reserved ports, as a list of numbers in a string.
-    ReservedNetworks { "ReservedHostPorts" reserved_host_ports: String }
+    ReservedResources {
+        /// The processor time and cores.
+        "Cpu" cpu: ReservedCpu,
+        /// The disk space.
+        "Disk" disk: Disk,
+        /// The memory.
+        "Memory" memory: Memory,
+        /// The ports.
+        "Networks" networks: ReservedNetworks,
+    }
+    /// Processor time that is not available to allocations.
+    ReservedCpu {
+        /// The amount, in MHz.
+        "CpuShares" cpu_shares: i64,
+        /// The numbers of whole cores.
+        "ReservedCpuCores" reserved_cpu_cores: Option<Vec<u16>>,
+    }
+    /// Ports that are not available to allocations.
+    ReservedNetworks {
+        /// Their numbers, separated by commas.
+        "ReservedHostPorts" reserved_host_ports: String,
+    }
     /// A named network of the node.
     HostNetwork {
+        /// The addresses that belong to it.
         "CIDR" cidr: String,
+        /// The name of its interface.
         "Interface" interface: String,
+        /// The name by which ports ask for it.
         "Name" name: String,
+        /// Its ports that are not available to allocations.
         "ReservedPorts" reserved_ports: String,
     }
     /// A directory that allocations may mount.
-    HostVolume { "ID" id: String, "Name" name: String, "Path" path: String, "ReadOnly" read_only: bool }
+    HostVolume as "NodeHostVolume" {
+        /// The id of a volume that was made at run time. Empty for a configured one.
+        "ID" id: String,
+        /// The name that jobs give as the source.
+        "Name" name: String,
+        /// The directory on the node.
+        "Path" path: String,
+        /// True if tasks cannot write to it.
+        "ReadOnly" read_only: bool,
+    }
 }

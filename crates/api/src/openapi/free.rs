@@ -5,26 +5,26 @@ use serde_json::Value;
 /// Every free-form value, with the reason that it has no type.
 pub const FREE: &[(&str, &str)] = &[
     ("get /v1/consul/v1/{path}", "each path has the answer that Consul documents"),
-    ("api.client.NodeIdentity.Claims", "the claims of a token, which are texts and numbers"),
-    ("api.agent.AgentSelf.config", "the agent's merged configuration"),
+    ("NodeIdentity.Claims", "the claims of a token, which are texts and numbers"),
+    ("AgentSelf.config", "the agent's merged configuration"),
     ("get /v1/openapi.json", "this document, which OpenAPI itself describes"),
-    ("api.job.task.Task.Config", "driver-specific configuration"),
-    ("api.job_actions.ScaleRequest.Meta", "autoscaler-specific metadata"),
-    ("api.job_actions.ScalingPolicyAnswer.Policy", "autoscaler-specific policy"),
-    ("model.job.connect.Proxy.Config", "proxy-specific configuration"),
-    ("model.job.connect.SidecarTask.Config", "driver-specific configuration"),
-    ("model.job.connect.Upstream.Config", "proxy-specific configuration"),
-    ("model.job.gateway.GatewayProxy.Config", "proxy-specific configuration"),
-    ("model.job.identity.Secret.Config", "provider-specific configuration"),
-    ("model.job.scaling.ScalingPolicy.Policy", "autoscaler-specific policy"),
-    ("model.job.scaling.ScalingEvent.Meta", "autoscaler-specific metadata"),
+    ("Task.Config", "driver-specific configuration"),
+    ("JobScaleRequest.Meta", "autoscaler-specific metadata"),
+    ("ScalingPolicyResponse.Policy", "autoscaler-specific policy"),
+    ("SidecarProxy.Config", "proxy-specific configuration"),
+    ("SidecarTask.Config", "driver-specific configuration"),
+    ("Upstream.Config", "proxy-specific configuration"),
+    ("GatewayProxy.Config", "proxy-specific configuration"),
+    ("Secret.Config", "provider-specific configuration"),
+    ("ScalingPolicy.Policy", "autoscaler-specific policy"),
+    ("ScalingEvent.Meta", "autoscaler-specific metadata"),
 ];
 
 /// The locations of a document's free-form values, named as in [`FREE`].
 pub fn free_form(document: &Value) -> Vec<String> {
     let mut found = Vec::new();
     for (name, schema) in document["components"]["schemas"].as_object().into_iter().flatten() {
-        visit(schema, name.strip_prefix("request.").unwrap_or(name), &mut found);
+        visit(schema, name.strip_suffix("Input").unwrap_or(name), &mut found);
     }
     for (path, methods) in document["paths"].as_object().into_iter().flatten() {
         for (method, operation) in methods.as_object().into_iter().flatten() {

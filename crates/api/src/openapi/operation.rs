@@ -17,11 +17,11 @@ pub enum Content {
     JsonAsText(Schema),
     Text,
     Html,
-    /// Raw bytes of any content type.
+    /// Raw bytes. The answer may name a more exact content type than the document does.
     Bytes,
 }
 
-/// The description of one route. Start with [`query`] or [`no_query`].
+/// The formats of one route. Start with [`query`] or [`no_query`].
 pub struct Operation {
     /// Query parameters from `parameters.rs`, separated by spaces. `@name` stands for a set of them.
     pub(super) query: &'static str,
@@ -30,15 +30,13 @@ pub struct Operation {
     /// The success status; `None` if the route always fails.
     pub(super) status: Option<u16>,
     pub(super) answer: &'static [Content],
-    /// Additional error statuses with a plain-text body.
-    pub(super) may_fail_with: &'static [u16],
     /// Error statuses with another kind of body.
     pub(super) other: &'static [(u16, Content)],
 }
 
 /// An operation with the given query parameters, no request body and an empty 200 response.
 pub const fn query(query: &'static str) -> Operation {
-    Operation { query, body: None, status: Some(200), answer: &[], may_fail_with: &[], other: &[] }
+    Operation { query, body: None, status: Some(200), answer: &[], other: &[] }
 }
 
 /// Like [`query`], with only the parameters that every request accepts.
@@ -73,10 +71,6 @@ impl Operation {
     /// Marks a route that always fails.
     pub const fn always_fails(self) -> Self {
         Operation { status: None, ..self }
-    }
-
-    pub const fn may_fail_with(self, may_fail_with: &'static [u16]) -> Self {
-        Operation { may_fail_with, ..self }
     }
 
     pub const fn other_responses(self, other: &'static [(u16, Content)]) -> Self {

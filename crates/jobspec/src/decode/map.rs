@@ -9,12 +9,12 @@ use crate::body::{self, Block, Body, Form};
 use crate::eval::scope::Scope;
 use crate::eval::{Env, Out};
 use crate::output;
-use crate::schema::{Attribute as Known, Kind};
+use crate::schema::{Attribute as Known, Kind, attribute};
 use crate::syntax::tree::Attribute;
 
-const TEXT: Known = Known { name: "", json: "", kind: Kind::Text, null: false, required: false };
-const TEXTS: Known = Known { name: "", json: "", kind: Kind::Texts, null: false, required: false };
-const MAP: Known = Known { name: "", json: "", kind: Kind::TextMap, null: true, required: false };
+const TEXT: Known = attribute("", "", Kind::Text);
+const TEXTS: Known = attribute("", "", Kind::Texts);
+const MAP: Known = attribute("", "", Kind::TextMap).null();
 
 impl Env<'_> {
     /// Decodes a body into a map of strings or of string lists.

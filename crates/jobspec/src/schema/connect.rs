@@ -4,7 +4,7 @@ use super::gateway::GATEWAY;
 use super::network::RESOURCES;
 use super::task::{LOGS, VOLUME_MOUNT};
 use super::{
-    Attribute, Constant, EMPTY, Form, Kind, Schema, duration, flag, int, sub, text, texts, unsigned,
+    Constant, EMPTY, Form, Kind, Schema, attribute, duration, flag, int, sub, text, texts, unsigned,
 };
 
 const MESH_GATEWAY: Schema = Schema { attributes: &[text("mode", "Mode")], ..EMPTY };
@@ -50,13 +50,7 @@ const TRANSPARENT_PROXY: Schema = Schema {
         text("uid", "UID"),
         unsigned("outbound_port", "OutboundPort", 16),
         texts("exclude_inbound_ports", "ExcludeInboundPorts"),
-        Attribute {
-            name: "exclude_outbound_ports",
-            json: "ExcludeOutboundPorts",
-            kind: Kind::Ports,
-            null: true,
-            required: false,
-        },
+        attribute("exclude_outbound_ports", "ExcludeOutboundPorts", Kind::Ports).null(),
         texts("exclude_outbound_cidrs", "ExcludeOutboundCIDRs"),
         texts("exclude_uids", "ExcludeUIDs"),
         flag("no_dns", "NoDNS"),

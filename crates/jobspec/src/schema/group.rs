@@ -4,7 +4,7 @@ use super::network::NETWORK;
 use super::service::SERVICE;
 use super::task::{CONSUL, RESTART, SECRET, TASK, VAULT};
 use super::{
-    Attribute, Constant, EMPTY, Form, Kind, Label, Schema, duration, flag, int, sub, text, texts, unsigned,
+    Constant, EMPTY, Form, Kind, Label, Schema, attribute, duration, flag, int, sub, text, texts, unsigned,
 };
 
 pub(crate) const UPDATE: Schema = Schema {
@@ -51,10 +51,7 @@ const TARGET: Schema = Schema {
 };
 
 pub(crate) const SPREAD: Schema = Schema {
-    attributes: &[
-        text("attribute", "Attribute"),
-        Attribute { name: "weight", json: "Weight", kind: Kind::Signed(8), null: true, required: false },
-    ],
+    attributes: &[text("attribute", "Attribute"), attribute("weight", "Weight", Kind::Signed(8)).null()],
     blocks: &[sub("target", "SpreadTarget", Form::Many(&TARGET))],
     ..EMPTY
 };
@@ -136,7 +133,7 @@ pub(crate) const GROUP: Schema = Schema {
         flag("prevent_reschedule_on_lost", "PreventRescheduleOnLost").null(),
     ],
     blocks: &[
-        sub("vault", "vault", Form::Lenient(&VAULT)),
+        sub("vault", "vault", Form::Lenient(&VAULT)).about("The `vault` block of each task that has none."),
         sub("constraint", "Constraints", Form::Constraint),
         sub("affinity", "Affinities", Form::Affinity),
         sub("task", "Tasks", Form::Many(&TASK)),
@@ -153,7 +150,8 @@ pub(crate) const GROUP: Schema = Schema {
         sub("service", "Services", Form::Many(&SERVICE)),
         sub("scaling", "Scaling", Form::GroupScaling),
         sub("consul", "Consul", Form::One(&CONSUL)),
-        sub("secret", "secret", Form::Many(&SECRET)),
+        sub("secret", "secret", Form::Many(&SECRET))
+            .about("A secret for each task that has none of this name."),
     ],
     labels: &[Label { name: "name", json: "Name" }],
     finish: crate::decode::finish::group,

@@ -37,25 +37,28 @@ const PARAMETERIZED: Schema = Schema {
 };
 
 const STRATEGY: Schema = Schema {
-    attributes: &[int("max_parallel", "MaxParallel").null(), text("on_failure", "OnFailure").null()],
+    attributes: &[
+        int("max_parallel", "MaxParallel").null().about("How many regions are updated at a time."),
+        text("on_failure", "OnFailure").null().about("What a failure in one region does to the others."),
+    ],
     ..EMPTY
 };
 
 const REGION: Schema = Schema {
     attributes: &[
-        int("count", "Count").null(),
-        texts("datacenters", "Datacenters"),
-        text("node_pool", "NodePool"),
+        int("count", "Count").null().about("The count of the groups in this region."),
+        texts("datacenters", "Datacenters").about("The datacenters in this region."),
+        text("node_pool", "NodePool").about("The node pool in this region."),
     ],
-    blocks: &[sub("meta", "Meta", Form::TextMap)],
+    blocks: &[sub("meta", "Meta", Form::TextMap).about("Metadata for this region.")],
     labels: &[Label { name: "", json: "Name" }],
     ..EMPTY
 };
 
 const MULTIREGION: Schema = Schema {
     blocks: &[
-        sub("strategy", "Strategy", Form::One(&STRATEGY)),
-        sub("region", "Regions", Form::Many(&REGION)),
+        sub("strategy", "Strategy", Form::One(&STRATEGY)).about("The order in which regions are updated."),
+        sub("region", "Regions", Form::Many(&REGION)).about("One region of the job."),
     ],
     ..EMPTY
 };
@@ -70,7 +73,9 @@ const UI: Schema = Schema {
 
 pub(crate) const JOB: Schema = Schema {
     attributes: &[
-        text("id", "ID").null(),
+        text("id", "ID").null().about(
+            "The id, unique in the namespace. Running a file with an id that exists updates that job.",
+        ),
         text("name", "Name").null(),
         text("region", "Region").null(),
         text("namespace", "Namespace").null(),
@@ -81,8 +86,10 @@ pub(crate) const JOB: Schema = Schema {
         text("node_pool", "NodePool").null(),
     ],
     blocks: &[
-        sub("vault", "vault", Form::Single(&VAULT)),
-        sub("task", "task", Form::Many(&TASK)),
+        sub("vault", "vault", Form::Single(&VAULT))
+            .about("The `vault` block of each task that gets none from itself or its group."),
+        sub("task", "task", Form::Many(&TASK))
+            .about("A task in a group of its own, which gets the name of the task."),
         sub("constraint", "Constraints", Form::Constraint),
         sub("affinity", "Affinities", Form::Affinity),
         sub("group", "TaskGroups", Form::Many(&GROUP)),
@@ -95,7 +102,8 @@ pub(crate) const JOB: Schema = Schema {
         sub("migrate", "Migrate", Form::One(&MIGRATE)),
         sub("meta", "Meta", Form::TextMapOrAttribute),
         sub("ui", "UI", Form::One(&UI)),
-        sub("secret", "secret", Form::Many(&SECRET)),
+        sub("secret", "secret", Form::Many(&SECRET))
+            .about("A secret for each task that has none of this name."),
     ],
     labels: &[Label { name: "name", json: "label" }],
     constants: &[

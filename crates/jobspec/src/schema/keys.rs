@@ -22,7 +22,7 @@ fn below(schema: &Schema) -> Vec<String> {
     keys
 }
 
-fn table(form: Form) -> Option<&'static Schema> {
+pub(super) fn table(form: Form) -> Option<&'static Schema> {
     match form {
         Form::One(schema)
         | Form::Lenient(schema)

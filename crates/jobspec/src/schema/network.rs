@@ -1,6 +1,6 @@
 //! `network` and `resources`.
 
-use super::{Attribute, EMPTY, Form, Kind, Label, Schema, flag, int, sub, text, texts, unsigned};
+use super::{EMPTY, Form, Kind, Label, Schema, attribute, flag, int, sub, text, texts, unsigned};
 
 const PORT: Schema = Schema {
     attributes: &[
@@ -18,10 +18,7 @@ const DNS: Schema = Schema {
     ..EMPTY
 };
 
-const CNI: Schema = Schema {
-    attributes: &[Attribute { name: "args", json: "Args", kind: Kind::TextMap, null: true, required: false }],
-    ..EMPTY
-};
+const CNI: Schema = Schema { attributes: &[attribute("args", "Args", Kind::TextMap).null()], ..EMPTY };
 
 pub(crate) const NETWORK: Schema = Schema {
     attributes: &[
@@ -34,8 +31,9 @@ pub(crate) const NETWORK: Schema = Schema {
     ],
     blocks: &[
         sub("dns", "DNS", Form::One(&DNS)),
-        sub("reserved_ports", "ReservedPorts", Form::Many(&PORT)),
-        sub("port", "DynamicPorts", Form::Many(&PORT)),
+        sub("reserved_ports", "ReservedPorts", Form::Many(&PORT))
+            .about("Obsolete and discarded. Use `port` with `static`."),
+        sub("port", "DynamicPorts", Form::Many(&PORT)).about("A port that the allocation gets on its node."),
         sub("cni", "CNI", Form::One(&CNI)),
     ],
     ..EMPTY

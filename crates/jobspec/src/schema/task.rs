@@ -60,7 +60,7 @@ pub(crate) const LOGS: Schema = Schema {
     attributes: &[
         int("max_files", "MaxFiles").null(),
         int("max_file_size", "MaxFileSizeMB").null(),
-        flag("enabled", "Enabled").null(),
+        flag("enabled", "Enabled").null().about("Obsolete and discarded. Use `disabled`."),
         flag("disabled", "Disabled").null(),
     ],
     ..EMPTY
@@ -192,7 +192,9 @@ pub(crate) const TASK: Schema = Schema {
         sub("dispatch_payload", "DispatchPayload", Form::One(&DISPATCH_PAYLOAD)),
         sub("volume_mount", "VolumeMounts", Form::Many(&VOLUME_MOUNT)),
         sub("csi_plugin", "CSIPluginConfig", Form::One(&CSI_PLUGIN)),
-        sub("identity", "Identities", Form::Many(&IDENTITY)),
+        sub("identity", "Identities", Form::Many(&IDENTITY)).about(
+            "A signed token that says who the task is. A block without a name sets up the default identity.",
+        ),
         sub("action", "Actions", Form::Many(&ACTION)),
         sub("schedule", "Schedule", Form::One(&SCHEDULE)),
         sub("secret", "Secrets", Form::Many(&SECRET)),

@@ -3,12 +3,32 @@
 use crate::wire::{List, wire};
 
 wire! {
-    /// A predefined command that users can run in a task.
-    Action { "Args" args: List<String>, "Command" command: String, "Name" name: String }
-    /// Where a dispatched payload is written.
-    DispatchPayload { "File" file: String }
-    /// When a task may run.
-    Schedule { "Cron" cron: Option<ScheduleCron> }
-    /// A time window, as two cron expressions.
-    ScheduleCron { "End" end: String, "Start" start: String, "Timezone" timezone: String }
+    /// A command that users may run in a task by name.
+    Action {
+        /// The arguments of the command.
+        "Args" args: List<String>,
+        /// The program to run.
+        "Command" command: String,
+        /// The name, unique in the task.
+        "Name" name: String,
+    }
+    /// Where a task gets the payload of a dispatch.
+    DispatchPayload {
+        /// The file's path, relative to the task's `local` directory.
+        "File" file: String,
+    }
+    /// When a task runs. Outside of these times it is `pending` and keeps its resources.
+    Schedule as "TaskSchedule" {
+        /// The start and end of each run.
+        "Cron" cron: Option<ScheduleCron>,
+    }
+    /// The start and end of each run of a task.
+    ScheduleCron {
+        /// The minute and hour at which the task stops, such as `0 16`.
+        "End" end: String,
+        /// When the task starts: minute, hour, day, month, weekday and optionally year.
+        "Start" start: String,
+        /// The time zone of both times. Without one, the node's applies.
+        "Timezone" timezone: String,
+    }
 }

@@ -3,8 +3,16 @@
 use crate::wire::wire;
 
 wire! {
-    /// `LTarget Operand RTarget`, with `${…}` in either target resolved against a node.
-    Constraint { "LTarget" l_target: String, "Operand" operand: String, "RTarget" r_target: String }
+    /// A condition that a node must meet.
+    Constraint {
+        /// What to compare, usually a property of the node such as `${attr.kernel.name}` or `${meta.rack}`.
+        "LTarget" l_target: String,
+        /// The comparison: `=`, `!=`, `<`, `<=`, `>`, `>=`, `regexp`, `version`, `semver`, `set_contains`,
+        /// `set_contains_any`, `is_set`, `is_not_set`, `distinct_hosts` or `distinct_property`.
+        "Operand" operand: String,
+        /// The value to compare with. For `distinct_property`, the number of allocations that may share a value.
+        "RTarget" r_target: String,
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

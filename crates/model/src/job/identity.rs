@@ -3,36 +3,72 @@
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
+    /// A token, signed by the servers, that says which job and task its holder is.
     WorkloadIdentity {
+        /// The audiences of the token. The default identity always has the same one.
         "Audience" audience: List<String>,
+        /// What the node does with the task when it renews the token: `noop` or empty, `restart` or `signal`.
         "ChangeMode" change_mode: String,
+        /// The signal for the mode `signal`.
         "ChangeSignal" change_signal: String,
+        /// If true, the task gets the token in `NOMAD_TOKEN`, or in `NOMAD_TOKEN_<name>` for a named identity.
         "Env" env: bool,
+        /// Not supported: a job cannot set the claims of its identity.
         "ExtraClaims" extra_claims: Dict,
+        /// If true, the task gets the token in `secrets/nomad_token`, or in `secrets/nomad_<name>.jwt` for a named
+        /// identity.
         "File" file: bool,
+        /// Another path for that file, in the task's directory.
         "Filepath" filepath: String,
+        /// The name of the identity. The one called `default` is for Drover's own API.
         "Name" name: String,
+        /// Has no effect.
         "ServiceName" service_name: String,
+        /// How long a token is valid. With 0 it does not expire. The default identity cannot have one.
         "TTL" ttl: Ns,
     }
+    /// How a task signs in to Vault and gets its token.
     Vault {
+        /// If true, the node does not renew the token.
         "AllowTokenExpiration" allow_token_expiration: Option<bool>,
+        /// What the node does with the task when it gets a new token: `restart`, `signal` or `noop`.
         "ChangeMode" change_mode: Option<String>,
+        /// The signal for the mode `signal`.
         "ChangeSignal" change_signal: Option<String>,
+        /// The Vault cluster. Only `default` is supported.
         "Cluster" cluster: String,
+        /// If true, the task does not get the token in `secrets/vault_token`.
         "DisableFile" disable_file: Option<bool>,
+        /// If true, the task gets the token in `VAULT_TOKEN`.
         "Env" env: Option<bool>,
+        /// Not supported. A job that sets it is refused.
         "Namespace" namespace: Option<String>,
+        /// Obsolete and discarded. Use `Role`.
         "Policies" policies: List<String>,
+        /// The role with which the task signs in. Without one, the default role applies.
         "Role" role: String,
     }
-    Consul { "Cluster" cluster: String, "Namespace" namespace: String, "Partition" partition: String }
-    /// A secret that is fetched before a task starts.
+    /// Which Consul a group or a task uses.
+    Consul {
+        /// The Consul cluster. Only `default` is supported.
+        "Cluster" cluster: String,
+        /// Has no effect.
+        "Namespace" namespace: String,
+        /// Not supported. A job that sets it is refused.
+        "Partition" partition: String,
+    }
+    /// A secret that the node fetches before each start of a task. The task refers to its values as
+    /// `${secret.NAME.KEY}`.
     Secret {
+        /// Options of the provider: `namespace` for `nomad`, and `engine` for `vault`.
         "Config" config: Free,
+        /// Environment variables for a provider's plugin. Such plugins are not supported.
         "Env" env: Dict,
+        /// The name by which the task refers to the secret.
         "Name" name: String,
+        /// The path of the variable, or of the secret in Vault.
         "Path" path: String,
+        /// `nomad` reads a variable, and `vault` a key-value secret.
         "Provider" provider: String,
     }
 }

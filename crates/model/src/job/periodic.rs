@@ -5,19 +5,29 @@ use crate::cron::{Cron, Zone};
 use crate::wire::{List, wire};
 
 wire! {
-    /// Launches children on a cron schedule.
+    /// The schedule on which a job launches children.
     PeriodicConfig {
+        /// If false, the job launches nothing.
         "Enabled" enabled: Option<bool>,
+        /// If true, no child is launched while an earlier one still runs.
         "ProhibitOverlap" prohibit_overlap: Option<bool>,
+        /// One cron expression. It is obsolete: use `Specs`.
         "Spec" spec: Option<String>,
+        /// The syntax of the schedule: `cron`.
         "SpecType" spec_type: Option<String>,
+        /// Cron expressions. The job launches whenever one of them is due. Five fields are minute, hour, day, month and
+        /// weekday; a sixth is the year.
         "Specs" specs: List<String>,
+        /// The time zone of the expressions, such as `Europe/Berlin`.
         "TimeZone" time_zone: Option<String>,
     }
-    /// Launches children on request, with a payload and metadata.
+    /// What a dispatch of this job may and must bring.
     ParameterizedJob {
+        /// Keys of metadata that a dispatch may set.
         "MetaOptional" meta_optional: List<String>,
+        /// Keys of metadata that a dispatch must set.
         "MetaRequired" meta_required: List<String>,
+        /// Whether a dispatch has a payload: `optional`, `required` or `forbidden`.
         "Payload" payload: String,
     }
 }

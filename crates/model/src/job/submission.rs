@@ -6,14 +6,20 @@ use crate::wire::{Dict, wire};
 pub const SOURCE_MAX: usize = 1_000_000;
 
 wire! {
+    /// The file from which a version of a job was made. The servers keep it for people to read, and never parse it.
     JobSubmission {
+        /// The syntax of the source: `hcl2` or `json`.
         "Format" format: String,
         "JobID" job_id: String,
         "JobModifyIndex" job_modify_index: u64,
         "Namespace" namespace: String,
+        /// The text of the file.
         "Source" source: String,
+        /// The variables that were given with `-var`.
         "VariableFlags" variable_flags: Dict,
+        /// The contents of the files that were given with `-var-file`.
         "Variables" variables: String,
+        /// The version of the job.
         "Version" version: u64,
     }
 }

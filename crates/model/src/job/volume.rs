@@ -3,32 +3,58 @@
 use crate::wire::{List, Ns, wire};
 
 wire! {
-    VolumeRequest {
+    /// A volume that a group needs. The group runs only on nodes that have it.
+    VolumeRequest as "GroupVolume" {
+        /// How many allocations may use the volume at a time, such as `single-node-single-writer`.
         "AccessMode" access_mode: String,
+        /// `file-system` or `block-device`.
         "AttachmentMode" attachment_mode: String,
+        /// Only for CSI volumes, which are not supported.
         "MountOptions" mount_options: Option<MountOptions>,
+        /// The name by which the tasks mount the volume.
         "Name" name: String,
+        /// If true, allocation 2 gets the volume `SOURCE[2]`, and so on.
         "PerAlloc" per_alloc: bool,
+        /// If true, no task can write to the volume.
         "ReadOnly" read_only: bool,
+        /// The name of the host volume on the node.
         "Source" source: String,
+        /// If true, the successors of an allocation get the same dynamic volume.
         "Sticky" sticky: bool,
+        /// `host`. Drover has no volumes of the type `csi`.
         "Type" kind: String,
     }
-    /// How a CSI volume is mounted.
-    MountOptions { "FSType" fs_type: String, "MountFlags" mount_flags: List<String> }
+    /// How a CSI volume is mounted. CSI is not supported.
+    MountOptions {
+        /// The type of the file system.
+        "FSType" fs_type: String,
+        /// The flags of the mount.
+        "MountFlags" mount_flags: List<String>,
+    }
+    /// Where a task sees a volume of its group.
     VolumeMount {
+        /// The path in the task.
         "Destination" destination: String,
+        /// Whether later mounts below the volume are shared: `private`, `host-to-task` or `bidirectional`.
         "PropagationMode" propagation_mode: String,
+        /// If true, the task cannot write to the volume.
         "ReadOnly" read_only: bool,
+        /// Has no effect.
         "SELinuxLabel" selinux_label: String,
+        /// The name of the volume in the group.
         "Volume" volume: String,
     }
-    /// A task that is a CSI plugin.
+    /// Marks a task as a CSI plugin. CSI is not supported, so such a task fails at its start.
     CsiPluginConfig {
+        /// How long the plugin may take to become healthy.
         "HealthTimeout" health_timeout: Ns,
+        /// The id of the plugin.
         "ID" id: String,
+        /// The directory of the plugin's socket.
         "MountDir" mount_dir: String,
+        /// The directory below which the plugin mounts volumes.
         "StagePublishBaseDir" stage_publish_base_dir: String,
+        /// `node`, `controller` or `monolith`.
         "Type" kind: String,
     }
 }

@@ -18,28 +18,47 @@ const FILE_SYSTEM: &str = "file-system";
 const BYTES_MAX: usize = 4 << 10;
 
 wire! {
-    /// A dynamic host volume. One without a plugin was registered: its directory is never removed.
-    DynamicVolume {
+    /// A host volume that was made at run time. One without a plugin was registered: its directory is never removed.
+    DynamicVolume as "HostVolume" {
+        /// The size that the plugin reports, in bytes.
         "CapacityBytes" capacity_bytes: i64,
+        /// Conditions that the node of a new volume must meet.
         "Constraints" constraints: List<Constraint>,
         "CreateIndex" create_index: u64,
         "CreateTime" create_time_ns: i64,
+        /// The directory on the node.
         "HostPath" host_path: String,
+        /// The id of the volume. A request that gives one changes that volume.
         "ID" id: String,
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time_ns: i64,
+        /// The name that jobs give as the source. It is unique on its node.
         "Name" name: String,
         "Namespace" namespace: String,
+        /// The node that has the volume. Without one, the servers choose a node for a new volume.
         "NodeID" node_id: String,
+        /// The node pool in which the volume is made.
         "NodePool" node_pool: String,
+        /// Options for the plugin. `mkdir` takes `mode`, `uid` and `gid`.
         "Parameters" parameters: Dict,
+        /// The plugin that makes the volume: `mkdir`, or a program on the node.
         "PluginID" plugin_id: String,
+        /// The ways in which jobs may use the volume.
         "RequestedCapabilities" capabilities: List<VolumeCapability>,
+        /// The largest size that the plugin should give, in bytes.
         "RequestedCapacityMaxBytes" capacity_max_bytes: i64,
+        /// The smallest size that the plugin should give, in bytes.
         "RequestedCapacityMinBytes" capacity_min_bytes: i64,
+        /// `ready`, or `unavailable` if its plugin failed or its directory is missing.
         "State" state: String,
     }
-    VolumeCapability { "AccessMode" access_mode: String, "AttachmentMode" attachment_mode: String }
+    /// One way in which jobs may use a volume.
+    VolumeCapability {
+        /// How many allocations may use it at a time, such as `single-node-single-writer`.
+        "AccessMode" access_mode: String,
+        /// `file-system` or `block-device`.
+        "AttachmentMode" attachment_mode: String,
+    }
 }
 
 /// Binds an allocation name to a sticky volume, so that replacements return to it.

@@ -79,7 +79,7 @@ fn go_type(schema: &Value, roots: &[(&str, Value)]) -> String {
         "string" if schema["contentEncoding"] == "base64" => "[]uint8",
         "string" => "string",
         "number" => "float64",
-        "integer" if schema["description"] == "nanoseconds" => "time.Duration",
+        "integer" if schema["x-unit"] == "nanoseconds" => "time.Duration",
         "integer" if schema["maximum"] == u16::MAX => "uint16",
         "integer" if schema["minimum"] == 0 => "uint64",
         "integer" => "int",

@@ -1,6 +1,7 @@
 //! The route table: one row per method and path. Both the router and the OpenAPI document are built from it.
 //!
-//! To add a route, add a row to the file for its path prefix.
+//! To add a route, add a row to the file for its path prefix, and an example to
+//! `tests/suites/contract/reference/examples.txt`.
 
 mod acl;
 mod agent;
@@ -17,26 +18,31 @@ pub(super) mod with_acls;
 
 use super::Row;
 
-const SECTIONS: &[&[Row]] = &[
-    jobs::ROWS,
-    scheduling::ROWS,
-    cluster::ROWS,
-    client::ROWS,
-    agent::ROWS,
-    operator::ROWS,
-    volumes::ROWS,
-    acl::ROWS,
-    quotas::ROWS,
-    enterprise::ROWS,
+/// The parts of the table, each with its title in the reference.
+pub(super) const SECTIONS: &[(&str, &[Row])] = &[
+    ("Jobs", jobs::ROWS),
+    ("Scheduling", scheduling::ROWS),
+    ("Cluster", cluster::ROWS),
+    ("Client", client::ROWS),
+    ("Agent", agent::ROWS),
+    ("Operator", operator::ROWS),
+    ("Volumes", volumes::ROWS),
+    ("Access control", acl::ROWS),
+    ("Quotas", quotas::ROWS),
+    ("Enterprise", enterprise::ROWS),
 ];
 
-/// Documented paths that are not implemented yet. They answer 501.
-pub(super) const NOT_IMPLEMENTED: &[&str] =
-    &["/v1/agent/reload", "/v1/operator/upgrade-check/*rest", "/v1/client/*rest", "/v1/volume/*rest"];
+/// Paths of Nomad's that answer 501, unless a row has them, with what the reference says about them.
+pub(super) const NOT_IMPLEMENTED: &[(&str, &str)] = &[
+    ("/v1/agent/reload", "Answers 501. Send the agent SIGHUP instead."),
+    ("/v1/operator/upgrade-check/*rest", "Answers 501, because it is not built."),
+    ("/v1/client/*rest", "Answers 501 for every path that is not an endpoint."),
+    ("/v1/volume/*rest", "Answers 501 for every path that is not an endpoint."),
+];
 
 /// Every row, in the order in which paths are matched.
 pub(super) fn all() -> impl Iterator<Item = &'static Row> {
-    SECTIONS.iter().copied().flatten()
+    SECTIONS.iter().flat_map(|(_, rows)| *rows)
 }
 
 /// Defines rows of the form `Verb "path" Access [rule] => module::handler(path, parameters), operation;`.
@@ -46,8 +52,13 @@ pub(super) fn all() -> impl Iterator<Item = &'static Row> {
 /// The handler is called with the app, the request and the named path parameters. `operation` is an
 /// [`api::openapi::Operation`]: the query parameters, request body and responses. `Other` rows only reject requests
 /// and have none; any other row fails to compile without one.
+///
+/// The comment above a row is its text in the OpenAPI document and in `docs/reference`. Its first paragraph is the
+/// summary. A paragraph that begins with `Rights:` names the rights that the handler checks beyond `rule`, and items
+/// such as `- 404: The job is unknown.` name the errors. The comment of an `Other` row lists its path as refused.
 macro_rules! rows {
     ($(
+        $(#[doc = $comment:literal])*
         $verb:ident $path:literal $access:ident [$rule:expr]
             => $module:ident :: $handler:ident ($($arg:ident),*) $(, $operation:expr)?;
     )+) => {
@@ -62,6 +73,7 @@ macro_rules! rows {
             handler: |app, request, _args| {
                 Box::pin($module::$handler(app, request $(, _args.get(stringify!($arg)))*))
             },
+            comment: concat!($($comment, "\n"),*),
             operation: rows!(@operation $verb $(, $operation)?),
         }),+]
     };

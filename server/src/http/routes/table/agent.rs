@@ -18,49 +18,127 @@ use crate::http::handlers::{
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
+    /// Read the leader's address
+    ///
+    /// The answer is the address at which the other servers reach the leader, not that of its HTTP API.
     Get "/v1/status/leader" Local [Public] => operator::leader(),
         no_query().answers(&[Json(String::schema)]);
+    /// List the servers' addresses
     Get "/v1/status/peers" Local [Public] => operator::peers(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
+    /// Read the OpenAPI document
+    ///
+    /// Nomad does not have this endpoint.
     Get "/v1/openapi.json" Local [Public] => openapi::document(),
         no_query().answers(&[Json(Value::schema)]);
+    /// List regions
+    ///
+    /// The list has the cluster's own region only.
     Get "/v1/regions" Local [Public] => operator::regions(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
+    /// Read an agent's configuration and statistics
     Get "/v1/agent/self" Local [AGENT_READ] => agent::own(),
         no_query().answers(&[Json(AgentSelf::schema)]);
+    /// Check an agent's health
+    ///
+    /// The answer has an entry for the agent's `server` and one for its `client`. `type` selects one of them.
+    ///
+    /// - 500: A part is unhealthy, such as a server without a leader. The body is the same JSON as for 200.
     Get "/v1/agent/health" Local [Public] => agent::health(),
         query("type").answers(&[Json(BTreeMap::<String, HealthOf>::schema)]);
+    /// List the servers
     Get "/v1/agent/members" Local [NODE_READ] => agent::members(),
         no_query().answers(&[Json(Members::schema)]);
+    /// List the servers that a client agent knows
+    ///
+    /// - 501: The agent runs no client.
     Get "/v1/agent/servers" Local [AGENT_READ] => agent_actions::servers(),
-        no_query().answers(&[Json(Vec::<String>::schema)]).may_fail_with(&[501]);
+        no_query().answers(&[Json(Vec::<String>::schema)]);
+    /// Answers 501. Change `client.servers` and restart the agent instead.
+    ///
+    /// - 501: Always, unless `address` is missing.
     Put "/v1/agent/servers" Local [AGENT_WRITE] => agent_actions::set_servers(),
-        query("address").always_fails().may_fail_with(&[501]);
+        query("address").always_fails();
+    /// Join other servers
+    ///
+    /// The status is 200 even if no server was joined, so read the answer.
+    ///
+    /// - 400: `address` is missing.
     Put "/v1/agent/join" Local [AGENT_WRITE] => agent_actions::join(),
         query("address").answers(&[Json(Joined::schema)]);
+    /// Remove a failed server
+    ///
+    /// An unknown name is no error.
+    ///
+    /// - 400: `node` is missing.
     Put "/v1/agent/force-leave" Write [AGENT_WRITE] => agent_actions::force_leave(),
         query("node prune");
+    /// List a server's scheduler workers
     Get "/v1/agent/schedulers" Local [AGENT_READ] => workers::list(),
         no_query().answers(&[Json(Schedulers::schema)]);
+    /// Read the settings of a server's scheduler workers
     Get "/v1/agent/schedulers/config" Local [AGENT_READ] => workers::config(),
         no_query().answers(&[Json(SchedulersConfig::schema)]);
+    /// Change the settings of a server's scheduler workers
+    ///
+    /// They hold for this server until it restarts, and count only while it leads.
+    ///
+    /// - 400: The number or a type is invalid.
     Put "/v1/agent/schedulers/config" Local [AGENT_WRITE] => workers::set_config(),
         no_query().takes(SchedulersConfig::schema).answers(&[Json(SchedulersConfig::schema)]);
+    /// Refused, because the servers do not gossip and have no key for it.
     Other "/v1/agent/keyring/*rest" Local [Public] => unsupported::gossip_keyring();
+    /// Download a server's log file
+    ///
+    /// - 400: `on_disk` is not set, or the server has no `log_file`.
+    /// - 501: The request asks for a client agent's log or for the journal.
     Get "/v1/agent/monitor/export" Local [AGENT_READ] => monitor::export(),
-        query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]).may_fail_with(&[501]);
+        query("on_disk plain node_id server_id").answers(&[Lines(Frame::schema), Text]);
+    /// Follow an agent's log
+    ///
+    /// The answer stays open. `node_id` or `server_id` selects another agent than the one that is asked.
+    ///
+    /// - 400: The level or the server is unknown, or the request names both a node and a server.
+    /// - 501: The log of the selected agent cannot be followed from here.
     Get "/v1/agent/monitor" Local [AGENT_READ] => monitor::stream(),
-        query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]).may_fail_with(&[501]);
+        query("log_level log_json plain node_id server_id").answers(&[Lines(Frame::schema), Text]);
+    /// Refused while access control is off. With it on, a server answers with facts about its machine.
     Get "/v1/agent/host" Local [AGENT_READ] => unsupported::profiling(),
         no_query().always_fails();
+    /// Refused, because Drover has no profiles of Go. With access control on, `cmdline` answers with the names of the
+    /// agent's flags.
     Get "/v1/agent/pprof/*rest" Local [AGENT_READ] => unsupported::profiling(),
         no_query().always_fails();
+    /// Follow the cluster's events
+    ///
+    /// The answer stays open, and has one JSON object on each line. With `index`, it begins at that index, if the
+    /// server still holds its events.
+    ///
+    /// Rights: The topics `Job`, `Allocation`, `Evaluation`, `Deployment` and `Service` need `read-job` in the
+    /// namespace. `Node` needs `read` in the `node` block, and all others a management token. A stream that is refused
+    /// has the status 200 and ends without a line.
+    ///
+    /// - 400: A topic or the index is malformed.
+    /// - 500: `server.enable_event_broker` is false.
     Get "/v1/event/stream" Local [InHandler] => events::stream(),
         query("index topic namespace").answers(&[Lines(Batch::schema)]);
+    /// Show a page of the web interface
+    ///
+    /// The pages are for browsers, and their paths may change.
+    ///
+    /// Rights: Each page shows what the visitor's token may read.
     Get "/ui/*rest" Local [Public] => ui::answer(),
         no_query().answers(&[Html]);
+    /// Send a form of the web interface
+    ///
+    /// The forms are for browsers, and their paths may change.
+    ///
+    /// Rights: Each action needs the same right as its endpoint.
     Put "/ui/*rest" Local [Public] => ui::answer(),
         no_query().answers(&[Html]);
+    /// Read an agent's metrics
+    ///
+    /// - 415: `format=prometheus` is set, and `telemetry.prometheus_metrics` is off.
     Get "/v1/metrics" Local [Public] => operator::metrics(),
-        query("format").answers(&[Json(Metrics::schema), Text]).may_fail_with(&[415]);
+        query("format").answers(&[Json(Metrics::schema), Text]);
 };

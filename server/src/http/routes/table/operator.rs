@@ -13,52 +13,113 @@ use crate::http::handlers::{explain, keyring, operator, operator_config, snapsho
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
+    /// List the servers that replicate the log
     Get "/v1/operator/raft/configuration" Local [Management] => operator::raft_configuration(),
         no_query().answers(&[Json(RaftConfiguration::schema)]);
     Other "/v1/operator/raft/configuration" Local [Public] => unsupported::silent_wrong_method();
+    /// Remove a server from the cluster
+    ///
+    /// - 400: `id` is missing.
     Delete "/v1/operator/raft/peer" Write [Management] => system::remove_peer(),
         query("id");
     Other "/v1/operator/raft/peer" Local [Public] => unsupported::not_found_method();
+    /// Make another server the leader
+    ///
+    /// - 400: The request has both `id` and `address`, or neither.
     Put "/v1/operator/raft/transfer-leadership" Write [Management] => system::transfer(),
         query("id address").answers(&[Json(Transferred::schema)]);
     Other "/v1/operator/raft/transfer-leadership" Local [Public] => unsupported::wrong_method();
     Other "/v1/operator/raft/*rest" Local [Public] => unsupported::not_found_method();
+    /// Read the licence
+    ///
+    /// The answer is empty, because Drover needs no licence key.
     Get "/v1/operator/license" Local [Public] => unsupported::license(),
         no_query().with_status(204);
+    /// Answers 501, as Nomad's free edition does.
+    ///
+    /// - 501: Always.
     Put "/v1/operator/license" Local [Public] => unsupported::enterprise(),
-        no_query().always_fails().may_fail_with(&[501]);
+        no_query().always_fails();
+    /// Answers 501, as Nomad's free edition does.
+    ///
+    /// - 501: Always.
     Put "/v1/operator/utilization" Local [Public] => unsupported::enterprise(),
-        no_query().always_fails().may_fail_with(&[501]);
+        no_query().always_fails();
+    /// Collect garbage now
+    ///
+    /// Removes the jobs, evaluations, allocations and deployments that have ended and the nodes that are down, without
+    /// waiting for their age.
     Put "/v1/system/gc" Write [Management] => system::gc(),
         no_query();
+    /// Count the summaries of all jobs again
     Put "/v1/system/reconcile/summaries" Write [Management] => system::reconcile(),
         no_query();
+    /// Simulate a change
+    ///
+    /// Says what would move and what would find no node if a node were drained, lost or added, or a job registered.
+    /// Changes nothing. Nomad does not have this endpoint.
     Put "/v1/operator/whatif" Read [OPERATOR_READ] => explain::what_if(),
         no_query().takes(WhatIfRequest::schema).answers(&[Json(WhatIf::schema)]);
+    /// Read the scheduler's configuration
     Get "/v1/operator/scheduler/configuration" Read [OPERATOR_READ] => operator_config::scheduler(),
         query("@read").answers(&[Json(SchedulerAnswer::schema)]);
+    /// Replace the scheduler's configuration
+    ///
+    /// A setting that the body leaves out is turned off.
+    ///
+    /// - 400: The body or `cas` is invalid.
     Put "/v1/operator/scheduler/configuration" Write [OPERATOR_WRITE] => operator_config::set_scheduler(),
         query("cas").takes(SchedulerConfiguration::schema).answers(&[Json(SchedulerUpdated::schema)]);
+    /// Read the autopilot's configuration
     Get "/v1/operator/autopilot/configuration" Read [OPERATOR_READ] => operator_config::autopilot(),
         query("stale").answers(&[Json(Autopilot::schema)]);
+    /// Replace the autopilot's configuration
+    ///
+    /// The answer is `false` if `cas` did not match.
+    ///
+    /// - 400: The body or `cas` is invalid.
     Put "/v1/operator/autopilot/configuration" Write [OPERATOR_WRITE] => operator_config::set_autopilot(),
         query("cas").takes(Autopilot::schema).answers(&[Json(bool::schema)]);
     Other "/v1/operator/autopilot/configuration" Local [Public] => operator_config::unknown_method();
+    /// Read the health of the servers
+    ///
+    /// The status is 200 also when `Healthy` is false.
     Get "/v1/operator/autopilot/health" Local [OPERATOR_READ] => operator_config::autopilot_health(),
         no_query().answers(&[Json(AutopilotHealth::schema)]);
     Other "/v1/operator/autopilot/health" Local [Public] => operator_config::unknown_method();
+    /// Save a snapshot
+    ///
+    /// The snapshot has every acknowledged write, unless `stale` is set.
     Get "/v1/operator/snapshot" Read [Cluster(Scope::Operator, SnapshotSave)] => snapshot::save(),
         query("stale").answers(&[Bytes]);
+    /// Restore a snapshot
+    ///
+    /// Replaces the whole state of the cluster, including its tokens.
+    ///
+    /// - 400: The body is empty.
     Put "/v1/operator/snapshot" Write [Management] => snapshot::restore(),
         no_query().takes_bytes();
+    /// Read the public keys that verify identities
+    ///
+    /// The request waits until the first leader has made a key.
     Get "/.well-known/jwks.json" Read [Public] => keyring::jwks(),
         query("@read").answers(&[Json(Jwks::schema)]);
+    /// Answers 404, because an issuer cannot be configured.
     Get "/.well-known/openid-configuration" Local [Public] => keyring::discovery(),
         no_query().always_fails();
+    /// List the root keys
     Get "/v1/operator/keyring/keys" Read [Cluster(Scope::Operator, KeyringRead)] => keyring::list(),
         query("@read").answers(&[Json(Vec::<RootKey>::schema)]);
+    /// Make a new root key
+    ///
+    /// The new key becomes the active one. Earlier keys still decrypt and verify.
+    ///
+    /// - 501: The request has `prepublish` or `publish_time`.
     Put "/v1/operator/keyring/rotate" Write [Cluster(Scope::Operator, KeyringRotate)] => keyring::rotate(),
-        query("full").answers(&[Json(Rotated::schema)]).may_fail_with(&[501]);
+        query("full").answers(&[Json(Rotated::schema)]);
+    /// Delete a root key
+    ///
+    /// - 500: The key is unknown, active or still in use.
     Delete "/v1/operator/keyring/key/:key" Write [Cluster(Scope::Operator, KeyringDelete)] => keyring::delete(key),
         no_query();
     Other "/v1/operator/keyring/*rest" Local [Public] => unsupported::wrong_method();
