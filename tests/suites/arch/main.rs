@@ -4,8 +4,10 @@
 mod configuration;
 mod dependencies;
 mod files;
+mod job_files;
 mod layers;
 mod licences;
+mod openapi;
 mod paths;
 mod purity;
 mod recorded;

@@ -7,6 +7,7 @@
 mod acl;
 mod agent;
 mod described;
+mod reference;
 mod tap;
 mod walk;
 
