@@ -1,4 +1,4 @@
-//! `version`: print the Drover version and the compatible Nomad API version.
+//! `version`: print the Drover version, the compatible Nomad API version and the commit.
 
 use crate::console::{Console, Failure};
 use crate::definition::Command;
@@ -16,10 +16,12 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(_args: &VersionArgs, console: Console) -> Result<u8, Failure> {
+    // Scripts read the first two lines, so the commit has a line of its own.
     console.line(format!(
-        "Drover v{}\nAPI compatible with Nomad v{}",
+        "Drover v{}\nAPI compatible with Nomad v{}\nRevision {}",
         runtime::DROVER_VERSION,
-        runtime::COMPAT_VERSION
+        runtime::COMPAT_VERSION,
+        env!("DROVER_REVISION")
     ));
     Ok(0)
 }

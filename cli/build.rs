@@ -1,0 +1,45 @@
+//! Passes the commit of the sources to the compiler as `DROVER_REVISION`, for `drover version`.
+//!
+//! The commit comes from the variable `DROVER_COMMIT`, from git, or from the file that `git archive` fills in. Without
+//! any of them the revision is `unknown`. The script runs again only when one of these changes.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const ARCHIVED: &str = "commit.txt";
+
+fn main() {
+    println!("cargo::rerun-if-env-changed=DROVER_COMMIT");
+    let given = std::env::var("DROVER_COMMIT").ok().filter(|commit| !commit.is_empty());
+    let commit = given.or_else(of_checkout).or_else(of_archive);
+    println!("cargo::rustc-env=DROVER_REVISION={}", commit.as_deref().unwrap_or("unknown"));
+}
+
+fn of_checkout() -> Option<String> {
+    // Sources that were unpacked inside another repository must not get that repository's commit.
+    if !Path::new("../.git").exists() {
+        return None;
+    }
+    let commit = git(&["rev-parse", "HEAD"])?;
+    let branch = git(&["symbolic-ref", "--quiet", "HEAD"]);
+    for name in ["HEAD"].into_iter().chain(branch.as_deref()) {
+        let path = PathBuf::from(git(&["rev-parse", "--git-path", name])?);
+        // Cargo runs the script at every build if a watched path is missing. A packed branch has no file until its next
+        // commit, and that file then appears in the directory.
+        let existing = path.ancestors().find(|path| path.exists())?;
+        println!("cargo::rerun-if-changed={}", existing.display());
+    }
+    Some(commit)
+}
+
+fn of_archive() -> Option<String> {
+    let text = std::fs::read_to_string(ARCHIVED).ok()?;
+    println!("cargo::rerun-if-changed={ARCHIVED}");
+    let commit = text.trim();
+    commit.bytes().all(|byte| byte.is_ascii_hexdigit()).then(|| commit.to_owned())
+}
+
+fn git(arguments: &[&str]) -> Option<String> {
+    let output = Command::new("git").args(arguments).output().ok()?;
+    output.status.success().then(|| String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}
