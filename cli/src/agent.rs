@@ -90,6 +90,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let (http, client) = (running.http.clone(), running.client.clone());
     let reloader = Reloader {
         args: args.clone(),
+        certificate_names: crate::certificate::names_in(&config.tls.cert_file),
         started_with: config.clone(),
         written_at_start: settings.written.clone(),
         addresses: running.sockets.clone(),
@@ -210,7 +211,7 @@ impl Running {
 
 /// Handles signals until the agent stops: SIGHUP reloads a part of the configuration, SIGUSR1 dumps the
 /// metrics to standard error. Returns the trace, which is shut down last.
-async fn on_signals(reloader: Reloader, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
+async fn on_signals(mut reloader: Reloader, trace: trace::Trace, end: Shutdown) -> Option<trace::Trace> {
     let (mut reloads, mut dumps) = match (shutdown::reloads(), shutdown::dumps()) {
         (Ok(reloads), Ok(dumps)) => (reloads, dumps),
         (Err(error), _) | (_, Err(error)) => {

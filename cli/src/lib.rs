@@ -5,6 +5,7 @@
 
 pub mod agent;
 pub mod args;
+mod certificate;
 pub mod command;
 pub mod complete;
 pub mod console;

@@ -24,6 +24,8 @@ const RELOADED: [&str; 7] = [
 
 pub(super) struct Reloader {
     pub(super) args: AgentArgs,
+    /// The names and addresses of the certificate that is in use.
+    pub(super) certificate_names: Vec<String>,
     /// The configuration at the start, which stays in force for all other keys.
     pub(super) started_with: Config,
     pub(super) written_at_start: Written,
@@ -33,7 +35,7 @@ pub(super) struct Reloader {
 }
 
 impl Reloader {
-    pub(super) fn reload(&self, trace: &Trace) {
+    pub(super) fn reload(&mut self, trace: &Trace) {
         trace.reopen_log();
         if let Some(audit) = &self.http.audit {
             audit.reopen();
@@ -43,12 +45,13 @@ impl Reloader {
         }
     }
 
-    fn apply(&self, trace: &Trace) -> Result<(), AgentError> {
+    fn apply(&mut self, trace: &Trace) -> Result<(), AgentError> {
         let settings::Settings { config: new, written, .. } = settings::load(&self.args)?;
         let config = Config { tls: new.tls.clone(), ..self.started_with.clone() };
         for warning in tls::load(&config, &self.http.transport)? {
             tracing::warn!("{warning}");
         }
+        self.warn_of_lost_names(&config.tls.cert_file);
         if let Some(agent) = &self.client {
             agent.reload(client_agent::Reloaded {
                 tls_enabled: config.tls.http,
@@ -66,6 +69,20 @@ impl Reloader {
             Err(error) => tracing::error!(%error, "reload failed; the log level is unchanged"),
         }
         Ok(())
+    }
+
+    /// A certificate that is renewed without its additional names locks out the users of those names.
+    fn warn_of_lost_names(&mut self, cert_file: &str) {
+        let mut lost =
+            std::mem::replace(&mut self.certificate_names, crate::certificate::names_in(cert_file));
+        lost.retain(|name| !self.certificate_names.contains(name));
+        if !lost.is_empty() && !cert_file.is_empty() {
+            let names = lost.join(", ");
+            tracing::warn!(
+                names,
+                "the new certificate lacks names that the old one had; callers that use them will fail"
+            );
+        }
     }
 }
 

@@ -1,12 +1,11 @@
 //! `tls ca info` and `tls cert info`: show each certificate of a file.
 
+use crate::certificate::{dns_name, ip_address};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use crate::output;
 use clap::Args;
-use std::net::IpAddr;
 use x509_parser::certificate::X509Certificate;
-use x509_parser::extensions::GeneralName;
 
 type Rows = Vec<[String; 2]>;
 
@@ -83,15 +82,4 @@ fn row(label: &str, value: impl ToString) -> [String; 2] {
 
 fn list(label: &str, values: impl Iterator<Item = String>) -> [String; 2] {
     row(label, format!("[{}]", values.collect::<Vec<_>>().join(" ")))
-}
-
-fn dns_name(name: &GeneralName<'_>) -> Option<String> {
-    let GeneralName::DNSName(name) = name else { return None };
-    Some((*name).to_owned())
-}
-
-fn ip_address(name: &GeneralName<'_>) -> Option<String> {
-    let GeneralName::IPAddress(bytes) = *name else { return None };
-    let v4 = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
-    Some(v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()?.to_string())
 }

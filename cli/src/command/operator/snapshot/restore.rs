@@ -10,6 +10,9 @@ use crate::http::Request;
 use api::snapshot::UNREADABLE_HEADER;
 use clap::Args;
 
+const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running cluster. New servers know no token \
+    yet: run `drover acl bootstrap`, and restore with the token that it prints.";
+
 #[derive(Debug, Args)]
 struct SnapshotRestore {
     #[command(flatten)]
@@ -49,7 +52,8 @@ async fn run(args: &SnapshotRestore, console: Console) -> Result<u8, Failure> {
     let code = answer.status.split(' ').nth(1).unwrap_or_default();
     if !code.starts_with('2') {
         let said = String::from_utf8_lossy(&answer.body);
-        return Err(failed(format!("Unexpected response code: {code} ({})", said.trim())));
+        let advice = if code == "403" { NEEDS_A_TOKEN } else { "" };
+        return Err(failed(format!("Unexpected response code: {code} ({}){advice}", said.trim())));
     }
     console.line("Snapshot Restored");
     let unreadable = answer.headers.iter().find(|(name, count)| name == UNREADABLE_HEADER && count != "0");
