@@ -39,7 +39,7 @@ fn below(structs: &BTreeMap<String, Vec<Key>>, name: &str, block: &str) -> Vec<K
     let mut keys = Vec::new();
     for field in structs.get(name).into_iter().flatten() {
         let key = Key { block: block.to_owned(), ..field.clone() };
-        let innermost = field.rust_type.trim_end_matches('>').rsplit([' ', '<']).next().unwrap();
+        let innermost = field.rust_type.trim_end_matches('>').rsplit([' ', '<', ':']).next().unwrap();
         let inside = below(structs, innermost, &key.path());
         keys.push(Key { is_block: !inside.is_empty(), ..key });
         keys.extend(inside);
