@@ -8,7 +8,6 @@ A case is NAME.nomad.hcl, whose job is called NAME too, and NAME.json, its recor
 agent a run needs and which directives a case can hold. Standard library only. Exit status 1 when a case differs.
 """
 import argparse, base64, concurrent.futures, glob, json, os, re, sys, time
-import fixtures
 from agent import Agent, Trouble, quoted
 from outcome import difference, event, lines, normalise, pretty, reworded, timeless, without
 
@@ -251,7 +250,6 @@ def main():
         agent.get("/v1/status/leader")
     except OSError as e:
         raise SystemExit(f"no agent answers at {a.addr}: {e}")
-    fixtures.serve()
     paths = sorted(glob.glob(os.path.join(a.dir, a.only + "*.nomad.hcl")))
     good = 0
     with concurrent.futures.ThreadPoolExecutor(a.jobs) as pool:

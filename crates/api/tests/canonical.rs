@@ -8,7 +8,7 @@ const CASES: &str = include_str!("../../../tests/vectors/canonical.json");
 /// Set by the servers when a job is stored.
 const STORED: [&str; 5] = ["CreateIndex", "ModifyIndex", "JobModifyIndex", "SubmitTime", "Status"];
 
-/// Collects the differences between two values. As in `check.py`, a missing key may equal an empty value.
+/// Collects the differences between two values. A missing key may equal an empty value.
 fn differences(want: &Value, got: &Value, at: &str, out: &mut Vec<String>) {
     let nothing = |value: &Value| match value {
         Value::Null => true,

@@ -1,4 +1,4 @@
-//! The comparison of `tests/jobspecs/check.py`.
+//! Compares a parsed job with its recording, by the rules in `tests/jobspecs/README.md`.
 
 use std::collections::BTreeSet;
 
