@@ -1,9 +1,9 @@
-# Three servers and four client agents. `deploy/docker/build-image` makes the image; nothing is pulled.
+# Three servers and four client agents. `deploy/cluster up` makes the image and starts them; nothing is pulled.
 # Valid for docker-compose 1.29 and for docker compose. The HTTP API of the servers is published on loopback.
 version: "3.8"
 
 x-server: &server
-  image: drover:dev
+  image: ${DROVER_IMAGE:-drover:dev}
   restart: unless-stopped
   init: true
   healthcheck:
@@ -13,7 +13,7 @@ x-server: &server
     retries: 30
 
 x-client: &client
-  image: drover:dev
+  image: ${DROVER_IMAGE:-drover:dev}
   restart: unless-stopped
   init: true
   depends_on: [server1, server2, server3]
@@ -27,7 +27,7 @@ x-client: &client
 # machine, so it lives in the machine's network, and its volume has the same path here as there. SYS_ADMIN lets it keep
 # secrets in memory, which the machine sees too (rshared).
 x-client4: &client4
-  image: drover:dev
+  image: ${DROVER_IMAGE:-drover:dev}
   restart: unless-stopped
   init: true
   scale: ${DROVER_DOCKER:-1}

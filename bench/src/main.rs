@@ -1,15 +1,13 @@
 //! Load generator and benchmark suite. Each figure comes with a hardware baseline measured in the same run.
 //!
 //! `register`, `latency` and `reading` run against any address. `placing`, `packing` and `parse` need no server.
-//! `chaos` kills servers with a given command. `suite` and `many` start servers of `--bin` on loopback. No timing is
-//! asserted.
+//! `suite` and `many` start servers of `--bin` on loopback. No timing is asserted.
 
 // The same allocator as the `drover` binary.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 mod acl;
-mod chaos;
 mod failover;
 mod latency;
 mod machine;
@@ -97,36 +95,6 @@ enum Benchmark {
         #[arg(long, default_value_t = 5)]
         seconds: u64,
     },
-    /// Kills leaders under load, then all servers, and checks that no acknowledged write is lost.
-    Chaos {
-        /// HTTP addresses of the servers, comma-separated.
-        #[arg(long, value_delimiter = ',', required = true)]
-        addr: Vec<String>,
-        /// Server names to substitute for `{}` in the commands, in the order of the addresses.
-        #[arg(long, value_delimiter = ',', required = true)]
-        names: Vec<String>,
-        /// Command that kills one or more servers with SIGKILL.
-        #[arg(long, default_value = "docker kill {}")]
-        kill_command: String,
-        /// Command that restarts one or more servers.
-        #[arg(long, default_value = "docker start {}")]
-        start_command: String,
-        /// How often the leader is killed.
-        #[arg(long, default_value_t = 20)]
-        kills: usize,
-        /// Seconds between kills.
-        #[arg(long, default_value_t = 6.0)]
-        every: f64,
-        /// Seconds that a killed server stays down.
-        #[arg(long, default_value_t = 2.0)]
-        away: f64,
-        /// Concurrent registrations.
-        #[arg(long, default_value_t = 48)]
-        writers: usize,
-        /// Registrations to try each second over all writers.
-        #[arg(long, default_value_t = 1_000.0)]
-        rate: f64,
-    },
     /// Placement rate: the scheduler alone, in this process.
     Placing {
         /// Numbers of nodes, comma-separated.
@@ -205,19 +173,6 @@ async fn main() -> anyhow::Result<()> {
             );
             let plan = reading::Plan { jobs, connections, waiters, time: Duration::from_secs(seconds) };
             report.add(reading::run(&addr, &plan).await?);
-        }
-        Benchmark::Chaos { addr, names, kill_command, start_command, kills, every, away, writers, rate } => {
-            ensure!(addr.len() == names.len(), "--names needs one name per address");
-            ensure!(rate > 0.0, "--rate must be greater than zero");
-            let servers = chaos::Servers { addresses: addr, names, kill_command, start_command };
-            let plan = chaos::Plan {
-                kills,
-                every: Duration::from_secs_f64(every),
-                away: Duration::from_secs_f64(away),
-                writers,
-                rate,
-            };
-            chaos::run(&servers, &plan).await?;
         }
         Benchmark::Placing { nodes, allocs } => {
             report.add(placing::run(&nodes, allocs, Duration::from_secs(2))?)

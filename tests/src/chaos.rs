@@ -9,6 +9,7 @@ pub mod containers;
 mod health;
 pub mod loopback;
 pub mod outcome;
+mod pulse;
 pub mod run;
 pub mod site;
 
@@ -101,8 +102,14 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// Stop at the first violation. Used when searching for a planted bug.
     pub stop_at_violation: bool,
+    /// The faults are repeated until this time has passed. Each is injected at least once.
+    pub repeat_for: Duration,
+    /// Operations a second that the workload attempts.
+    pub rate: f64,
 }
 
+/// The usual load, in operations a second.
+pub const RATE: f64 = 400.0;
 /// Every fifth run has five servers.
 const FIVE: u64 = 5;
 /// A run needs one fault from each list to check restarts, damage and minorities.
@@ -130,7 +137,7 @@ impl Plan {
             }
         }
         let step = |kind| Step { kind, length: millis(800, 4_000), pause: millis(200, 1_500) };
-        Plan { seed, servers, steps: drawn.into_iter().map(step).collect(), stop_at_violation: false }
+        Plan { servers, steps: drawn.into_iter().map(step).collect(), ..Plan::of(seed, &[]) }
     }
 
     /// A plan with exactly these faults.
@@ -141,7 +148,8 @@ impl Plan {
             length: Duration::from_millis(1_000 + mint.below(2_000)),
             pause: Duration::from_millis(200 + mint.below(800)),
         };
-        Plan { seed, servers: 3, steps: kinds.iter().map(step).collect(), stop_at_violation: false }
+        let steps = kinds.iter().map(step).collect();
+        Plan { seed, servers: 3, steps, stop_at_violation: false, repeat_for: Duration::ZERO, rate: RATE }
     }
 }
 

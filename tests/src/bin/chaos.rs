@@ -1,7 +1,7 @@
 //! Seeded fault runs: `chaos --level processes --schedules 3 --seed 1 --time 40`. Prints each fault and, at the end,
 //! how often each promise was checked. Exits with 1 if a promise was broken or never checked.
 //!
-//! `--level containers` runs against the compose cluster; `deploy/chaos/run` starts it and passes its addresses.
+//! `--level containers` runs against the compose cluster; `deploy/chaos` starts it and passes its addresses.
 //!
 //! `chaos --bugs` plants each bug in turn and exits with 1 if one is not found. It needs a build of the whole workspace
 //! or the `planted` feature.
@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use anyhow::ensure;
+use anyhow::{Context, ensure};
 use clap::{Parser, ValueEnum};
 use require::require;
 use tests::chaos::bugs::{ATTEMPTS, BUG_SEARCHES, BugSearch};
@@ -18,7 +18,7 @@ use tests::chaos::containers::{self, Containers};
 use tests::chaos::loopback::{self, Loopback};
 use tests::chaos::outcome::Outcome;
 use tests::chaos::site::Site;
-use tests::chaos::{Plan, run};
+use tests::chaos::{Kind, Plan, RATE, run};
 use tests::fault::namespace::{Hosts, not_permitted};
 use tests::invariant::Promise;
 use tokio::signal::unix::{SignalKind, signal};
@@ -41,6 +41,18 @@ struct Arguments {
     /// How long the faults of one schedule take, in seconds.
     #[arg(long, default_value_t = 40)]
     time: u64,
+    /// Operations a second that the load attempts.
+    #[arg(long, default_value_t = RATE as u32, value_parser = clap::value_parser!(u32).range(1..))]
+    rate: u32,
+    /// A run fails if fewer operations a second are answered before its first fault. Default: a quarter of --rate.
+    #[arg(long)]
+    min_rate: Option<u32>,
+    /// Containers level: the faults to inject in turn, comma-separated. Default: all that the level has.
+    #[arg(long, value_delimiter = ',', value_parser = fault_of_containers)]
+    faults: Vec<Kind>,
+    /// Only check the options, so that a script can do that before it starts a cluster.
+    #[arg(long)]
+    check_options: bool,
     /// A bug to plant in every process. Needs a build with planted bugs.
     #[arg(long)]
     planted: Option<String>,
@@ -53,7 +65,7 @@ struct Arguments {
     /// Where servers keep their data.
     #[arg(long)]
     dir: Option<PathBuf>,
-    /// Where to write a report of one page, in Markdown.
+    /// Where to write a report of one page, in Markdown. Only its summary is printed then.
     #[arg(long)]
     report: Option<PathBuf>,
     /// Containers level: HTTP addresses of the servers, comma-separated.
@@ -86,6 +98,12 @@ enum Level {
     Containers,
 }
 
+fn fault_of_containers(name: &str) -> anyhow::Result<Kind> {
+    let names: Vec<_> = containers::KINDS.iter().map(Kind::to_string).collect();
+    let position = names.iter().position(|known| known == name);
+    position.map(|at| containers::KINDS[at]).with_context(|| format!("the faults are {}", names.join(", ")))
+}
+
 #[tokio::main]
 async fn main() -> anyhow::Result<ExitCode> {
     // On a signal, dropping the run removes its processes, namespaces and disks.
@@ -110,6 +128,13 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
         !planted || model::injected_faults::plant(None),
         "this build has no planted bugs: build the whole workspace, or with --features planted"
     );
+    ensure!(
+        arguments.faults.is_empty() || arguments.level == Level::Containers,
+        "--faults needs --level containers"
+    );
+    if arguments.check_options {
+        return Ok(ExitCode::SUCCESS);
+    }
     if arguments.bugs {
         return find_all_bugs(&arguments).await;
     }
@@ -125,21 +150,22 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     }
     let mut all = Outcome::default();
     let mut failed = Vec::new();
-    let (kinds, level) = match arguments.level {
-        Level::Processes => (loopback::KINDS, "processes"),
-        Level::Namespaces => (loopback::HOST_KINDS, "namespaces"),
-        Level::Containers => (containers::KINDS, "containers"),
+    let level = match arguments.level {
+        Level::Processes => "processes",
+        Level::Namespaces => "namespaces",
+        Level::Containers => "containers",
     };
     for seed in arguments.seed..arguments.seed + arguments.schedules {
-        let mut plan = Plan::draw(seed, kinds, Duration::from_secs(arguments.time));
-        if arguments.level == Level::Containers {
-            plan.servers = arguments.servers.len();
-        }
-        let again = format!("--schedules 1 --seed {seed} --time {}", arguments.time);
-        let program = std::env::current_exe()?;
+        let plan = plan(&arguments, seed);
+        let again = format!("--seed {seed} --time {} --rate {}", arguments.time, arguments.rate);
         let replay = match arguments.level {
-            Level::Processes | Level::Namespaces => format!("{} --level {level} {again}", program.display()),
-            Level::Containers => format!("deploy/chaos/run {} {again}", program.display()),
+            Level::Processes | Level::Namespaces => {
+                format!("{} --level {level} --schedules 1 {again}", std::env::current_exe()?.display())
+            }
+            Level::Containers => {
+                let faults: Vec<_> = plan.steps.iter().map(|step| step.kind.to_string()).collect();
+                format!("deploy/chaos {again} --faults {}", faults.join(","))
+            }
         };
         println!("schedule {seed}, {} servers: {replay}", plan.servers);
         let outcome = match arguments.level {
@@ -148,21 +174,37 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
             }
             Level::Containers => compose(&arguments, &plan).await?,
         };
-        let found = outcome.faults_found();
+        let found = outcome.faults_found(f64::from(arguments.min_rate.unwrap_or(arguments.rate / 4)));
         if !found.is_empty() {
             failed.push(format!("schedule {seed} failed, {}; again with: {replay}", found.join(", ")));
         }
         all.add(&outcome);
     }
-    println!("\n{all}");
+    println!("\n{}", if arguments.report.is_some() { all.summary() } else { all.to_string() });
     for failure in &failed {
         println!("{failure}");
     }
     if let Some(path) = &arguments.report {
         std::fs::write(path, report(level, &all, &failed))?;
-        println!("the report is in {}", path.display());
+        println!("\nThe whole report is in {}", path.display());
     }
     Ok(if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn plan(arguments: &Arguments, seed: u64) -> Plan {
+    let time = Duration::from_secs(arguments.time);
+    let plan = match arguments.level {
+        Level::Processes => Plan::draw(seed, loopback::KINDS, time),
+        Level::Namespaces => Plan::draw(seed, loopback::HOST_KINDS, time),
+        Level::Containers => {
+            let kinds = if arguments.faults.is_empty() { containers::KINDS } else { &arguments.faults };
+            let mut plan =
+                Plan { servers: arguments.servers.len(), repeat_for: time, ..Plan::of(seed, kinds) };
+            plan.steps.iter_mut().for_each(|step| step.length += containers::LEASE);
+            plan
+        }
+    };
+    Plan { rate: f64::from(arguments.rate), ..plan }
 }
 
 fn report(level: &str, all: &Outcome, failed: &[String]) -> String {
@@ -176,8 +218,9 @@ fn report(level: &str, all: &Outcome, failed: &[String]) -> String {
 async fn compose(arguments: &Arguments, plan: &Plan) -> anyhow::Result<Outcome> {
     ensure!(
         arguments.addr.len() == arguments.servers.len() && !arguments.servers.is_empty(),
-        "--servers needs one container per address; use deploy/chaos/run"
+        "--servers needs one container per address; use deploy/chaos"
     );
+    let kinds: Vec<Kind> = plan.steps.iter().map(|step| step.kind).collect();
     let site = Containers {
         addresses: arguments.addr.clone(),
         servers: arguments.servers.clone(),
@@ -185,7 +228,9 @@ async fn compose(arguments: &Arguments, plan: &Plan) -> anyhow::Result<Outcome> 
         network: arguments.network.clone(),
         wipe_command: arguments.wipe_command.clone(),
     };
-    go(site, plan).await
+    let mut outcome = go(site, plan).await?;
+    outcome.promises.retain(|promise| containers::can_check(&kinds, *promise));
+    Ok(outcome)
 }
 
 async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -> anyhow::Result<Outcome> {

@@ -44,8 +44,25 @@ const PROMISES: &[Promise] = &[
     Promise::ReplicaEquality,
 ];
 
-/// Time after which a partitioned leader must have noticed.
-const LEASE: Duration = Duration::from_secs(2);
+/// Whether one of these faults leads to a check of the promise.
+pub fn can_check(kinds: &[Kind], promise: Promise) -> bool {
+    let needs_one_of: &[Kind] = match promise {
+        Promise::MinorityRefusal => &[Kind::MinorityLeads, Kind::MajorityLeads],
+        Promise::ServerRestart => &[
+            Kind::KillLeader,
+            Kind::KillFollower,
+            Kind::KillAll,
+            Kind::LoseQuorum,
+            Kind::Rolling,
+            Kind::Wipe,
+        ],
+        _ => return true,
+    };
+    kinds.iter().any(|kind| needs_one_of.contains(kind))
+}
+
+/// Time after which a partitioned leader must have noticed. A fault should last longer.
+pub const LEASE: Duration = Duration::from_secs(2);
 /// Timeout of a request from inside a container.
 const INSIDE: Duration = Duration::from_secs(4);
 const JOBS: &str = "http://127.0.0.1:4646/v1/jobs?per_page=1";

@@ -7,23 +7,31 @@ use std::time::Duration;
 use super::Kind;
 use crate::invariant::{Promise, Verdict};
 
-/// Minimum operations per second before the first fault for a run to count.
-pub const RATE_MIN: f64 = 100.0;
+/// How often a kind of fault was injected, and what it cost.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Injected {
+    pub times: u64,
+    /// The longest time without an acknowledged write. `None` for a fault that comes after the load.
+    pub pause: Option<Duration>,
+}
 
 /// The results of one or more runs.
 #[derive(Debug, Clone, Default)]
 pub struct Outcome {
-    pub runs: u64,
     /// Operations with a definite answer.
     pub operations: u64,
     /// Operations with unknown outcome.
     pub unknown: u64,
     /// The lowest rate before a first fault, operations a second.
     pub slowest: Option<f64>,
+    /// Acknowledged registrations that were looked up on every server at the end.
+    pub acknowledged: usize,
+    /// Those of them that some server had lost.
+    pub lost: usize,
     /// Faults by kind.
-    pub faults: BTreeMap<Kind, u64>,
-    /// The promises that this level can check.
-    pub promises: &'static [Promise],
+    pub faults: BTreeMap<Kind, Injected>,
+    /// The promises that this level can check with these faults.
+    pub promises: Vec<Promise>,
     /// Checks and violations.
     pub verdict: Verdict,
     pub took: Duration,
@@ -32,20 +40,45 @@ pub struct Outcome {
 impl Outcome {
     /// Adds another run.
     pub fn add(&mut self, other: &Outcome) {
-        self.runs += other.runs;
         self.operations += other.operations;
         self.unknown += other.unknown;
         self.slowest = [self.slowest, other.slowest].into_iter().flatten().reduce(f64::min);
-        for (kind, count) in &other.faults {
-            *self.faults.entry(*kind).or_default() += count;
+        self.acknowledged += other.acknowledged;
+        self.lost += other.lost;
+        for (kind, injected) in &other.faults {
+            self.count(*kind, injected.times, injected.pause);
         }
-        self.promises = other.promises;
+        self.promises.clone_from(&other.promises);
         self.verdict.add(&other.verdict);
         self.took += other.took;
     }
 
-    /// The reasons why the runs failed; empty on success.
-    pub fn faults_found(&self) -> Vec<String> {
+    pub(super) fn count(&mut self, kind: Kind, times: u64, pause: Option<Duration>) {
+        let injected = self.faults.entry(kind).or_default();
+        *injected = Injected { times: injected.times + times, pause: injected.pause.max(pause) };
+    }
+
+    /// The report in five lines.
+    pub fn summary(&self) -> String {
+        let Outcome { operations, unknown, acknowledged, lost, .. } = self;
+        let faults: u64 = self.faults.values().map(|injected| injected.times).sum();
+        let pause = self.faults.values().filter_map(|injected| injected.pause).max();
+        let checked = Promise::ALL.into_iter().map(|promise| self.verdict.of(promise));
+        let checked: Vec<_> = checked.filter(|found| found.checks > 0).collect();
+        let broken = Promise::ALL.into_iter().filter(|promise| self.verdict.of(*promise).broken > 0).count();
+        [
+            format!("Faults                   = {faults} in {:.0} s", self.took.as_secs_f64()),
+            format!("Operations               = {operations} answered, {unknown} with unknown outcome"),
+            format!("Longest pause of writes  = {}", seconds(pause)),
+            format!("Acknowledged writes lost = {lost} of {acknowledged}"),
+            format!("Promises checked         = {}, of which {broken} broken", checked.len()),
+        ]
+        .join("\n")
+    }
+
+    /// The reasons why the runs failed; empty on success. A run with fewer than `rate_min` operations a second before
+    /// its first fault has failed too.
+    pub fn faults_found(&self, rate_min: f64) -> Vec<String> {
         let mut found = Vec::new();
         for promise in Promise::ALL {
             let of = self.verdict.of(promise);
@@ -56,33 +89,30 @@ impl Outcome {
                 found.push(format!("{promise} was broken {} times", of.broken));
             }
         }
-        if let Some(rate) = self.slowest.filter(|rate| *rate < RATE_MIN) {
+        if let Some(rate) = self.slowest.filter(|rate| *rate < rate_min) {
             found.push(format!("{rate:.0} operations a second before the first fault prove nothing"));
         }
         found
     }
 }
 
+fn seconds(pause: Option<Duration>) -> String {
+    pause.map_or_else(|| "not measured".to_owned(), |pause| format!("{:.1} s", pause.as_secs_f64()))
+}
+
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Outcome { runs, operations, unknown, took, .. } = self;
-        let (slowest, faults) = (self.slowest.unwrap_or(0.0), self.faults.values().sum::<u64>());
-        let (seconds, broken) = (took.as_secs_f64(), self.verdict.violations());
-        writeln!(f, "{runs} runs, {faults} faults, {broken} violations, {seconds:.0} s")?;
-        writeln!(
-            f,
-            "{operations} operations ({unknown} of unknown outcome), at least {slowest:.0}/s before the first fault"
-        )?;
-        writeln!(f, "\n| Fault | Times |\n|---|---:|")?;
-        for (kind, count) in &self.faults {
-            writeln!(f, "| {kind} | {count} |")?;
+        writeln!(f, "```\n{}\n```", self.summary())?;
+        writeln!(f, "\n| Fault | Times | Longest pause of writes |\n|---|---:|---:|")?;
+        for (kind, injected) in &self.faults {
+            writeln!(f, "| {kind} | {} | {} |", injected.times, seconds(injected.pause))?;
         }
         writeln!(f, "\n| Promise | Checks | Violations |\n|---|---:|---:|")?;
         for promise in Promise::ALL {
             let of = self.verdict.of(promise);
             let checks = match self.promises.contains(&promise) {
                 true => of.checks.to_string(),
-                false => "not at this level".to_owned(),
+                false => "not in this run".to_owned(),
             };
             writeln!(f, "| {promise}: {} | {checks} | {} |", promise.meaning(), of.broken)?;
         }

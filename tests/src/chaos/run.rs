@@ -6,6 +6,7 @@ use anyhow::Context;
 use runtime::Mint;
 
 use super::outcome::Outcome;
+use super::pulse::Pulse;
 use super::site::{FaultContext, Site};
 use super::{Kind, Plan, Step};
 use crate::history::Outcome as Answered;
@@ -28,8 +29,9 @@ const PAUSE: Duration = Duration::from_millis(500);
 const WAKES: usize = 4;
 
 /// The workload of a run.
-fn load(addresses: Vec<String>, seed: u64) -> workload::Options {
-    workload::Options { addresses, registers: 20, keys: 6, once: 14, services: 2, rate: 400.0, seed }
+fn load(addresses: Vec<String>, plan: &Plan) -> workload::Options {
+    let Plan { rate, seed, .. } = *plan;
+    workload::Options { addresses, registers: 20, keys: 6, once: 14, services: 2, rate, seed }
 }
 
 /// Runs a plan.
@@ -40,25 +42,32 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     let began = Instant::now();
     let context =
         FaultContext { mint: Mint::seeded(plan.seed ^ 1), verdict: Verdict::default(), http: Http::new()? };
-    let (promises, verdict) = (site.promises(), context.verdict.clone());
-    let mut outcome = Outcome { runs: 1, promises, verdict, ..Outcome::default() };
+    let (promises, verdict) = (site.promises().to_vec(), context.verdict.clone());
+    let mut outcome = Outcome { promises, verdict, ..Outcome::default() };
     let addresses = site.addresses();
-    let workload = Workload::start(load(addresses.clone(), plan.seed))?;
+    let workload = Workload::start(load(addresses.clone(), plan))?;
+    let pulse = Pulse::start(&context.http, &addresses);
     let watchers = Watchers::start(&context.verdict, &context.http, &addresses);
     tokio::time::sleep(WARM).await;
     outcome.slowest = Some(workload.rate());
     let caught = || plan.stop_at_violation && context.verdict.violations() > 0;
-    let (after_load, under_load): (Vec<&Step>, _) =
+    let (after_load, under_load): (Vec<&Step>, Vec<&Step>) =
         plan.steps.iter().partition(|step| step.kind == Kind::Restore);
-    for step in under_load {
+    let end = Instant::now() + plan.repeat_for;
+    for (number, step) in under_load.iter().cycle().enumerate() {
+        if number >= under_load.len() && Instant::now() >= end {
+            break;
+        }
         tokio::time::sleep(step.pause).await;
         check_under_load(&context, &addresses).await;
         if caught() {
             break;
         }
+        let injected = Instant::now();
         fault(site, &context, step).await?;
-        *outcome.faults.entry(step.kind).or_default() += 1;
+        outcome.count(step.kind, 1, Some(pulse.longest_pause(injected)));
     }
+    drop(pulse);
     tokio::time::sleep(AFTER).await;
     outcome.operations = workload.answered();
     let record = workload.stop().await;
@@ -66,10 +75,11 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     outcome.unknown = record.operations.iter().filter(|one| one.outcome == Answered::Unknown).count() as u64;
     if !caught() {
         site.await_healthy(&context).await?;
-        judge(site, &context, &addresses, &record, plan.stop_at_violation).await?;
+        outcome.acknowledged = record.once.len();
+        outcome.lost = judge(site, &context, &addresses, &record, plan.stop_at_violation).await?;
         for step in after_load {
             fault(site, &context, step).await?;
-            *outcome.faults.entry(step.kind).or_default() += 1;
+            outcome.count(step.kind, 1, None);
         }
     }
     outcome.took = began.elapsed();
@@ -80,7 +90,7 @@ async fn fault<S: Site>(site: &mut S, context: &FaultContext, step: &Step) -> an
     let began = Instant::now();
     site.inject(context, step).await.with_context(|| format!("{step:?}"))?;
     site.await_healthy(context).await.with_context(|| format!("after {step:?}"))?;
-    println!("  {} for {:?}: healthy again after {:.1?}", step.kind, step.length, began.elapsed());
+    println!("  {}: healthy again after {:.1} s", step.kind, began.elapsed().as_secs_f64());
     Ok(())
 }
 
@@ -98,27 +108,28 @@ async fn check_under_load(context: &FaultContext, addresses: &[String]) {
     replicas::compare(&context.verdict, &saved);
 }
 
-/// Checks every promise after the faults. Fast checks come first, so that a bug search can stop early.
+/// Checks every promise after the faults. Fast checks come first, so that a bug search can stop early. Returns
+/// the number of acknowledged writes that are lost.
 async fn judge<S: Site>(
     site: &mut S,
     context: &FaultContext,
     addresses: &[String],
     record: &Record,
     stop_at_violation: bool,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<usize> {
     let verdict = &context.verdict;
     registers::judge(verdict, &record.operations);
     site.check_tasks(context).await;
     indexes::wakes(verdict, &context.http, addresses, WAKES).await;
-    acknowledged::check(verdict, addresses, record).await?;
+    let lost = acknowledged::check(verdict, addresses, record).await?;
     if stop_at_violation && verdict.violations() > 0 {
-        return Ok(());
+        return Ok(lost);
     }
     settle(site, verdict, addresses, record).await?;
     for saved in replicas::check(verdict, addresses).await {
         fits::check(verdict, "a settled server", &saved);
     }
-    Ok(())
+    Ok(lost)
 }
 
 /// Waits for the cluster to settle, then checks its state.

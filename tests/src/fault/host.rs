@@ -1,5 +1,5 @@
 //! Disk and clock faults through a preloaded library. Control files make a process's disk hang, slow down, fail or fill
-//! up, and shift its clock. `deploy/chaos/hang-syncs` uses the same library.
+//! up, and shift its clock. `tests/compose/hang-syncs` uses the same library.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 
-const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/chaos/host.c");
+const SOURCE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/fault/host.c");
 
 /// A disk fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

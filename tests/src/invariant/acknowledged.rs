@@ -1,6 +1,6 @@
 //! `Durability`: every server has every acknowledged job.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
@@ -53,15 +53,16 @@ async fn page(client: &reqwest::Client, url: &str) -> anyhow::Result<Page> {
     Ok((stubs.iter().filter_map(job).collect(), next))
 }
 
-/// Compares what was acknowledged with what each server has.
+/// Compares what was acknowledged with what each server has. Returns the number of jobs that some server has lost.
 ///
 /// # Errors
 /// When a server does not answer in time.
-pub async fn check(verdict: &Verdict, addresses: &[String], record: &Record) -> anyhow::Result<()> {
+pub async fn check(verdict: &Verdict, addresses: &[String], record: &Record) -> anyhow::Result<usize> {
     verdict.checked(Promise::Durability, record.read_back);
     for missing in &record.missing {
         verdict.broken(Promise::Durability, format!("a read did not show what was acknowledged: {missing}"));
     }
+    let mut lost = BTreeSet::new();
     for address in addresses {
         let stored = stored(address, once::PREFIX).await?;
         for (id, wanted) in &record.once {
@@ -74,7 +75,8 @@ pub async fn check(verdict: &Verdict, addresses: &[String], record: &Record) -> 
             verdict.expect(Promise::Durability, holds, || {
                 format!("{id} was acknowledged as {wanted:?}, {address} has it stopped: {found:?}")
             });
+            lost.extend((!holds).then_some(id));
         }
     }
-    Ok(())
+    Ok(lost.len())
 }

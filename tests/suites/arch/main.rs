@@ -3,6 +3,7 @@
 
 mod configuration;
 mod dependencies;
+mod features;
 mod files;
 mod job_files;
 mod layers;

@@ -23,8 +23,8 @@ async fn faults_under_load_break_no_promise() {
     };
     let mut site = Loopback::start(&options).await.unwrap();
     let outcome = run::run(&mut site, &plan).await.unwrap();
-    let mut found = outcome.faults_found();
     // Machine speed must not fail this test. The `chaos` program does check the rate.
-    found.retain(|fault| !fault.contains("operations a second"));
+    let found = outcome.faults_found(0.0);
     assert!(found.is_empty(), "{found:?}\n{outcome}");
+    assert!(outcome.acknowledged > 0 && outcome.faults[&Kind::KillLeader].pause.is_some(), "{outcome}");
 }

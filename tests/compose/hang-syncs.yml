@@ -1,4 +1,4 @@
-# Laid over docker-compose.yml by deploy/chaos/hang-syncs: syncs of the servers wait while /tmp/hang-syncs exists.
+# Laid over docker-compose.yml by tests/compose/hang-syncs: syncs of the servers wait while /tmp/hang-syncs exists.
 version: "3.8"
 
 x-hang: &hang

@@ -1,7 +1,7 @@
 # What machine-check and systemd-check share: they fill $work/disk, whose /etc/then is the first program, and call boot.
 check=${0##*/}
-drover=$(realpath "${1:?usage: deploy/$check PATH/TO/drover}")
-here=$(cd "$(dirname "$0")/machine" && pwd)
+drover=$(realpath "${1:?usage: tests/machine/$check PATH/TO/drover}")
+here=$(cd "$(dirname "$0")" && pwd)
 busybox=$(command -v busybox || true)
 packages=${DROVER_KERNEL_PACKAGE:-/}
 kernel=$(find "${packages%/}/boot" -maxdepth 1 -name 'vmlinuz-*' 2>/dev/null | sort -V | tail -n 1)

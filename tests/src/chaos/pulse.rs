@@ -1,0 +1,79 @@
+//! Measures for how long a cluster acknowledges no write.
+//!
+//! The workload cannot tell that: its workers all end up waiting for the one server that a fault has silenced. The pulse
+//! sends its writes at a fixed pace to each server in turn, whether or not the earlier ones were answered.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use reqwest::Method;
+use serde_json::json;
+use tokio::task::JoinSet;
+use tokio::time::{MissedTickBehavior, interval};
+
+use crate::workload::http::Http;
+
+const PACE: Duration = Duration::from_millis(50);
+
+/// Writes until it is dropped.
+pub(super) struct Pulse {
+    /// The times of the acknowledgements, in order.
+    acknowledged: Arc<Mutex<Vec<Instant>>>,
+    _writer: JoinSet<()>,
+}
+
+impl Pulse {
+    pub(super) fn start(http: &Http, addresses: &[String]) -> Pulse {
+        let acknowledged = Arc::<Mutex<Vec<Instant>>>::default();
+        let mut writer = JoinSet::new();
+        writer.spawn(write(http.clone(), addresses.to_vec(), acknowledged.clone()));
+        Pulse { acknowledged, _writer: writer }
+    }
+
+    /// The longest time without an acknowledgement between `from` and now.
+    pub(super) fn longest_pause(&self, from: Instant) -> Duration {
+        longest_pause(&self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner), from, Instant::now())
+    }
+}
+
+async fn write(http: Http, addresses: Vec<String>, acknowledged: Arc<Mutex<Vec<Instant>>>) {
+    let mut pace = interval(PACE);
+    pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    let mut open = JoinSet::new();
+    for address in addresses.iter().cycle() {
+        pace.tick().await;
+        while open.try_join_next().is_some() {}
+        let (http, acknowledged) = (http.clone(), acknowledged.clone());
+        let url = format!("{address}/v1/var/chaos/pulse");
+        open.spawn(async move {
+            let body = json!({ "Items": { "value": "pulse" } });
+            if http.ask(Method::PUT, url, Some(&body)).await.is_ok_and(|answer| answer.ok()) {
+                // The clock is read under the lock, so that the list is in order.
+                acknowledged.lock().unwrap_or_else(PoisonError::into_inner).push(Instant::now());
+            }
+        });
+    }
+}
+
+/// Counts from the last acknowledgement before `from`, because a pause may have begun there.
+fn longest_pause(acknowledged: &[Instant], from: Instant, until: Instant) -> Duration {
+    let (earlier, later) = acknowledged.split_at(acknowledged.partition_point(|at| *at <= from));
+    let times = [&[earlier.last().copied().unwrap_or(from)], later, &[until]].concat();
+    times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pause_counts_from_the_last_acknowledgement_and_up_to_the_end() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let pause = |times: &[Instant], from, until| longest_pause(times, at(from), at(until)).as_secs();
+        let times = [at(0), at(9), at(13), at(14)];
+        assert_eq!(pause(&times, 10, 15), 4);
+        assert_eq!(pause(&times, 10, 20), 6);
+        assert_eq!(pause(&[], 10, 12), 2);
+    }
+}
