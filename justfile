@@ -29,6 +29,15 @@ compare-nodes *arguments:
 dist *arguments:
     deploy/dist {{arguments}}
 
+# The Debian package and the tarball of a release, in target/package.
+package *arguments:
+    deploy/package {{arguments}}
+
+# The shell blocks of the README and the guides, or of the pages that are named.
+manual *pages:
+    cargo build --workspace --bins
+    python3 -B tests/manual/run.py target/debug/drover {{pages}}
+
 image:
     deploy/docker/build-image
 

@@ -1,0 +1,93 @@
+"""Prepares the places where pages run: an empty directory with a network of its own, or the checkout with Docker."""
+
+import os
+import re
+import socket
+import subprocess
+from argparse import Namespace
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from terminal import ISOLATED, Terminal
+
+ROOT = Path(__file__).resolve().parents[2]
+# The defaults of docker-compose.yml, which the pages show.
+PORTS = {"HTTP1": 14646, "HTTP2": 24646, "HTTP3": 34646, "HTTP4": 15646, "RPC1": 14647, "RPC2": 24647}
+SHORT_CHAOS = "--time 0 --faults KillLeader,MinorityLeads --rate 20 --min-rate 0"
+
+# A terminal, and a function that adapts the text of a block to the place. None if the machine lacks something.
+Place = Iterator[tuple[Terminal, Callable[[str], str]] | None]
+
+
+def require(page: str, need: str, *command: str) -> bool:
+    return subprocess.run([ROOT / ".ci/require", page, need, *command]).returncode == 0
+
+
+def environment(options: Namespace) -> dict[str, str]:
+    kept = {name: value for name, value in os.environ.items() if not name.startswith(("NOMAD_", "COMPOSE_"))}
+    return kept | {"PATH": f"{options.drover.parent}:{kept['PATH']}", "NOMAD_CLI_SHOW_HINTS": "0", "TZ": "UTC"}
+
+
+@contextmanager
+def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
+    has_programs = all(require(page, need) for need in ("curl", "jq", "ip"))
+    if not (has_programs and require(page, "namespaces", *ISOLATED, "true")):
+        yield None
+        return
+    home = scratch / "home"
+    home.mkdir()
+    # These pages need no Docker, so their agents must not find the machine's.
+    own = {"HOME": home, "XDG_CONFIG_HOME": home / ".config", "TMPDIR": scratch, "DOCKER_HOST": f"unix://{home}/none"}
+    terminal = Terminal(ISOLATED, home, environment(options) | own, scratch)
+    try:
+        hide = f"mount -t tmpfs none '{ROOT}'" if options.hide_checkout else ""
+        status, printed = terminal.paste(f"ip link set lo up\n{hide}", 60)
+        if status:
+            raise OSError(f"cannot prepare the namespaces: {printed}")
+        yield terminal, lambda text: text
+    finally:
+        terminal.close()
+
+
+@contextmanager
+def checkout_with_docker(page: str, options: Namespace, scratch: Path) -> Place:
+    if not (
+        require(page, "a Docker engine", "docker", "info")
+        and require(page, "docker compose", str(ROOT / "deploy/cluster"), "compose", "version")
+        and all(require(page, need) for need in ("curl", "jq", "busybox"))
+    ):
+        yield None
+        return
+    project, free = f"drover-manual-{os.getpid()}", free_ports(options.port)
+    ports = {name: next(free) for name in PORTS}
+    chaos = f"--port {next(free)} --report {scratch}/chaos-report.md {'' if options.whole else SHORT_CHAOS}"
+
+    def adapt(text: str) -> str:
+        for name, default in PORTS.items():
+            text = text.replace(f":{default}", f":{ports[name]}")
+        text = text.replace("drover_default", f"{project}_default")
+        return re.sub(r"^deploy/chaos(?!.*--help)[^#\n]*", lambda found: f"{found[0]} {chaos} ", text, flags=re.M)
+
+    variables = environment(options) | {f"DROVER_{name}": str(port) for name, port in ports.items()}
+    variables |= {"COMPOSE_PROJECT_NAME": project, "DROVER_BIN": options.drover, "DROVER_IMAGE": "drover:manual"}
+    terminal = Terminal([], ROOT, variables, scratch)
+    try:
+        yield terminal, adapt
+    finally:
+        terminal.close()
+        listed = ["docker", "volume", "ls", "-q", "--filter", f"name={project}_"]
+        if subprocess.run(listed, capture_output=True).stdout:
+            subprocess.run([ROOT / "deploy/cluster", "compose", "logs", "--no-color", "--tail", "5"], env=variables)
+            subprocess.run([ROOT / "deploy/cluster", "down"], env=variables)
+
+
+def free_ports(first: int) -> Iterator[int]:
+    """The system's own choice would lie among the ports of outgoing connections, and be lost while a server is down."""
+    for port in range(first, 65536):
+        with socket.socket() as probe:
+            try:
+                probe.bind(("127.0.0.1", port))
+            except OSError:
+                continue
+        yield port

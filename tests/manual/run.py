@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""Runs the shell blocks of the README and the guides, and compares what they print with what the pages show."""
+
+import argparse
+import doctest
+import signal
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import output
+from page import Block, blocks
+from places import ROOT, checkout_with_docker, empty_directory
+from terminal import Stuck, Terminal
+
+PAGES = {
+    "docs/install.md": empty_directory,
+    "docs/tutorial.md": empty_directory,
+    "docs/api.md": empty_directory,
+    "docs/operations.md": empty_directory,
+    "docs/securing.md": empty_directory,
+    "README.md": checkout_with_docker,
+    "docs/failover.md": checkout_with_docker,
+}
+# Limits in seconds. They only end a run that has failed already.
+BLOCK_LIMIT, REPEAT_LIMIT = 900, 120
+
+
+class Differs(Exception):
+    """A block did not do what its page says."""
+
+
+def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> str:
+    if block.after:
+        status, printed = terminal.paste(block.after, BLOCK_LIMIT)
+        if status:
+            raise Differs(f"{block.after} failed:\n{printed}")
+    deadline = time.monotonic() + REPEAT_LIMIT
+    while True:
+        status, printed = terminal.paste(adapt(block.commands), BLOCK_LIMIT)
+        as_shown = block.output is None or output.matches(adapt(block.output), printed, block.numbers_vary)
+        if status == block.status and as_shown:
+            return printed
+        if not block.repeat or time.monotonic() > deadline:
+            raise Differs(
+                f"\n{block.commands}--- ended with status {status} and printed:\n{printed}"
+                f"--- the page expects status {block.status} and shows:\n{block.output or ''}"
+            )
+        time.sleep(1)
+
+
+def run_page(page: str, options: argparse.Namespace) -> bool:
+    hooks = Path(__file__).with_name(f"{Path(page).stem.lower()}.bash")
+    began, ran, compared = time.monotonic(), 0, 0
+    with tempfile.TemporaryDirectory() as scratch, PAGES[page](page, options, Path(scratch)) as place:
+        if place is None:
+            return True
+        terminal, adapt = place
+        terminal.paste(f"at_the_end() {{ :; }}\n{hooks.read_text() if hooks.exists() else ''}", BLOCK_LIMIT)
+        for block in [*blocks(ROOT / page), Block(after="at_the_end")]:
+            if reason := block.not_run or ("" if options.whole else block.slow):
+                print(f"{page}:{block.line}: not run, {reason}: {block.commands.splitlines()[0].split('  ')[0]}")
+                continue
+            try:
+                printed = run_block(terminal, block, adapt)
+            except (Differs, Stuck) as error:
+                print(f"{page}:{block.line}: error: {error}")
+                for log in sorted(Path(scratch).glob("home/*.log")):
+                    print(f"--- the end of {log.name}:", *log.read_text().splitlines()[-15:], sep="\n")
+                return False
+            if options.verbose:
+                print(f"--- {page}:{block.line}\n{printed}", end="")
+            ran, compared = ran + bool(block.commands), compared + (block.output is not None)
+    print(f"{page}: {ran} blocks ran and {compared} outputs match, in {time.monotonic() - began:.0f} s")
+    return ran > 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("drover", type=lambda path: Path(path).resolve(), help="the program, with chaos beside it")
+    parser.add_argument("pages", nargs="*", help=f"some of {', '.join(PAGES)}; all unless given")
+    parser.add_argument("--whole", action="store_true", help="run the slow blocks too, and deploy/chaos at full length")
+    parser.add_argument("--hide-checkout", action="store_true", help="hide the checkout from pages that need none")
+    parser.add_argument("--port", type=int, default=17000, help="where the search for the compose ports begins")
+    parser.add_argument("--verbose", action="store_true", help="show what each block printed")
+    options = parser.parse_intermixed_args()
+    if unknown := set(options.pages) - set(PAGES):
+        parser.error(f"not a tested page: {', '.join(unknown)}")
+    sys.stdout.reconfigure(line_buffering=True)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    results = [doctest.testmod(output).failed == 0] + [run_page(page, options) for page in options.pages or PAGES]
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
