@@ -8,14 +8,17 @@ comes first. Comments of the form `<!-- test: ... -->` before a block say how to
   repeat             The block only reads, and is repeated until its output matches: a reader is slower than a test.
   status N           A command of the block ends with this status instead of 0.
   numbers vary       Any number stands for each number of the output that is not 0.
+  varies, PATTERN    Any match of the regular expression stands for each match in the output. It has no groups.
   after FUNCTION     The function runs first. It is in the file beside this one that is named after the page.
 
 If that file has a function `at_the_end`, it runs after the last block.
 """
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
+
+from output import NUMBER
 
 PARTS = re.compile(
     r"^```(?P<language>\w*)\n(?P<body>.*?)^```$|^<!-- test: (?P<directive>[^\n]*) -->$|^(?P<heading>#+ )",
@@ -32,7 +35,7 @@ class Block:
     slow: str = ""
     repeat: bool = False
     status: int = 0
-    numbers_vary: bool = False
+    varying: list[str] = field(default_factory=list)
     after: str = ""
 
 
@@ -68,7 +71,9 @@ def direct(block: Block, directive: str) -> None:
         case ["status", number]:
             block.status = int(number)
         case ["numbers", "vary"]:
-            block.numbers_vary = True
+            block.varying.append(NUMBER)
+        case ["varies"] if reason:
+            block.varying.append(reason)
         case ["after", function]:
             block.after = function
         case _:

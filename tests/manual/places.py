@@ -26,7 +26,7 @@ def require(page: str, need: str, *command: str) -> bool:
 
 def environment(options: Namespace) -> dict[str, str]:
     kept = {name: value for name, value in os.environ.items() if not name.startswith(("NOMAD_", "COMPOSE_"))}
-    return kept | {"PATH": f"{options.drover.parent}:{kept['PATH']}", "NOMAD_CLI_SHOW_HINTS": "0", "TZ": "UTC"}
+    return kept | {"PATH": f"{options.drover.parent}:{kept['PATH']}", "TZ": "UTC"}
 
 
 @contextmanager

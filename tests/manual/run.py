@@ -15,6 +15,7 @@ from page import Block, blocks
 from places import ROOT, checkout_with_docker, empty_directory
 from terminal import Stuck, Terminal
 
+# .ci/run names these pages too.
 PAGES = {
     "docs/install.md": empty_directory,
     "docs/tutorial.md": empty_directory,
@@ -40,7 +41,7 @@ def run_block(terminal: Terminal, block: Block, adapt: Callable[[str], str]) -> 
     deadline = time.monotonic() + REPEAT_LIMIT
     while True:
         status, printed = terminal.paste(adapt(block.commands), BLOCK_LIMIT)
-        as_shown = block.output is None or output.matches(adapt(block.output), printed, block.numbers_vary)
+        as_shown = block.output is None or output.matches(adapt(block.output), printed, block.varying)
         if status == block.status and as_shown:
             return printed
         if not block.repeat or time.monotonic() > deadline:
