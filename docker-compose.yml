@@ -8,8 +8,8 @@ x-server: &server
   init: true
   healthcheck:
     test: ["CMD", "/bin/busybox", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:4646/v1/agent/health?type=server"]
-    interval: 2s
-    timeout: 2s
+    interval: 5s
+    timeout: 5s
     retries: 30
 
 x-client: &client
@@ -19,8 +19,8 @@ x-client: &client
   depends_on: [server1, server2, server3]
   healthcheck:
     test: ["CMD", "/bin/busybox", "wget", "-q", "-O", "/dev/null", "http://127.0.0.1:4646/v1/agent/health?type=client"]
-    interval: 2s
-    timeout: 2s
+    interval: 5s
+    timeout: 5s
     retries: 30
 
 # client4 has the machine's Docker engine and runs containers; DROVER_DOCKER=0 leaves it out. Its tasks are containers of the
@@ -107,8 +107,8 @@ services:
     depends_on: [server1, server2, server3, client4-tasks]
     healthcheck:
       test: ["CMD-SHELL", "wget -q -O /dev/null http://127.0.0.1:$$HTTP/v1/agent/health?type=client"]
-      interval: 2s
-      timeout: 2s
+      interval: 5s
+      timeout: 5s
       retries: 30
   client4-tasks:
     <<: *client4

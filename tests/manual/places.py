@@ -14,7 +14,7 @@ from terminal import ISOLATED, Terminal
 ROOT = Path(__file__).resolve().parents[2]
 # The defaults of docker-compose.yml, which the pages show.
 PORTS = {"HTTP1": 14646, "HTTP2": 24646, "HTTP3": 34646, "HTTP4": 15646, "RPC1": 14647, "RPC2": 24647}
-SHORT_CHAOS = "--time 0 --faults KillLeader,MinorityLeads --rate 20 --min-rate 0"
+SHORT_CHAOS = "--time 0 --faults KillLeader,MinorityLeads --rate 10 --min-rate 0"
 
 # A terminal, and a function that adapts the text of a block to the place. None if the machine lacks something.
 Place = Iterator[tuple[Terminal, Callable[[str], str]] | None]

@@ -13,7 +13,10 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::workload::http::Http;
 
-const PACE: Duration = Duration::from_millis(50);
+/// Writes a second. They are the measurement's resolution.
+const RATE_MAX: f64 = 20.0;
+/// The most that the pulse adds to the workload. It does not slow down with the servers, so it could overload them.
+const SHARE_MAX: f64 = 0.2;
 
 /// Writes until it is dropped.
 pub(super) struct Pulse {
@@ -23,10 +26,12 @@ pub(super) struct Pulse {
 }
 
 impl Pulse {
-    pub(super) fn start(http: &Http, addresses: &[String]) -> Pulse {
+    /// `load` is the workload's rate, in operations a second.
+    pub(super) fn start(http: &Http, addresses: &[String], load: f64) -> Pulse {
+        let pace = Duration::from_secs_f64(1.0 / RATE_MAX.min(load * SHARE_MAX));
         let acknowledged = Arc::<Mutex<Vec<Instant>>>::default();
         let mut writer = JoinSet::new();
-        writer.spawn(write(http.clone(), addresses.to_vec(), acknowledged.clone()));
+        writer.spawn(write(http.clone(), addresses.to_vec(), pace, acknowledged.clone()));
         Pulse { acknowledged, _writer: writer }
     }
 
@@ -36,8 +41,8 @@ impl Pulse {
     }
 }
 
-async fn write(http: Http, addresses: Vec<String>, acknowledged: Arc<Mutex<Vec<Instant>>>) {
-    let mut pace = interval(PACE);
+async fn write(http: Http, addresses: Vec<String>, pace: Duration, acknowledged: Arc<Mutex<Vec<Instant>>>) {
+    let mut pace = interval(pace);
     pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut open = JoinSet::new();
     for address in addresses.iter().cycle() {

@@ -46,7 +46,7 @@ pub async fn run<S: Site>(site: &mut S, plan: &Plan) -> anyhow::Result<Outcome> 
     let mut outcome = Outcome { promises, verdict, ..Outcome::default() };
     let addresses = site.addresses();
     let workload = Workload::start(load(addresses.clone(), plan))?;
-    let pulse = Pulse::start(&context.http, &addresses);
+    let pulse = Pulse::start(&context.http, &addresses, plan.rate);
     let watchers = Watchers::start(&context.verdict, &context.http, &addresses);
     tokio::time::sleep(WARM).await;
     outcome.slowest = Some(workload.rate());
