@@ -91,7 +91,7 @@ fn exits(server: &FakeServer, id: AllocId) -> Vec<i64> {
 /// The messages of the task's events that contain a text.
 fn told(server: &FakeServer, id: AllocId, text: &str) -> Vec<String> {
     let events = server.task(id, "t").unwrap_or_default().events.into_iter();
-    events.map(|event| event.display_message).filter(|message| message.contains(text)).collect()
+    events.map(|event| event.display_message.clone()).filter(|message| message.contains(text)).collect()
 }
 
 /// The cases that do not kill the agent.

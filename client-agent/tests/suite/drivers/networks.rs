@@ -63,7 +63,7 @@ async fn a_bridge_has_the_tasks_names_and_outlives_its_holder() {
     }
     let events = server.task(id, "t").unwrap().events.into_iter();
     let warnings: Vec<_> =
-        events.map(|event| event.display_message).filter(|text| text.contains("no effect")).collect();
+        events.map(|event| event.display_message.clone()).filter(|text| text.contains("no effect")).collect();
     assert!(warnings.len() == 1 && warnings[0].contains("mac_address"), "{warnings:?}");
 
     // First the task dies with its holder, and then the holder dies alone.

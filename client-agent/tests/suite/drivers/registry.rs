@@ -84,7 +84,7 @@ impl Registry {
 /// The start failure in the task's events.
 fn failure(server: &FakeServer, id: AllocId) -> Option<String> {
     let events = server.task(id, "t")?.events;
-    events.into_iter().find(|event| event.kind == "Driver Failure").map(|event| event.display_message)
+    events.into_iter().find(|event| event.kind == "Driver Failure").map(|event| event.display_message.clone())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
