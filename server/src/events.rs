@@ -17,6 +17,9 @@ use tokio::sync::watch;
 const KEPT_MAX: usize = 1_024;
 /// Fewer commands are kept if they have more events than this, because each event keeps an old object in memory.
 const EVENTS_MAX: usize = 32_768;
+/// An old job or evaluation takes kilobytes for each of its groups. Commands beyond this many further groups are dropped
+/// even from the configured buffer, so that a job with thousands of groups cannot fill the memory with its history.
+const FURTHER_GROUPS_MAX: usize = 16_384;
 
 /// The events of one command.
 pub(crate) struct CommandEvents {
@@ -25,6 +28,8 @@ pub(crate) struct CommandEvents {
     /// Index of the command.
     pub(crate) index: u64,
     pub(crate) events: Vec<Event>,
+    /// The sum of [`further_groups`].
+    further_groups: usize,
 }
 
 impl CommandEvents {
@@ -67,14 +72,21 @@ impl Events {
             events += command.events.len();
             events <= EVENTS_MAX
         });
-        let superfluous = kept.len().saturating_sub(commands.max(affordable.count()).max(self.buffer));
+        let wanted = affordable.count().max(self.buffer);
+        let mut groups = 0;
+        let small = kept.iter().rev().take(wanted).take_while(|command| {
+            groups += command.further_groups;
+            groups <= FURTHER_GROUPS_MAX
+        });
+        let superfluous = kept.len().saturating_sub(commands.max(small.count()));
         kept.drain(..superfluous);
     }
 
     fn push(&self, index: u64, events: Vec<Event>) {
+        let further_groups = events.iter().map(further_groups).sum();
         let mut kept = self.kept.lock();
         let number = *self.newest.borrow() + 1;
-        kept.push_back(Arc::new(CommandEvents { number, index, events }));
+        kept.push_back(Arc::new(CommandEvents { number, index, events, further_groups }));
         drop(kept);
         self.newest.send_replace(number);
     }
@@ -119,6 +131,17 @@ impl Events {
     }
 }
 
+/// How many groups beyond the first the event's object describes.
+fn further_groups(event: &Event) -> usize {
+    let groups = match event {
+        Event::Job { job: Some(job), .. } => job.task_groups.len(),
+        Event::Eval(eval) => eval.failed_tg_allocs.len() + eval.placed_metrics.len(),
+        Event::Deployment(deployment) => deployment.task_groups.len(),
+        _ => 0,
+    };
+    groups.saturating_sub(1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -139,5 +162,16 @@ mod tests {
         assert!(events.next(first).await.is_none());
         assert_eq!(events.next(301).await.unwrap().index, 301);
         assert_eq!(events.next(3_300).await.unwrap().index, 3_300);
+    }
+
+    #[test]
+    fn few_versions_of_an_object_with_many_groups_are_kept() {
+        let failed_tg_allocs = (0..2_001).map(|group| (format!("g{group:04}"), Box::default())).collect();
+        let eval = Arc::new(model::Evaluation { failed_tg_allocs, ..model::Evaluation::default() });
+        let events = Events::new(100);
+        for index in 1..=50 {
+            events.keep(&Batch { events: vec![(index, Event::Eval(eval.clone()))], ..batch(0..0) });
+        }
+        assert_eq!(Arc::strong_count(&eval) - 1, FURTHER_GROUPS_MAX / 2_000);
     }
 }

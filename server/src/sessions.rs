@@ -26,7 +26,7 @@ const FRAMES: usize = 64;
 pub(crate) struct Sessions {
     inner: Mutex<Inner>,
     next: AtomicU64,
-    /// Notified when a session begins.
+    /// Notified when a session begins or is asked for.
     entered: Notify,
     pub(crate) pace: pace::Pace,
 }
@@ -100,6 +100,16 @@ impl Sessions {
     /// Records a heartbeat.
     pub(crate) fn heard(&self, node: NodeId) {
         self.lock().unreported.insert(node, SessionEvent::Heartbeat);
+    }
+
+    /// Records that a known node asks for a session. Its registration may wait for a stalled log, so each attempt counts
+    /// as the end of a connection, which gives the node the failover time again.
+    pub(crate) fn knocked(&self, node: NodeId) {
+        let mut inner = self.lock();
+        if !inner.by_node.contains_key(&node) {
+            inner.unreported.insert(node, SessionEvent::Ended);
+            self.entered.notify_one();
+        }
     }
 
     pub(crate) fn wake(&self, node: NodeId) {

@@ -320,7 +320,10 @@ impl Allocations {
         if let Err(error) = self.context.tasks.store.put_job(&id, &job) {
             tracing::error!(job = id.job_id, %error, "cannot save the job");
         }
-        self.jobs.insert(id, Arc::new(job));
+        // The servers send the job with each new allocation, which would otherwise keep a copy of its own.
+        if self.jobs.get(&id).is_none_or(|known| known.job_modify_index != job.job_modify_index) {
+            self.jobs.insert(id, Arc::new(job));
+        }
     }
 
     async fn place(&mut self, mut alloc: Allocation) {

@@ -115,10 +115,11 @@ impl Heartbeats {
         }
     }
 
-    /// Returns the nodes to mark down, repeating each until its status is written.
-    pub fn tick(&mut self, now_ms: u64) -> Vec<HeartbeatEffect> {
+    /// Returns the nodes to mark down, repeating each until its status is written. The limit during a mass silence does
+    /// not hold for nodes that an operator has `given_up`.
+    pub fn tick(&mut self, now_ms: u64, given_up: impl Fn(NodeId) -> bool) -> Vec<HeartbeatEffect> {
         let overdue = self.overdue(now_ms);
-        let due = self.limit_mass_silence(overdue, now_ms);
+        let due = self.limit_mass_silence(overdue, now_ms, given_up);
         for &node in &due {
             self.set(node, now_ms + self.times.grace_ms);
         }
@@ -127,9 +128,8 @@ impl Heartbeats {
 
     /// Extends all deadlines after the leader itself could not receive heartbeats.
     pub fn postpone(&mut self, now_ms: u64) {
-        let nodes: Vec<_> = self.deadline.keys().copied().collect();
-        for node in nodes {
-            self.renew(node, now_ms, self.times.failover_ms);
+        for (node, deadline) in self.deadline.clone() {
+            self.renew(node, now_ms, self.times.failover_ms.max(deadline.saturating_sub(now_ms)));
         }
     }
 

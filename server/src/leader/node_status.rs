@@ -98,7 +98,8 @@ impl NodeStatuses {
             self.heartbeats.excuse(node, self.app.leader.liveness.excuse(node, now_ms));
         }
         let doubted = self.doubts_itself();
-        let silent = self.heartbeats.tick(now_ms);
+        let state = self.app.state();
+        let silent = self.heartbeats.tick(now_ms, |node| is_given_up(&state, node));
         match (doubted, self.doubts_itself()) {
             (false, true) => tracing::error!(
                 "more than half of the nodes are silent; the fault may be this server's or the network's, so it \
@@ -137,4 +138,12 @@ impl NodeStatuses {
         });
         self.writing.insert(node_id, write);
     }
+}
+
+/// True if an operator has taken the node out of service, and an allocation that has to leave it has not ended. Its
+/// replacement waits until the node is down.
+fn is_given_up(state: &State, node: NodeId) -> bool {
+    let out_of_service = |node: &Arc<Node>| node.eligibility == model::node::Eligibility::Ineligible;
+    state.node(node).is_some_and(out_of_service)
+        && state.allocs_of_node(node).any(|alloc| alloc.terminal() && alloc.occupies())
 }

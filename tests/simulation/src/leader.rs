@@ -247,7 +247,7 @@ impl<'a> Tenure<'a> {
         let heard =
             std::mem::take(&mut *lock(&self.leader_context.world.slots[self.leader_context.number].heard));
         let back: Vec<_> = heard.iter().filter_map(|node| self.heartbeats.alive(*node, now_ms)).collect();
-        for effect in back.into_iter().chain(self.heartbeats.tick(now_ms)) {
+        for effect in back.into_iter().chain(self.heartbeats.tick(now_ms, |_| false)) {
             let (node_id, status) = match effect {
                 HeartbeatEffect::Down(node) => (node, NodeStatus::Down),
                 HeartbeatEffect::Back(node) => (node, NodeStatus::Ready),

@@ -116,7 +116,7 @@ impl World {
         let heard = self.machines.iter().filter(|machine| machine.connected());
         let mut effects: Vec<_> =
             heard.filter_map(|machine| self.leader.heartbeats.alive(machine.id, now_ms)).collect();
-        effects.extend(self.leader.heartbeats.tick(now_ms));
+        effects.extend(self.leader.heartbeats.tick(now_ms, |_| false));
         for effect in effects {
             let (node_id, status) = match effect {
                 HeartbeatEffect::Down(node) => (node, NodeStatus::Down),

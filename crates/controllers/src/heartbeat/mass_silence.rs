@@ -28,7 +28,12 @@ impl Heartbeats {
     }
 
     /// Returns those of the `overdue` nodes that may be marked down now.
-    pub(super) fn limit_mass_silence(&mut self, overdue: Vec<NodeId>, now_ms: u64) -> Vec<NodeId> {
+    pub(super) fn limit_mass_silence(
+        &mut self,
+        overdue: Vec<NodeId>,
+        now_ms: u64,
+        given_up: impl Fn(NodeId) -> bool,
+    ) -> Vec<NodeId> {
         if overdue.is_empty() && self.mass_silence.is_none() {
             return overdue;
         }
@@ -47,11 +52,11 @@ impl Heartbeats {
         }
         let first = || MassSilence { marked: BTreeSet::new(), next_step_ms: now_ms + STEP_MS };
         let silence = self.mass_silence.get_or_insert_with(first);
-        if now_ms < silence.next_step_ms {
-            return Vec::new();
+        let (mut step, doubted): (Vec<_>, Vec<_>) = overdue.into_iter().partition(|node| given_up(*node));
+        if now_ms >= silence.next_step_ms {
+            silence.next_step_ms = now_ms + STEP_MS;
+            step.extend(doubted.into_iter().take(all.div_ceil(ONE_IN)));
         }
-        silence.next_step_ms = now_ms + STEP_MS;
-        let step: Vec<_> = overdue.into_iter().take(all.div_ceil(ONE_IN)).collect();
         silence.marked.extend(&step);
         step
     }

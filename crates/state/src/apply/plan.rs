@@ -4,6 +4,7 @@
 //! dropped, and the outcome names their nodes so that the worker retries.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::alloc::{DeploymentHealth, alloc_name};
 use model::alloc::{RescheduleEvent, StatusChange};
@@ -23,6 +24,8 @@ use crate::table::Table;
 
 /// Maximum reschedule history per allocation. It is more than a policy interval needs, and bounds the row size.
 const RESCHEDULE_EVENTS_MAX: usize = 64;
+/// How many allocations a plan asks for a copy of its job.
+const COPIES_TRIED: usize = 16;
 
 impl Tx<'_> {
     pub(super) fn apply_plan(&mut self, tenure: u64, plan: &Plan, evals: Vec<Evaluation>) -> Outcome {
@@ -65,13 +68,18 @@ impl Tx<'_> {
             self.set_totals(plan.running_deployment, &plan.totals);
         }
         if let Some(job) = job {
-            let stopping = self.stopping(plan);
+            let (stopping, in_use) = (self.stopping(plan), self.copy_in_use(plan, &job));
             for update in &plan.in_place {
                 self.update_in_place(plan, update, &job);
             }
             for placement in plan.placements.iter().filter(|placement| fitting.contains(&placement.node_id)) {
-                if let Some(job) = self.state.job_of_placement(plan, placement).cloned() {
-                    self.place(plan, placement, &job, &stopping);
+                if let Some(own) = self.state.job_of_placement(plan, placement).cloned() {
+                    self.place(
+                        plan,
+                        placement,
+                        if Arc::ptr_eq(&own, &job) { &in_use } else { &own },
+                        &stopping,
+                    );
                     result.placed += 1;
                 }
             }
@@ -84,6 +92,15 @@ impl Tx<'_> {
             }
         }
         Outcome::Plan(result)
+    }
+
+    /// Each change of a job's status copies the job. Work that waits for room changes it again and again, so new
+    /// allocations take an equal copy from one of a few others, and do not each keep their own.
+    fn copy_in_use(&self, plan: &Plan, job: &Arc<Job>) -> Arc<Job> {
+        let key = |job: &Job| (job.create_index, job.version, job.job_modify_index, job.status, job.stable);
+        let others = self.state.allocs_of_job(&plan.job).take(plan.placements.len().min(1) * COPIES_TRIED);
+        let mut copies = others.map(|alloc| &alloc.job);
+        copies.find(|own| key(own) == key(job) && own.version_tag == job.version_tag).unwrap_or(job).clone()
     }
 
     /// True if, since the snapshot, the job was purged and registered again, its deployment was paused or has ended, or

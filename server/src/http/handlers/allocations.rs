@@ -132,13 +132,13 @@ pub(crate) async fn of_deployment(app: &Arc<App>, request: &Request, id: &str) -
 
 pub(crate) async fn of_node(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id: NodeId = id.parse().unwrap_or(NodeId::NIL);
-    blocking::read(app, request, &TABLES, |state, _| {
-        let allocs: Vec<_> = state
-            .allocs_of_node(id)
-            .filter(|alloc| request.allows(&alloc.namespace))
-            .map(|alloc| whole(state, alloc))
-            .collect();
-        Found::new(allocs, state.table_index(Table::Allocs))
+    blocking::read(app, request, &TABLES, |state, options| {
+        let shown = || state.allocs_of_node(id).filter(|alloc| request.allows(&alloc.namespace));
+        // As in Nomad, only the node's own allocations wake the query, because clusters have a watcher for each node.
+        let table = state.table_index(Table::Allocs);
+        let without_any = if options.index == 0 { table } else { table.min(options.index) };
+        let index = shown().map(|alloc| alloc.modify_index).max().unwrap_or(without_any);
+        Found::new(shown().map(|alloc| whole(state, alloc)).collect::<Vec<_>>(), index)
     })
     .await
 }

@@ -65,7 +65,8 @@ pub(crate) async fn accept(
 
 async fn refuse(stream: Stream, limit: &str) {
     let text = format!("Your IP is issuing too many connections. {limit}");
-    let head = "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nConnection: close";
+    let head =
+        "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nRetry-After: 1\r\nConnection: close";
     let response = format!("{head}\r\nContent-Length: {}\r\n\r\n{text}", text.len());
     transport::close_with(stream, response.as_bytes()).await;
 }

@@ -37,6 +37,9 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
         .check_introduction(&node, &hello.tokens)
         .await
         .map_err(|reason| refuse(reason, false))?;
+    if app.state().node(node_id).is_some_and(|known| known.secret_hash == secret_hash) {
+        app.sessions.knocked(node_id);
+    }
     let (name, node_pool) = (node.name.clone(), node.node_pool.clone());
     let _timing = timers::REGISTER_NODE.start();
     match app.register_node(node).await {
