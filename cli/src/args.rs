@@ -119,6 +119,7 @@ fn parse_flags(found: &Found<'_>) -> Result<ArgMatches, Refusal> {
     for rule in &found.command.arity {
         rule.check(&found.path.join(" "), line.arguments.len())?;
     }
+    go_flags::check_order(found, &parser, &line)?;
     let normalized = line.flags.into_iter().chain(["--".to_owned()]).chain(line.arguments);
     parser.try_get_matches_from(normalized).map_err(|error| go_flags::refuse(found, &error))
 }

@@ -9,6 +9,7 @@ mod monitor;
 mod omitted_fields;
 mod paint;
 mod screened;
+pub(crate) mod shell;
 mod table;
 mod time;
 

@@ -15,6 +15,9 @@ use std::error::Error;
 /// Carries the order of `-var` and `-var-file`, which clap keeps in two lists. Users cannot give it.
 const FILES_BEFORE_VAR: &str = "files-before-var";
 
+/// The commands whose later arguments are the command line of another program.
+const PASS_WORDS_ON: [&str; 3] = ["action", "exec", "lock"];
+
 /// A command line normalized for clap.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct NormalLine {
@@ -83,6 +86,30 @@ pub(crate) fn read(found: &Found<'_>, command: &clap::Command) -> Result<NormalL
     }
     arguments.extend(words);
     Ok(NormalLine { flags: spell(command, values), arguments })
+}
+
+/// Refuses one of the command's flags after an argument. Go takes it for another argument, so that `job stop web -purge`
+/// would stop the job without purging it.
+pub(crate) fn check_order(
+    found: &Found<'_>,
+    command: &clap::Command,
+    line: &NormalLine,
+) -> Result<(), Refusal> {
+    let passes_on = found.path.last().is_some_and(|name| PASS_WORDS_ON.contains(name));
+    if passes_on || found.rest.iter().any(|word| word == "--") {
+        return Ok(());
+    }
+    let is_flag = |word: &&String| {
+        let name = word.trim_start_matches('-').split('=').next().unwrap_or_default();
+        word.starts_with('-') && flag(command, name).is_some()
+    };
+    match line.arguments.iter().find(is_flag) {
+        Some(late) => Err(Refusal::error(format!(
+            "Options come before the arguments: put {late:?} before {:?}",
+            line.arguments[0]
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// Formats the flags for clap: a switch is present or absent, other flags become `--name=value`.

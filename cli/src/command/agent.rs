@@ -98,7 +98,7 @@ pub(crate) struct AgentArgs {
 
 pub(super) fn command() -> Command {
     Command::new("agent", "Run a Drover agent: a server, a client, or both", run)
-        .example("-config=/etc/drover.d")
+        .example("-config=/etc/drover")
         .arity(Arity::none())
         .multi_threaded()
 }

@@ -59,7 +59,7 @@ pub fn run(install: bool, console: Console) -> Result<u8, Failure> {
 }
 
 fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Failure> {
-    let mut done = Vec::new();
+    let (mut done, mut installed) = (Vec::new(), false);
     for shell in &SHELLS {
         let file = file_of(shell, home);
         let text = (shell.text)(program);
@@ -71,6 +71,7 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
             Err(error) => return Err(failed(error)),
         };
         let there = before.contains(&text);
+        installed |= there;
         if install && !there && home.join(shell.sign).exists() {
             if let Some(directory) = file.parent() {
                 std::fs::create_dir_all(directory).map_err(failed)?;
@@ -90,7 +91,10 @@ fn change(home: &Path, program: &str, install: bool) -> Result<Vec<String>, Fail
     }
     if done.is_empty() {
         return Err(Failure::new(match install {
-            true => "Nothing to install: no supported shell was found, or completion is already installed",
+            true if installed => "Nothing to install: completion is already installed",
+            true => {
+                "Nothing to install: found none of ~/.bashrc, ~/.zshrc and ~/.config/fish; create that of your shell"
+            }
             false => "Nothing to uninstall: completion is not installed",
         }));
     }

@@ -47,3 +47,23 @@ fn a_job_in_the_place_of_an_allocation_is_pointed_out() {
         );
     }
 }
+
+#[test]
+fn an_option_after_the_job_is_refused_before_anything_happens() {
+    let agent = Agent::with_node(&["-dev"], "");
+    agent.submit(&job("web", "batch", "true", ""));
+    assert_eq!(
+        agent.run(&["job", "stop", "web", "-purge"]).failed(1),
+        "Options come before the arguments: put \"-purge\" before \"web\"\n"
+    );
+    assert_eq!(agent.get("/v1/job/web")["Stop"], false);
+}
+
+#[test]
+fn the_command_that_a_plan_prints_can_be_pasted() {
+    let agent = Agent::with_node(&["-dev"], "");
+    agent.run(&["namespace", "apply", "dev"]).ok();
+    agent.file("my job.json", &job("web", "batch", "true", ""));
+    let printed = agent.run(&["job", "plan", "-namespace=dev", "-json", "my job.json"]).text();
+    assert!(printed.contains("job run -check-index 0 -namespace=dev -json 'my job.json'\n"), "{printed}");
+}

@@ -17,7 +17,7 @@ struct ConfigValidate {
 pub(super) fn command() -> Command {
     Command::new("validate", "Check configuration files and directories", run)
         .usage("[options] <config_path> [<config_path...>]")
-        .example("/etc/drover.d")
+        .example("/etc/drover")
 }
 
 async fn run(args: &ConfigValidate, console: Console) -> Result<u8, Failure> {

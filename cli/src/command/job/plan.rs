@@ -7,7 +7,7 @@ use crate::command::shared::{decode, job_client, job_file, now_ns};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
 use crate::http::path_segment;
-use crate::output::{self, Color, Paint};
+use crate::output::{self, Color, Paint, shell};
 use crate::view;
 use api::evaluations::Metric;
 use api::plan::PlanResponse;
@@ -69,29 +69,33 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
         console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
     }
     let index = answer.job_modify_index;
-    let flags = source_flags(args);
+    let flags = run_flags(args);
     let bold = paint.part(Color::Bold, &format!("Job Modify Index: {index}"));
     console.line(format!("{}{bold}", paint.begin(Color::Reset)));
     console.line(format!(
         "To submit the job with version verification run:\n\ndrover job run -check-index {index} {flags}{}\n\n\
          The job is then only run if it has not changed since: its Job Modify Index must\n\
          still be {index}, so that what happens is what this plan says.",
-        args.path
+        shell::word(&args.path)
     ));
     Ok(u8::from(changes(&answer)))
 }
 
-/// The flags that `job run` needs to parse the file the same way.
-fn source_flags(args: &JobPlan) -> String {
+/// The flags that `job run` needs to parse the file the same way, and to send the job to the same place.
+fn run_flags(args: &JobPlan) -> String {
     let mut flags = String::new();
+    let General { address, region, namespace, .. } = &args.general;
+    for (name, value) in [("address", address), ("region", region), ("namespace", namespace)] {
+        flags.extend(value.as_deref().map(|value| format!("-{name}={} ", shell::word(value))));
+    }
     if args.source.json {
         flags.push_str("-json ");
     }
     // Keep the given order, because the last value of a variable wins.
     let source = &args.source;
     for files in 0..=source.var_file.len() {
-        flags.extend(source.vars_after(files).map(|value| format!("-var={value} ")));
-        flags.extend(source.var_file.get(files).map(|path| format!("-var-file={path} ")));
+        flags.extend(source.vars_after(files).map(|value| format!("-var={} ", shell::word(value))));
+        flags.extend(source.var_file.get(files).map(|path| format!("-var-file={} ", shell::word(path))));
     }
     flags
 }

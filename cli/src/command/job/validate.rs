@@ -29,6 +29,7 @@ struct JobValidate {
 pub(super) fn command() -> Command {
     Command::new("validate", "Check a job file", run)
         .usage("[options] <path>")
+        .note("The name of a driver and its options are checked only when a node starts the task.")
         .example("web.nomad.hcl")
         .arity(Arity::one("<path>"))
         .alias("validate")

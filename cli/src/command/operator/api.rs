@@ -4,6 +4,7 @@ use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::{ApiClient, Request};
+use crate::output::shell::quoted;
 use clap::Args;
 use std::io::Read;
 
@@ -167,11 +168,6 @@ fn curl(
     lines.extend(headers.iter().map(|(name, value)| format!("-H {}", quoted(&format!("{name}: {value}")))));
     lines.push(url.to_owned());
     lines.join(" \\\n  ")
-}
-
-/// Quotes a word for a shell.
-fn quoted(word: &str) -> String {
-    format!("'{}'", word.replace('\'', "'\\''"))
 }
 
 #[cfg(test)]

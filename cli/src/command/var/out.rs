@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 #[derive(Debug, Default, Args)]
 pub(super) struct VarOut {
-    /// hcl, json, none, table or go-template. Default table on a terminal, json elsewhere
+    /// json, table or go-template; also terse for a list, and hcl or none for one variable. Default table on a terminal, json elsewhere
     #[arg(long, value_name = "format")]
     pub(super) out: Option<String>,
     /// The template, with -out go-template

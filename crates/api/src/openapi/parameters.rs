@@ -43,7 +43,11 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("follow", Boolean, "If true, keep the answer open and send new data as it comes."),
     ("format", Text, "`prometheus` selects the text format of Prometheus."),
     ("full", Boolean, "If true, encrypt all variables again with the new key."),
-    ("global", Boolean, "In a list of tokens, true selects the global ones. Elsewhere it has no effect."),
+    (
+        "global",
+        Boolean,
+        "It has no effect on a job, because there is one region. In a list of tokens, true selects the global ones.",
+    ),
     ("history", Boolean, "If true, add the samples of the last hour."),
     ("id", Text, "The id of a server."),
     (
@@ -90,8 +94,12 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("path", Text, "A path in the allocation's directory."),
     ("per_page", Number, "The most items in one answer. Without it, the answer has all."),
     ("plain", Boolean, "If true, send the bytes themselves instead of JSON frames."),
-    ("prefix", Text, "List only the items whose id or name begins with this."),
-    ("pretty", Boolean, "If present, indent the JSON of the answer."),
+    (
+        "prefix",
+        Text,
+        "List only the items whose id begins with this, or whose name does if they have no id. The prefix of a UUID needs an even number of digits.",
+    ),
+    ("pretty", Boolean, "Indent the JSON of the answer. Any value but 0 does, also false."),
     ("prune", Boolean, "Accepted for Nomad's clients. The server is removed in any case."),
     ("purge", Boolean, "If true, also delete the job and its versions."),
     ("region", Text, "The region. It must be the cluster's own."),

@@ -54,7 +54,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 501: The agent runs no client.
     Get "/v1/agent/servers" Local [AGENT_READ] => agent_actions::servers(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
-    /// Answers 501. Change `client.servers` and restart the agent instead.
+    /// Answers 501, or 400 without `address`. Change `client.servers` and restart the agent instead.
     ///
     /// - 501: Always, unless `address` is missing.
     Put "/v1/agent/servers" Local [AGENT_WRITE] => agent_actions::set_servers(),
