@@ -188,16 +188,21 @@ impl App {
 
     /// Stamps a command with the time and trace context, and commits it. Fails on a follower.
     pub(crate) async fn propose(&self, command: Command) -> Result<Committed, CommandError> {
-        if !self.state().has_level(self.options.raft.feature_level) {
-            // Boxed, because this rare path would otherwise enlarge the future of every write.
-            Box::pin(self.check_servers_read(&command)).await?;
-        }
         let _admitted = match command.urgency() {
             Urgency::NewWork => {
                 Some(self.leader.backlog.admit(|| self.state().index()).await.ok_or(CommandError::Backlog)?)
             }
             _ => None,
         };
+        self.propose_despite_backlog(command).await
+    }
+
+    /// Like [`App::propose`], but does not wait for the scheduler, because the command may be what ends an overload.
+    pub(crate) async fn propose_despite_backlog(&self, command: Command) -> Result<Committed, CommandError> {
+        if !self.state().has_level(self.options.raft.feature_level) {
+            // Boxed, because this rare path would otherwise enlarge the future of every write.
+            Box::pin(self.check_servers_read(&command)).await?;
+        }
         let envelope =
             Envelope { trace: runtime::trace::current_traceparent(), now_ns: self.clock.now_ns(), command };
         let committed = self.raft.propose(envelope).await.map_err(|error| match error {

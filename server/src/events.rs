@@ -91,7 +91,7 @@ impl Events {
         self.newest.send_replace(number);
     }
 
-    /// Clears the buffer and closes all streams. A restore rolls back earlier events without emitting any.
+    /// Clears the buffer and closes all streams. A snapshot changes the state without emitting any event.
     pub(crate) fn end(&self) {
         let mut kept = self.kept.lock();
         kept.clear();

@@ -63,13 +63,16 @@ impl TableWatch {
 
 /// Notifies waiters of every applied batch until the server stops.
 pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
-    let mut epoch = app.state().epoch();
+    let (mut epoch, mut after_gap) = (app.state().epoch(), false);
     while !cancel.is_cancelled() {
         let mut batches = app.raft.subscribe(CAPACITY);
-        if batches.start().epoch() != epoch {
-            // A snapshot was restored, so data already sent on streams and sessions may have been rolled back.
-            epoch = batches.start().epoch();
+        if std::mem::replace(&mut after_gap, true) {
+            // The events of the missed batches are gone, and a stream must not go on as if it had them all.
             app.events.end();
+        }
+        if batches.start().epoch() != epoch {
+            // A snapshot was restored, so data already sent on sessions may have been rolled back.
+            epoch = batches.start().epoch();
             app.sessions.end_all();
         }
         app.tables.publish(batches.start());

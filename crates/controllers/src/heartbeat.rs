@@ -47,10 +47,12 @@ pub struct Heartbeats {
     by_deadline: BTreeSet<(u64, NodeId)>,
     down: BTreeSet<NodeId>,
     mass_silence: Option<MassSilence>,
+    /// Nodes that an earlier leader has marked down lately, and until when they count towards a mass silence.
+    inherited: (BTreeSet<NodeId>, u64),
 }
 
 impl Heartbeats {
-    /// A new leader gives every ready node the failover time.
+    /// A new leader gives every ready node the failover time, and never less than it needs for its next heartbeat.
     pub fn new(
         times: HeartbeatTimes,
         ready: impl Iterator<Item = NodeId>,
@@ -59,7 +61,7 @@ impl Heartbeats {
     ) -> Self {
         let mut heartbeats = Heartbeats { times, down: down.collect(), ..Heartbeats::default() };
         for node in ready {
-            heartbeats.renew(node, now_ms, times.failover_ms);
+            heartbeats.renew(node, now_ms, times.failover_ms.max(times.silence_ms()));
         }
         heartbeats
     }

@@ -49,7 +49,7 @@ impl Jobs<'_> {
                 preserve_counts: false,
                 submission,
             };
-            let committed = self.app.propose(command).await?;
+            let committed = self.app.propose_despite_backlog(command).await?;
             if !matches!(committed.outcome, Outcome::Refused(Refusal::JobChanged { .. })) {
                 return written(committed.index, committed.outcome, warnings);
             }

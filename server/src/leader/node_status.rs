@@ -15,6 +15,8 @@ use crate::metrics::timers;
 
 /// If the leader lacks a quorum for longer than this, all nodes get time to reconnect afterwards.
 const CUT_OFF: Duration = Duration::from_millis(1_500);
+/// A mass silence marks all of its nodes down within this time.
+const MASS_SILENCE_SECONDS: i64 = 20 * 60;
 
 /// The liveness of all nodes during one tenure.
 pub(super) struct NodeStatuses {
@@ -33,7 +35,10 @@ impl NodeStatuses {
         app.leader.liveness.clear();
         let ids =
             |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
-        let heartbeats = Heartbeats::new(app.options.heartbeats, ids(false), ids(true), app.now_ms());
+        let mut heartbeats = Heartbeats::new(app.options.heartbeats, ids(false), ids(true), app.now_ms());
+        let since = app.clock.now_ns() / 1_000_000_000 - MASS_SILENCE_SECONDS;
+        let lately = state.nodes().filter(|node| node.is_unreachable() && node.status_updated_at >= since);
+        heartbeats.inherit(lately.map(|node| node.id).collect(), app.now_ms());
         NodeStatuses {
             app,
             tenure,

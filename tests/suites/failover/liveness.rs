@@ -9,7 +9,7 @@ use tests::swarm::{Options, Swarm};
 
 const AGENTS: usize = 20;
 
-async fn start(times: Times) -> (Cluster, Swarm) {
+pub(super) async fn start(times: Times) -> (Cluster, Swarm) {
     let setup = Setup { times, ..Setup::default() };
     let cluster = Cluster::start_with(crate::bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
     let swarm = Swarm::begin(Options { servers: cluster.reached_at(), agents: AGENTS, ..Options::default() });
@@ -62,31 +62,4 @@ async fn a_leader_that_hears_no_node_says_so_and_marks_few_down() {
     .await;
     cluster.await_ready_nodes(AGENTS).await.unwrap();
     assert!(cluster.nodes_marked_down() < AGENTS / 2, "{} were marked down", cluster.nodes_marked_down());
-}
-
-#[tokio::test]
-async fn a_query_of_one_nodes_allocations_is_woken_only_by_those() {
-    let (cluster, swarm) = start(Times::USUAL).await;
-    let place_on = async |number: usize| {
-        let mut job = tests::job::raw_exec(&format!("on-{number}"), "service", 1, "/bin/true", &[]);
-        let here = serde_json::json!([{ "LTarget": "${node.unique.id}", "Operand": "=", "RTarget": swarm.node(number) }]);
-        job["Job"]["Constraints"] = here;
-        cluster.put(0, "/v1/jobs", &job).await.unwrap();
-        eventually("a running allocation", || async {
-            ensure!(
-                cluster.get(0, &format!("/v1/job/on-{number}/allocations")).await?[0]["ClientStatus"]
-                    == "running"
-            );
-            Ok(())
-        })
-        .await;
-    };
-    place_on(0).await;
-    let index = &cluster.get(0, "/v1/job/on-0/allocations").await.unwrap()[0]["ModifyIndex"];
-    let path = format!("/v1/node/{}/allocations?index={index}&wait=5m", swarm.node(1));
-    let url = format!("{}{path}", cluster.address(0));
-    let watcher = tokio::spawn(async { reqwest::get(url).await?.json::<serde_json::Value>().await });
-    place_on(2).await;
-    place_on(1).await;
-    assert_eq!(watcher.await.unwrap().unwrap()[0]["JobID"], "on-1");
 }

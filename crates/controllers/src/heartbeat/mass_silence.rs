@@ -27,6 +27,12 @@ impl Heartbeats {
         self.mass_silence.is_some()
     }
 
+    /// Names the nodes that went down shortly before this tenure. The earlier leader may have been in the middle of a
+    /// mass silence, and without them the rest would look like a minority.
+    pub fn inherit(&mut self, down_lately: BTreeSet<NodeId>, now_ms: u64) {
+        self.inherited = (down_lately, now_ms + 2 * self.times.failover_ms.max(self.times.silence_ms()));
+    }
+
     /// Returns those of the `overdue` nodes that may be marked down now.
     pub(super) fn limit_mass_silence(
         &mut self,
@@ -40,7 +46,11 @@ impl Heartbeats {
         let half_ms = self.times.silence_ms().min(self.times.failover_ms) / 2;
         let waiting = self.heard.values().filter(|heard| **heard + half_ms <= now_ms).count();
         // Marked nodes still count. Otherwise the steps would end the doubt, and the rest would be marked at once.
-        let marked = self.mass_silence.as_ref().map_or(0, |own| own.marked.intersection(&self.down).count());
+        if now_ms > self.inherited.1 {
+            self.inherited.0.clear();
+        }
+        let marked = self.mass_silence.as_ref().map_or(&self.inherited.0, |own| &own.marked);
+        let marked = marked.intersection(&self.down).count();
         let (silent, all) = (waiting + marked, self.heard.len() + marked);
         if waiting == 0 || silent < LEAST_NODES || 2 * silent <= all {
             if self.mass_silence.take().is_none() {
@@ -50,7 +60,8 @@ impl Heartbeats {
             self.postpone(now_ms);
             return Vec::new();
         }
-        let first = || MassSilence { marked: BTreeSet::new(), next_step_ms: now_ms + STEP_MS };
+        let first =
+            || MassSilence { marked: std::mem::take(&mut self.inherited.0), next_step_ms: now_ms + STEP_MS };
         let silence = self.mass_silence.get_or_insert_with(first);
         let (mut step, doubted): (Vec<_>, Vec<_>) = overdue.into_iter().partition(|node| given_up(*node));
         if now_ms >= silence.next_step_ms {

@@ -98,3 +98,19 @@ fn postponing_shortens_no_deadline() {
     beats.postpone(1_000);
     assert!(beats.tick(99_999, |_| false).is_empty());
 }
+
+#[test]
+fn a_new_leader_goes_on_with_a_mass_silence() {
+    let times = HeartbeatTimes { ttl_ms: 3_000, grace_ms: 7_000, failover_ms: 30_000 };
+    // Of 100 nodes, 20 are down already and 40 more are silent.
+    let mut beats = Heartbeats::new(times, (20..100).map(node), (0..20).map(node), 0);
+    beats.inherit((0..20).map(node).collect(), 0);
+    (60..100).for_each(|number| assert_eq!(beats.alive(node(number), 29_000), None));
+    assert!(beats.tick(30_000, |_| false).is_empty() && beats.doubts_itself());
+}
+
+#[test]
+fn a_new_leader_waits_for_a_slow_heartbeat() {
+    let mut beats = one_node(HeartbeatTimes { ttl_ms: 120_000, grace_ms: 7_000, failover_ms: 10_000 });
+    assert!(beats.tick(126_999, |_| false).is_empty());
+}
