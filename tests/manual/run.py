@@ -15,7 +15,7 @@ from page import Block, blocks
 from places import ROOT, checkout_with_docker, empty_directory
 from terminal import Stuck, Terminal
 
-# .ci/run names these pages too.
+# .ci/run names these pages too, except the last, which only .ci/soak runs.
 PAGES = {
     "docs/install.md": empty_directory,
     "docs/tutorial.md": empty_directory,
