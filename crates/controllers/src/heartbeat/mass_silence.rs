@@ -45,10 +45,10 @@ impl Heartbeats {
         }
         let half_ms = self.times.silence_ms().min(self.times.failover_ms) / 2;
         let waiting = self.heard.values().filter(|heard| **heard + half_ms <= now_ms).count();
-        // Marked nodes still count. Otherwise the steps would end the doubt, and the rest would be marked at once.
         if now_ms > self.inherited.1 {
             self.inherited.0.clear();
         }
+        // Marked nodes still count. Otherwise the steps would end the doubt, and the rest would be marked at once.
         let marked = self.mass_silence.as_ref().map_or(&self.inherited.0, |own| &own.marked);
         let marked = marked.intersection(&self.down).count();
         let (silent, all) = (waiting + marked, self.heard.len() + marked);

@@ -2,12 +2,12 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use model::Node;
 use model::codec::decode;
 use model::id::NodeId;
+use parking_lot::Mutex;
 use proto::v1::Hello;
 use runtime::Ticks;
 
@@ -34,7 +34,7 @@ impl RefusalLog {
     fn is_due(&self, node: &str, reason: &str, now: Ticks) -> bool {
         let mut hasher = DefaultHasher::new();
         (node, reason).hash(&mut hasher);
-        let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.0.lock();
         if logged.get(&hasher.finish()).is_some_and(|at| now.since(*at) < QUIET) {
             return false;
         }
