@@ -3,7 +3,8 @@
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let files = ["drover/v1/raft.proto", "drover/v1/server.proto", "drover/v1/node.proto"];
+    let files =
+        ["drover/v1/raft.proto", "drover/v1/server.proto", "drover/v1/node.proto", "drover/v1/region.proto"];
     for file in files {
         println!("cargo:rerun-if-changed={file}");
     }

@@ -129,7 +129,12 @@ impl Session {
                     tracing::error!(server = %address, %error, "node registration rejected; operator action is required");
                     return FATAL_PAUSE;
                 }
-                Err(error) => tracing::warn!(server = %address, %error, "cannot establish a session"),
+                Err(error) => {
+                    if let HelloError::Refused { servers: of_own_region, .. } = &error {
+                        servers.learn(of_own_region);
+                    }
+                    tracing::warn!(server = %address, %error, "cannot establish a session");
+                }
             }
         }
         backoff.next_delay()
@@ -138,8 +143,15 @@ impl Session {
     async fn enter(&mut self, address: std::net::SocketAddr) -> Result<Established, HelloError> {
         let channel = connect::open(&self.transport, address).await?;
         let tokens = self.responder.node_tokens.for_hello();
-        let established =
-            hello::greet(channel, &self.node.now(), &self.secret, &self.cluster_id, tokens).await?;
+        let established = hello::greet(
+            channel,
+            &self.node.now(),
+            self.node.region(),
+            &self.secret,
+            &self.cluster_id,
+            tokens,
+        )
+        .await?;
         if self.cluster_id.is_empty() {
             let id = &established.welcome.cluster_id;
             self.store.put_cluster_id(id).map_err(|error| HelloError::Store(error.to_string()))?;

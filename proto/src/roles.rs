@@ -5,14 +5,17 @@ use transport::{Peer, Role, log_refusal};
 
 use crate::peer_connection::Topic;
 
-/// What client agents may call: their session, and forwarding of HTTP requests, which the receiver authorizes itself.
-/// Every other method, a new one too, is for servers.
-const CLIENT_METHODS: [&str; 5] = [
-    "/drover.v1.NodeAgent/Session",
-    "/drover.v1.Server/Forward",
-    "/drover.v1.Server/ForwardUpload",
-    "/drover.v1.Server/Converse",
-    "/drover.v1.Server/Identify",
+/// Forwarding of HTTP requests, which the receiver authorizes itself.
+const FORWARDING: [&str; 3] =
+    ["/drover.v1.Server/Forward", "/drover.v1.Server/ForwardUpload", "/drover.v1.Server/Converse"];
+/// What client agents may call besides. Every other method, a new one too, is for the servers of this region.
+const OF_CLIENTS: [&str; 2] = ["/drover.v1.NodeAgent/Session", "/drover.v1.Server/Identify"];
+/// What the servers of other regions may call besides.
+const OF_FOREIGN_SERVERS: [&str; 4] = [
+    "/drover.v1.Federation/Exchange",
+    "/drover.v1.Federation/Follow",
+    "/drover.v1.Federation/Users",
+    "/drover.v1.Federation/Standings",
 ];
 /// Longest method name in the log, in characters.
 const LOGGED_NAME_MAX: usize = 100;
@@ -22,21 +25,28 @@ const LOGGED_NAME_MAX: usize = 100;
 /// # Errors
 /// Permission denied. The reason is logged.
 pub fn admit_call(peer: Peer, path: &str) -> Result<(), Status> {
-    require(peer, if CLIENT_METHODS.contains(&path) { Role::Client } else { Role::Server }, path)
+    let also: &[Role] = match path {
+        _ if FORWARDING.contains(&path) => &[Role::Client, Role::ForeignServer],
+        _ if OF_CLIENTS.contains(&path) => &[Role::Client],
+        _ if OF_FOREIGN_SERVERS.contains(&path) => &[Role::ForeignServer],
+        _ => &[],
+    };
+    require(peer, also, path)
 }
 
 pub(crate) fn admit_connection(peer: Peer, topic: Topic) -> Result<(), Status> {
     match topic {
-        Topic::Raft => require(peer, Role::Server, "a raft connection"),
-        Topic::Relay => require(peer, Role::Client, "a relay connection"),
+        Topic::Raft => require(peer, &[], "a raft connection"),
+        Topic::Relay => require(peer, &[Role::Client, Role::ForeignServer], "a relay connection"),
     }
 }
 
-fn require(peer: Peer, role: Role, what: &str) -> Result<(), Status> {
-    if peer.role >= role {
+/// Admits the servers of this region, and the roles in `also`.
+fn require(peer: Peer, also: &[Role], what: &str) -> Result<(), Status> {
+    if peer.role >= Role::Server || also.contains(&peer.role) {
         return Ok(());
     }
-    let name = role.name_in("<region>");
+    let name = also.first().unwrap_or(&Role::Server).name_in("<region>");
     log_refusal(peer.ip, &format!("wrong role: {what:.LOGGED_NAME_MAX$} requires a certificate for {name}"));
     Err(Status::permission_denied("Permission denied"))
 }

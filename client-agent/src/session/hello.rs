@@ -33,7 +33,7 @@ pub(super) enum HelloError {
     #[error("unexpected handshake response from the server")]
     Confused,
     #[error("refused: {reason}")]
-    Refused { reason: String, fatal: bool },
+    Refused { reason: String, fatal: bool, servers: Vec<String> },
     #[error("the server belongs to cluster {theirs:?}, this node to {ours:?}")]
     OtherCluster { ours: String, theirs: String },
     #[error("{0}")]
@@ -66,6 +66,7 @@ pub(super) struct Established {
 pub(super) async fn greet(
     channel: Channel,
     node: &Node,
+    region: &str,
     secret: &str,
     cluster_id: &str,
     tokens: Vec<String>,
@@ -77,6 +78,7 @@ pub(super) async fn greet(
         node: encode(node).into(),
         cluster_id: cluster_id.to_owned(),
         tokens,
+        region: region.to_owned(),
     };
     let first = super::message(AgentBody::Hello(hello));
     outgoing.try_send(first).map_err(|_| HelloError::Confused)?;
@@ -98,9 +100,11 @@ pub(super) async fn greet(
             }
             Ok(Established { welcome, outgoing, incoming })
         }
-        Some(ServerBody::Refused(refused)) => {
-            Err(HelloError::Refused { reason: refused.reason, fatal: refused.fatal })
-        }
+        Some(ServerBody::Refused(refused)) => Err(HelloError::Refused {
+            reason: refused.reason,
+            fatal: refused.fatal,
+            servers: refused.servers,
+        }),
         _ => Err(HelloError::Confused),
     }
 }

@@ -14,7 +14,7 @@ shape! {
         "EvalPriority" eval_priority: i64,
         /// The id of the deployment.
         "ID" id: String,
-        /// Always false.
+        /// True if the deployment takes turns with those of the same version in other regions.
         "IsMultiregion" is_multiregion: bool,
         "JobCreateIndex" job_create_index: u64,
         "JobID" job_id: String,
@@ -27,7 +27,8 @@ shape! {
         "ModifyIndex" modify_index: u64,
         "ModifyTime" modify_time: i64,
         "Namespace" namespace: String,
-        /// `running`, `paused`, `successful`, `failed` or `cancelled`.
+        /// `running`, `paused`, `successful`, `failed` or `cancelled`. That of a multiregion job is `pending` before
+        /// its turn, and `blocked` while it is complete and other regions are not.
         "Status" status: String,
         "StatusDescription" status_description: String,
         /// The progress by the name of the group.
@@ -71,7 +72,7 @@ impl From<&model::Deployment> for Deployment {
             job_modify_index: deployment.job_modify_index,
             job_spec_modify_index: deployment.job_spec_modify_index,
             job_create_index: deployment.job_create_index,
-            is_multiregion: false,
+            is_multiregion: !deployment.rollout_id.is_nil(),
             task_groups: groups.collect(),
             status: deployment.status.as_str().to_owned(),
             status_description: deployment.status_description.clone(),

@@ -3,6 +3,7 @@
 pub mod block;
 mod group;
 mod limits;
+mod regional;
 mod task;
 
 use model::JobType;
@@ -12,10 +13,10 @@ use model::job::defaults::{
 };
 use model::job::validate::Faults;
 use model::job::{
-    Affinity, Constraint, JobUi, ParameterizedJob, PeriodicConfig, Spread, UpdateStrategy, VersionTag,
+    Affinity, Constraint, JobUi, Multiregion, ParameterizedJob, PeriodicConfig, Spread, UpdateStrategy,
+    VersionTag,
 };
 use model::wire::{Blob, Dict, List};
-use serde_json::Value;
 
 use crate::shape::shape;
 use block::{Migrate, Reschedule, Update};
@@ -52,8 +53,8 @@ shape! {
         /// Defaults for the `Migrate` of each group. The servers store them in the groups.
         "Migrate" migrate: Option<Migrate> = empty,
         "ModifyIndex" modify_index: Option<u64>,
-        /// Not supported. A job that sets it is refused.
-        "Multiregion" multiregion: Option<Value> as Option<()>,
+        /// Makes the servers register a copy of the job in each of several regions.
+        "Multiregion" multiregion: Option<Multiregion>,
         /// A name for display. It need not be unique.
         "Name" name: Option<String>,
         /// The namespace of the job. It must exist.
@@ -73,7 +74,7 @@ shape! {
         /// A job of higher priority is scheduled first and may preempt others. From 1 to `server.job_max_priority`; the
         /// default comes from `server.job_default_priority`.
         "Priority" priority: Option<i64>,
-        /// The region of the cluster. `global` stands for it too, and any other name is refused.
+        /// The region that runs the job. `global` stands for the region of the agent that gets the request.
         "Region" region: Option<String>,
         /// Defaults for the `ReschedulePolicy` of each group. The servers store them in the groups.
         "Reschedule" reschedule: Option<Reschedule> = empty,
@@ -110,12 +111,9 @@ shape! {
 }
 
 impl Job {
-    /// Converts to a canonical job. Fails if the job uses an unsupported block, or is too large.
+    /// Converts to a canonical job. Fails if the job is too large.
     pub fn into_model(self) -> Result<model::Job, Faults> {
         self.check_limits().map_err(|fault| Faults::from_lines(vec![fault]))?;
-        if self.multiregion.as_ref().is_some_and(|block| !block.is_null()) {
-            return Err(Faults::from_lines(vec!["Multiregion jobs are unlicensed.".to_owned()]));
-        }
         let kind = JobType::from(self.kind.as_deref().unwrap_or("service"));
         let of_job = group::JobDefaults {
             update: self.update.clone(),
@@ -144,6 +142,7 @@ impl Job {
             spreads: self.spreads,
             periodic: self.periodic,
             parameterized_job: self.parameterized_job,
+            multiregion: self.multiregion.map(|block| block.with_defaults().into()),
             payload: self.payload,
             ui: self.ui,
             stop: self.stop.unwrap_or(false),
@@ -187,6 +186,7 @@ impl From<&model::Job> for Job {
             spreads: job.spreads.clone(),
             periodic: job.periodic.clone(),
             parameterized_job: job.parameterized_job.clone(),
+            multiregion: job.multiregion.as_deref().cloned(),
             payload: job.payload.clone(),
             dispatched: job.dispatched,
             ui: job.ui.clone(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::job::JobSubmission;
+use model::job::{JobSubmission, Multiregion};
 
 use crate::diff::JobDiff;
 use crate::job::Job;
@@ -28,7 +28,7 @@ shape! {
         "PreserveCounts" preserve_counts: bool,
         /// If true, tasks that exist keep their resources.
         "PreserveResources" preserve_resources: bool,
-        /// Has no effect.
+        /// The region to register the job in. It overrides the query parameter and the job's own.
         "Region" region: String,
         /// The source of the job, to be stored with this version.
         "Submission" submission: Option<JobSubmission>,
@@ -71,8 +71,7 @@ shape! {
         /// The job's metadata, if the request has `meta=true`.
         "Meta" meta: Option<BTreeMap<String, String>>,
         "ModifyIndex" modify_index: u64,
-        /// Always null.
-        "Multiregion" multiregion: Option<()>,
+        "Multiregion" multiregion: Option<Multiregion>,
         "Name" name: String,
         "Namespace" namespace: String,
         "NodePool" node_pool: String,
@@ -148,6 +147,7 @@ impl JobStub {
             namespace: job.namespace.clone(),
             datacenters: job.datacenters.clone(),
             node_pool: job.node_pool.clone(),
+            multiregion: job.multiregion.as_deref().cloned(),
             kind: job.kind.to_string(),
             priority: job.priority,
             stop: job.stop,
@@ -162,7 +162,6 @@ impl JobStub {
             modify_index: job.modify_index,
             job_modify_index: job.job_modify_index,
             submit_time: job.submit_time_ns,
-            ..JobStub::default()
         }
     }
 }

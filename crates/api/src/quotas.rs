@@ -15,7 +15,7 @@ shape! {
     QuotaSpec {
         "CreateIndex" create_index: u64,
         "Description" description: String,
-        /// The limits, for the cluster's own region.
+        /// The limits, one for each region. A region without one is unlimited.
         "Limits" limits: Option<Vec<QuotaLimit>>,
         "ModifyIndex" modify_index: u64,
         /// The name of the quota.
@@ -24,7 +24,7 @@ shape! {
     /// The limits of one region, or their usage.
     QuotaLimit {
         "Hash" hash: Option<String>,
-        /// The region of the cluster.
+        /// The region that enforces the limit.
         "Region" region: String,
         /// The amounts.
         "RegionLimit" region_limit: Option<QuotaResources>,
@@ -79,10 +79,17 @@ shape! {
 
 impl From<&Quota> for QuotaSpec {
     fn from(quota: &Quota) -> Self {
+        let abroad: Vec<_> = quota.elsewhere.keys().map(|region| quota.in_region(region)).collect();
+        let mut limits: Vec<_> = abroad
+            .iter()
+            .chain([quota])
+            .filter_map(|quota| shown(quota, |_, own| limits::as_written(own)))
+            .collect();
+        limits.sort_by(|one, other| one.region.cmp(&other.region));
         QuotaSpec {
             create_index: quota.create_index,
             description: quota.description.clone(),
-            limits: shown(quota, |_, limits| limits::as_written(limits)).map(|limit| vec![limit]),
+            limits: Some(limits).filter(|limits| !limits.is_empty()),
             modify_index: quota.modify_index,
             name: quota.name.clone(),
         }

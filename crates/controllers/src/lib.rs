@@ -7,6 +7,7 @@
 pub mod autopilot;
 pub mod blocked_evals;
 pub mod deployment;
+pub mod directory;
 pub mod drain;
 pub mod eval_broker;
 pub mod evaluations;
@@ -16,3 +17,5 @@ pub mod heartbeat;
 pub mod periodic;
 pub mod plan_check;
 mod redelivery;
+pub mod replica;
+pub mod turns;

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ByGroup;
 use crate::eval::named;
-use crate::id::{AllocId, DeploymentId, JobKey};
+use crate::id::{AllocId, DeploymentId, JobKey, RolloutId};
 use crate::job::Job;
 
 named!(
@@ -18,15 +18,28 @@ named!(
         Successful = "successful",
         /// Superseded by a newer version or a stop.
         Cancelled = "cancelled",
+        /// It is not yet this region's turn.
+        Pending = "pending",
+        /// Every group has been healthy, and other regions are not that far.
+        Blocked = "blocked",
     }
 );
 
 impl DeploymentStatus {
     /// True until the deployment has ended.
     pub fn active(self) -> bool {
-        matches!(self, DeploymentStatus::Running | DeploymentStatus::Paused)
+        !matches!(self, DeploymentStatus::Failed | DeploymentStatus::Successful | DeploymentStatus::Cancelled)
+    }
+
+    /// True while the deployment's version may take the place of older ones.
+    pub fn advances(self) -> bool {
+        matches!(self, DeploymentStatus::Running | DeploymentStatus::Blocked)
     }
 }
+
+/// The descriptions that more than one writer of deployments uses.
+pub const RUNNING: &str = "Deployment is running";
+pub const SUCCEEDED: &str = "Deployment completed successfully";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
 #[serde(default)]
@@ -45,6 +58,11 @@ pub struct Deployment {
     pub status_description: String,
     /// Priority of the evaluations that the deployment creates.
     pub eval_priority: i64,
+    /// Set if the deployment takes turns with those of other regions.
+    pub rollout_id: RolloutId,
+    /// True until this region's turn has come, and for good if the deployment ends before that. The version then
+    /// changes nothing here.
+    pub awaits_turn: bool,
     pub create_index: u64,
     pub modify_index: u64,
     pub create_time_ns: i64,
@@ -59,6 +77,16 @@ impl Deployment {
     /// True if it rolls out this version of this incarnation of its job.
     pub fn is_of(&self, job: &Job) -> bool {
         (self.job_create_index, self.job_version) == (job.create_index, job.version)
+    }
+
+    /// The description with which the deployment begins to run.
+    pub fn opening_description(&self) -> &'static str {
+        let mut canarying = self.task_groups.values().filter(|group| group.desired_canaries > 0).peekable();
+        match (canarying.peek().is_some(), canarying.all(|group| group.auto_promote)) {
+            (false, _) => RUNNING,
+            (true, true) => "Deployment is running pending automatic promotion",
+            (true, false) => "Deployment is running but requires manual promotion",
+        }
     }
 }
 

@@ -15,8 +15,10 @@ impl FeatureLevel {
     pub const FIRST: FeatureLevel = FeatureLevel(0);
     /// Deployments, drains and disconnects are decided from the allocations that exist.
     pub const PROMISES: FeatureLevel = FeatureLevel(1);
+    /// Other regions, multiregion jobs and Sentinel policies are stored.
+    pub const REGIONS: FeatureLevel = FeatureLevel(2);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::PROMISES;
+    pub const KNOWN: FeatureLevel = FeatureLevel::REGIONS;
 
     /// Checks that this program can work with data of this level.
     ///

@@ -101,6 +101,10 @@ uuid_id!(
     DeploymentId
 );
 uuid_id!(
+    /// Identifies one registration of a multiregion job. The copies in all regions have the same.
+    RolloutId
+);
+uuid_id!(
     /// Identifies one acquisition of a variable's lock.
     LockId
 );

@@ -14,6 +14,7 @@ pub mod identity;
 mod implied_constraints;
 pub mod limits;
 mod mesh;
+pub mod multiregion;
 pub mod network;
 pub mod periodic;
 pub mod scaling;
@@ -45,6 +46,7 @@ pub use group::{
     TaskGroup,
 };
 pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
+pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};
 pub use scaling::{ScalingEvent, ScalingEvents, ScalingPolicy};
@@ -56,7 +58,7 @@ pub use ui::{JobUi, UiLink, VersionTag};
 pub use update::UpdateStrategy;
 pub use volume::{CsiPluginConfig, MountOptions, VolumeMount, VolumeRequest};
 
-use crate::id::JobKey;
+use crate::id::{JobKey, RolloutId};
 use crate::wire::{Blob, List};
 
 /// How a job is scheduled.
@@ -150,6 +152,10 @@ pub struct Job {
     pub spreads: List<Spread>,
     pub periodic: Option<PeriodicConfig>,
     pub parameterized_job: Option<ParameterizedJob>,
+    pub multiregion: Option<Box<Multiregion>>,
+    /// Set if a registration in several regions made this version. A version that only this region has, after a stop,
+    /// a revert or a new count, has none.
+    pub rollout_id: RolloutId,
     /// The periodic or parameterized job that launched this one, or empty.
     pub parent_id: String,
     /// True for a child of a parameterized job.
@@ -231,6 +237,7 @@ impl Job {
             modify_index: 0,
             job_modify_index: 0,
             version_tag: None,
+            rollout_id: RolloutId::NIL,
             ..job.clone()
         };
         plain(self) == plain(other)

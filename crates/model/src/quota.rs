@@ -38,23 +38,46 @@ pub const DEVICE: &str = "device ";
 pub struct Quota {
     pub name: String,
     pub description: String,
-    /// The region that the limits were given for; empty if there are none.
+    /// This cluster's region; empty if the quota has no limits for it.
     pub region: String,
     pub limits: Amounts,
     /// Further limits for the jobs of single node pools.
     pub pool_limits: BTreeMap<String, Amounts>,
+    /// The limits of other regions, by their names. Each region enforces its own.
+    pub elsewhere: BTreeMap<String, RegionLimits>,
     pub create_index: u64,
     pub modify_index: u64,
 }
 
+/// What [`Quota::limits`] and [`Quota::pool_limits`] are in one region.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct RegionLimits {
+    pub limits: Amounts,
+    pub pool_limits: BTreeMap<String, Amounts>,
+}
+
 impl Quota {
+    /// The same quota as a cluster in `region` stores it.
+    pub fn in_region(&self, region: &str) -> Quota {
+        let mut elsewhere = self.elsewhere.clone();
+        if !self.region.is_empty() {
+            let own = RegionLimits { limits: self.limits.clone(), pool_limits: self.pool_limits.clone() };
+            elsewhere.insert(self.region.clone(), own);
+        }
+        let (region, RegionLimits { limits, pool_limits }) =
+            elsewhere.remove_entry(region).unwrap_or_default();
+        Quota { region, limits, pool_limits, elsewhere, ..self.clone() }
+    }
+
     /// The quota's validation errors.
     pub fn faults(&self) -> Vec<String> {
         let name = check_name(&self.name, true).map_err(|_| {
             format!("invalid name \"{}\". Must match regex ^[a-zA-Z0-9-_]{{1,128}}$", self.name)
         });
         let description = check_description(&self.description).map_err(|fault| fault.to_string());
-        let pools = self.pool_limits.keys().filter(|pool| check_name(pool, true).is_err());
+        let abroad = self.elsewhere.values().flat_map(|region| region.pool_limits.keys());
+        let pools = self.pool_limits.keys().chain(abroad).filter(|pool| check_name(pool, true).is_err());
         let pools = pools.map(|pool| format!("invalid node pool \"{pool}\""));
         name.err().into_iter().chain(description.err()).chain(pools).collect()
     }

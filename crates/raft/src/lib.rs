@@ -39,6 +39,7 @@ mod voters;
 mod wait_until;
 mod write_path;
 
+pub use bootstrap::address::resolve as resolve_seeds;
 pub use feature_level::LevelError;
 pub use handle::Raft;
 pub use identity::IdentityError;

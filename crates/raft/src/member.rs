@@ -19,7 +19,7 @@ pub struct Member {
     pub rpc_addr: String,
     /// `ip:port` of the HTTP API.
     pub http_addr: String,
-    /// The program's version and the highest feature level that it knows, as in `0.2.0+level.1`. Raft's messages list
+    /// The program's version and the highest feature level that it knows, as in `0.2.0+level.2`. Raft's messages list
     /// fields by position, so older servers could not read a member with one more field.
     pub version: String,
     /// Whether it votes. Filled from the membership when members are listed.

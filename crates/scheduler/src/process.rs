@@ -40,6 +40,12 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
         eval,
         now_ns: context.now_ns,
     };
+    let pending = work.pending_deployment(&input);
+    if let Some(pending) = &pending {
+        (work.deployment, work.deployment_id) = (Some(pending), pending.id);
+        work.plan.deployment = Some(pending.clone());
+    }
+    let input = ReconcileInput { deployment: work.deployment, ..input };
     let mut changes = reconcile::reconcile(&input);
     // List every group of a stopped job, to reset its queued count in the summary.
     for group in state.job(&key).filter(|job| job.stop).into_iter().flat_map(|job| &job.task_groups) {
@@ -61,7 +67,7 @@ pub fn process(state: &State, eval: &Evaluation, context: &Context) -> Decision 
         work.update_in_place(job, &mut changes);
         work.place_all(job, &mut changes);
         match begins {
-            true => work.begin_deployment(job, &changes),
+            true => work.plan.deployment = Some(work.new_deployment(job, &changes)),
             false => work.recount_deployment(&changes, input.rolled_out),
         }
     }

@@ -143,6 +143,18 @@ pub struct ReconcileInput<'a> {
 }
 
 impl<'a> ReconcileInput<'a> {
+    /// True if the version may change nothing in this region, because other regions come first.
+    pub(crate) fn awaits_turn(&self) -> bool {
+        self.deployment.is_some_and(|deployment| deployment.awaits_turn)
+    }
+
+    /// True for an allocation that the version does not want, and that stays until this region's turn.
+    pub(crate) fn spares(&self, alloc: &Allocation) -> bool {
+        self.awaits_turn()
+            && self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
+            && !alloc.desired_transition.should_migrate()
+    }
+
     /// The stop of an allocation. One that is only waited for is lost with it.
     pub(crate) fn stop_of(&self, alloc: &Allocation, description: &str) -> PlannedStop {
         let client_status = presence::is_lost_when_stopped(self, alloc).then_some(ClientStatus::Lost);
@@ -188,7 +200,7 @@ pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
 pub(crate) fn stop_all(input: &ReconcileInput<'_>, name: &str, allocs: &[&Arc<Allocation>]) -> GroupChanges {
     let mut group = GroupChanges::new(name);
     for alloc in allocs {
-        if group.follow_node(input, alloc) != Presence::Gone {
+        if group.follow_node(input, alloc) != Presence::Gone && !input.spares(alloc) {
             group.stops.push(input.stop_of(alloc, NOT_NEEDED));
         }
     }

@@ -150,4 +150,7 @@ pub enum Refusal {
     /// The job's namespace does not allow what the job uses.
     #[error("{}", model::job::validate::Faults::from_lines(.faults.clone()))]
     Forbidden { faults: Vec<String> },
+    /// The action `what` does not apply to an active deployment with this status.
+    #[error("can't {what} deployment that is {status}")]
+    DeploymentHasStatus { what: String, status: String },
 }

@@ -13,10 +13,12 @@
 //! | 8 | root keys | id (text) |
 //! | 32 | namespaces | name |
 //! | 33 | node pools | name |
-//! | 34 | cluster-wide configurations | `scheduler` or `autopilot` |
+//! | 34 | cluster-wide configurations | `scheduler`, `autopilot` or `followed` |
 //! | 35 | variables | namespace NUL path |
 //! | 36 | service registrations | namespace NUL name NUL id |
 //! | 37 | quotas | name |
+//! | 38 | Sentinel policies | name |
+//! | 39 | other regions | name |
 //! | 48 to 53 | ACL policies, tokens, roles, auth methods, binding rules, one-time tokens | name, id or hash (text) |
 //! | 54 | the index of the ACL bootstrap | none |
 //! | 64 | job sources | as tag 1 |
@@ -145,6 +147,8 @@ impl RowKey {
             cluster::NAMESPACE => "Namespaces",
             cluster::NODE_POOL => "Node Pools",
             cluster::QUOTA => "Quotas",
+            cluster::SENTINEL_POLICY => "Sentinel Policies",
+            cluster::REGION => "Regions",
             cluster::CONFIGURATION => "Configurations",
             cluster::VARIABLE => "Variables",
             cluster::SERVICE => "Services",

@@ -2,11 +2,12 @@
 
 mod capacity;
 mod cluster;
-mod difference;
+pub(crate) mod difference;
 pub(crate) mod progress;
 mod quota;
 mod retention;
 pub(crate) mod seek;
+pub(crate) mod standing;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -27,7 +27,7 @@ pub enum Table {
     /// Namespaces and their quotas.
     Namespaces,
     NodePools,
-    /// The configurations of the whole cluster.
+    /// The configurations of the whole cluster, and its Sentinel policies.
     Configurations,
     Variables,
     Services,

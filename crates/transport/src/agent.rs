@@ -21,7 +21,20 @@ pub enum Port {
 
 /// A handle to the settings; clones see every reload. The default has no TLS.
 #[derive(Clone, Default)]
-pub struct Transport(Arc<Mutex<Arc<Loaded>>>);
+pub struct Transport {
+    loaded: Arc<Mutex<Arc<Loaded>>>,
+    pub(crate) target: Target,
+}
+
+/// Whose servers a [`Transport`] accepts at the other end of the connections that it opens, where names are checked.
+#[derive(Debug, Clone, Default)]
+pub enum Target {
+    #[default]
+    OwnRegion,
+    Region(Arc<str>),
+    /// For asking an address which region it is of.
+    AnyRegion,
+}
 
 /// The settings between two reloads.
 #[derive(Default)]
@@ -49,9 +62,14 @@ impl Transport {
         let load = |is_on: bool, port| is_on.then(|| Credentials::load(settings, port)).transpose();
         let (http, rpc) = (load(settings.http, Port::Http)?, load(settings.rpc, Port::Rpc)?);
         let loaded = Arc::new(Loaded { http, rpc, replaced: CancellationToken::new() });
-        let previous = std::mem::replace(&mut *self.0.lock(), loaded);
+        let previous = std::mem::replace(&mut *self.loaded.lock(), loaded);
         previous.replaced.cancel();
         Ok(())
+    }
+
+    /// A handle to the same settings for connections to other servers than this region's.
+    pub fn toward(&self, target: Target) -> Transport {
+        Transport { loaded: Arc::clone(&self.loaded), target }
     }
 
     pub fn has_tls(&self, port: Port) -> bool {
@@ -91,7 +109,7 @@ impl Transport {
         let ip = tcp.peer_addr()?.ip();
         let socket = match loaded.credentials(port) {
             None => Socket::Plain(tcp),
-            Some(tls) => match tls.connector.connect(tls.server_name.clone(), tcp).await {
+            Some(tls) => match tls.connect(&self.target, tcp).await {
                 Ok(stream) => Socket::Tls(Box::new(stream.into())),
                 Err(error) if tls.is_optional && lacks_tls(&error) => Socket::Plain(dial(address).await?),
                 Err(error) => {
@@ -106,7 +124,7 @@ impl Transport {
     }
 
     pub(crate) fn current(&self) -> Arc<Loaded> {
-        Arc::clone(&self.0.lock())
+        Arc::clone(&self.loaded.lock())
     }
 }
 

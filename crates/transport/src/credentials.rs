@@ -1,5 +1,6 @@
 //! One port's certificate and authorities, read from the files and ready for handshakes.
 
+use std::io;
 use std::sync::Arc;
 
 use rustls::client::Resumption;
@@ -9,17 +10,21 @@ use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, Error, ServerConfig};
+use tokio::net::TcpStream;
+use tokio_rustls::client::TlsStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use crate::settings::{Settings, TlsError, about};
 use crate::verifier::{Check, Verifier, is_current};
-use crate::{Port, Role, pem};
+use crate::{Port, Role, Target, pem};
 
 pub(crate) struct Credentials {
     pub(crate) acceptor: TlsAcceptor,
-    pub(crate) connector: TlsConnector,
-    /// The name that `connector` asks for.
-    pub(crate) server_name: ServerName<'static>,
+    connector: TlsConnector,
+    /// Like `connector`, but it checks no name.
+    nameless_connector: TlsConnector,
+    /// The name of this region's servers.
+    server_name: ServerName<'static>,
     /// Whether connections without TLS are allowed too.
     pub(crate) is_optional: bool,
     chain: Vec<CertificateDer<'static>>,
@@ -73,7 +78,10 @@ impl Credentials {
         accepting.session_storage = Arc::new(NoServerSessionStorage {});
         accepting.send_tls13_tickets = 0;
         connecting.resumption = Resumption::disabled();
+        let mut nameless = connecting.clone();
+        nameless.dangerous().set_certificate_verifier(servers.without_name());
         Ok(Credentials {
+            nameless_connector: Arc::new(nameless).into(),
             acceptor: Arc::new(accepting).into(),
             connector: Arc::new(connecting).into(),
             server_name: Role::Server.name_in(&settings.region).try_into().map_err(about("region"))?,
@@ -100,10 +108,37 @@ impl Credentials {
         self.callers.verify_client_cert(first, rest, UnixTime::now()).map(drop)
     }
 
+    /// Performs the handshake with a server of `target`.
+    pub(crate) async fn connect(&self, target: &Target, tcp: TcpStream) -> io::Result<TlsStream<TcpStream>> {
+        let name = self.name_of(target).map_err(io::Error::other)?;
+        if !matches!(target, Target::AnyRegion) {
+            return self.connector.connect(name, tcp).await;
+        }
+        let stream = self.nameless_connector.connect(name, tcp).await?;
+        let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+        self.verify_server(target, chain).map_err(io::Error::other)?;
+        Ok(stream)
+    }
+
     /// Verifies the chain of a peer that this agent has connected to, as a handshake would now.
-    pub(crate) fn verify_server(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
+    pub(crate) fn verify_server(&self, target: &Target, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
         let (first, rest) = chain.split_first().ok_or(Error::NoCertificatesPresented)?;
-        self.servers.verify_server_cert(first, rest, &self.server_name, &[], UnixTime::now()).map(drop)
+        let verifier = match (target, self.role_of(chain)) {
+            (Target::AnyRegion, Role::ForeignServer) => self.servers.without_name(),
+            _ => Arc::clone(&self.servers),
+        };
+        verifier.verify_server_cert(first, rest, &self.name_of(target)?, &[], UnixTime::now()).map(drop)
+    }
+
+    fn name_of(&self, target: &Target) -> Result<ServerName<'static>, Error> {
+        match target {
+            Target::Region(region) => {
+                let invalid =
+                    |_| Error::General(format!("the region {region:?} cannot be part of a DNS name"));
+                Role::Server.name_in(region).try_into().map_err(invalid)
+            }
+            Target::OwnRegion | Target::AnyRegion => Ok(self.server_name.clone()),
+        }
     }
 
     /// Why agents with the same settings would refuse this one in `role`.

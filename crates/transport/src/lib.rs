@@ -18,7 +18,7 @@ mod stream;
 mod verifier;
 
 pub use acceptor::{Acceptor, ConnectionLimits, ConnectionSlot, close_with};
-pub use agent::{Port, Transport};
+pub use agent::{Port, Target, Transport};
 pub use client::ClientTls;
 pub use connector::{Connector, Io};
 pub use grpc::GrpcConnector;

@@ -5,11 +5,13 @@ use std::net::IpAddr;
 use rustls::pki_types::CertificateDer;
 use x509_parser::extensions::GeneralName;
 
-/// What a peer has proved to be. Each role includes those before it.
+/// What a peer has proved to be. A later role is trusted more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     /// The certificate names no agent of this region. That of the command line is one.
     Other,
+    /// `server.<region>.nomad` of another region.
+    ForeignServer,
     /// `client.<region>.nomad`.
     Client,
     /// `server.<region>.nomad`.
@@ -39,7 +41,13 @@ impl Role {
         }
         let is_named =
             |role: &Role| names.iter().any(|name| name.eq_ignore_ascii_case(&role.name_in(region)));
-        [Role::Server, Role::Client].into_iter().find(is_named).unwrap_or(Role::Other)
+        let is_foreign = names.iter().any(|name| {
+            let name = name.to_ascii_lowercase();
+            let region = name.strip_prefix("server.").and_then(|rest| rest.strip_suffix(".nomad"));
+            region.is_some_and(|region| !region.is_empty() && !region.contains('*'))
+        });
+        let otherwise = if is_foreign { Role::ForeignServer } else { Role::Other };
+        [Role::Server, Role::Client].into_iter().find(is_named).unwrap_or(otherwise)
     }
 
     /// The name in a certificate for this role.
@@ -47,7 +55,7 @@ impl Role {
         let word = match self {
             Role::Other => "cli",
             Role::Client => "client",
-            Role::Server | Role::Unchecked => "server",
+            Role::ForeignServer | Role::Server | Role::Unchecked => "server",
         };
         format!("{word}.{region}.nomad")
     }

@@ -99,7 +99,9 @@ impl Stream {
             (TlsStream::Server(_), _) => {
                 credentials.verify_caller(chain).is_ok() && credentials.role_of(chain) == self.peer.role
             }
-            (TlsStream::Client(_), Port::Rpc) => credentials.verify_server(chain).is_ok(),
+            (TlsStream::Client(_), Port::Rpc) => {
+                credentials.verify_server(&self.transport.target, chain).is_ok()
+            }
             // The other end is this agent itself, and decides for both.
             (TlsStream::Client(_), Port::Http) => true,
         }

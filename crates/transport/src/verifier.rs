@@ -37,6 +37,12 @@ impl Verifier {
         let algorithms = provider().signature_verification_algorithms;
         Ok(Arc::new(Verifier { roots: Arc::new(roots), trusted, check, algorithms }))
     }
+
+    /// A verifier of the same issuers that checks no name.
+    pub(crate) fn without_name(&self) -> Arc<Verifier> {
+        let (roots, trusted) = (Arc::clone(&self.roots), self.trusted.clone());
+        Arc::new(Verifier { roots, trusted, check: Check::Issuer, algorithms: self.algorithms })
+    }
 }
 
 /// Whether the present time lies in the certificate's period of validity.

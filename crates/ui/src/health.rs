@@ -76,7 +76,9 @@ impl Health {
             DeploymentStatus::Failed => Some(Health::DeploymentFailed),
             DeploymentStatus::Paused => Some(Health::Paused),
             DeploymentStatus::Running if awaits_promotion(state, deployment) => Some(Health::NeedsPromotion),
-            DeploymentStatus::Running => Some(Health::Deploying),
+            DeploymentStatus::Running | DeploymentStatus::Pending | DeploymentStatus::Blocked => {
+                Some(Health::Deploying)
+            }
             DeploymentStatus::Successful | DeploymentStatus::Cancelled => None,
         }
     }

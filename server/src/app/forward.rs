@@ -168,6 +168,7 @@ pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
         headers,
         body: request.body.clone(),
         hops,
+        ..HttpRequest::default()
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use api::job_actions::{RevertRequest, ScaleRequest, TagRequest};
 use model::alloc::DesiredTransition;
-use model::id::JobKey;
+use model::id::{JobKey, RolloutId};
 use model::job::ScalingEvent;
 use model::job::validate::count_fault;
 use model::job::warnings::warnings_text;
@@ -92,7 +92,10 @@ impl Jobs<'_> {
                 current.version
             ));
         }
-        Ok((Job { version_tag: None, ..(**job).clone() }, current.job_modify_index))
+        Ok((
+            Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() },
+            current.job_modify_index,
+        ))
     }
 
     pub(crate) async fn mark_stable(

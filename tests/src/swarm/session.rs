@@ -101,11 +101,11 @@ impl<'a> Session<'a> {
         let hello = {
             let memory = lock(memory);
             v1::Hello {
-                tokens: Vec::new(),
                 node_id: memory.node.id.to_string(),
                 secret: memory.secret.clone(),
                 node: encode(&memory.node).into(),
                 cluster_id: memory.cluster_id.clone(),
+                ..v1::Hello::default()
             }
         };
         let (outgoing, messages) = mpsc::channel(OUTGOING_MAX);

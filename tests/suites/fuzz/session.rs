@@ -23,11 +23,10 @@ fn hello() -> AgentMessage {
     let node =
         model::Node { name: "fuzz".to_owned(), datacenter: "dc1".to_owned(), ..model::Node::default() };
     let hello = Hello {
-        tokens: Vec::new(),
         node_id: NODE.to_owned(),
         secret: "a secret of some length".to_owned(),
         node: model::codec::encode(&node).into(),
-        cluster_id: String::new(),
+        ..Hello::default()
     };
     AgentMessage { body: Some(Body::Hello(hello)), ..AgentMessage::default() }
 }

@@ -103,6 +103,7 @@ pub(super) static JOB: Block = Block {
         "Affinities" as "Affinity": Comparison::Set(&AFFINITY),
         "Periodic" as "Periodic": Comparison::One(&PERIODIC),
         "ParameterizedJob" as "ParameterizedJob": Comparison::One(&PARAMETERIZED),
+        "Multiregion" as "Multiregion": Comparison::One(&MULTIREGION),
         "UI" as "UI": Comparison::One(&UI),
     ],
     ..EMPTY
@@ -157,6 +158,20 @@ pub(super) static TASK: Block = Block {
 
 static CONSTRAINT: Block = Block { fields: same!["LTarget", "Operand", "RTarget"], ..EMPTY };
 static AFFINITY: Block = Block { fields: same!["LTarget", "Operand", "RTarget", "Weight"], ..EMPTY };
+static MULTIREGION: Block = Block {
+    objects: child![
+        "Strategy" as "Strategy": Comparison::One(&STRATEGY),
+        "Regions" as "Region": Comparison::Keyed(&REGION, "Name"),
+    ],
+    ..EMPTY
+};
+static STRATEGY: Block = Block { fields: same!["MaxParallel", "OnFailure"], ..EMPTY };
+static REGION: Block = Block {
+    fields: same!["Count", "Name", "NodePool"],
+    maps: &["Meta"],
+    objects: child!["Datacenters" as "Datacenters": Comparison::Texts],
+    ..EMPTY
+};
 static PERIODIC: Block = Block {
     fields: same!["Enabled", "ProhibitOverlap", "Spec", "SpecType", "TimeZone"],
     objects: child!["Specs" as "Specs": Comparison::Texts],

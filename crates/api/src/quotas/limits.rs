@@ -1,49 +1,57 @@
 //! Converts between the API's fields of a limit and the model's amounts by dimension.
 
-use model::quota::{Amounts, CORES, COUNT, CPU, DEVICE, HOST_VOLUMES, MEMORY, MEMORY_MAX, Quota, VARIABLES};
+use model::quota::{
+    Amounts, CORES, COUNT, CPU, DEVICE, HOST_VOLUMES, MEMORY, MEMORY_MAX, Quota, RegionLimits, VARIABLES,
+};
 
-use super::{QuotaDevice, QuotaResources, QuotaSpec, QuotaStorage};
+use super::{QuotaDevice, QuotaLimit, QuotaResources, QuotaSpec, QuotaStorage};
 
 /// Node pools in one quota, and devices in one limit.
 const ENTRIES_MAX: usize = 256;
 
 impl QuotaSpec {
-    /// The quota for a cluster in `region`.
+    /// The quota for a cluster in `region`, which knows the `others`.
     ///
     /// # Errors
-    /// Every validation error. A limit for another region is one, because it would limit nothing.
-    pub fn into_model(self, region: &str) -> Result<Quota, Vec<String>> {
+    /// Every validation error. A limit for an unknown region is one, because it would limit nothing.
+    pub fn into_model(self, region: &str, others: &[String]) -> Result<Quota, Vec<String>> {
         let mut quota = Quota { name: self.name, description: self.description, ..Quota::default() };
         let mut faults = Vec::new();
         for limit in self.limits.into_iter().flatten() {
-            if limit.region != region {
+            let name = limit.region.clone();
+            let limits = limit.into_model(&mut faults);
+            if name != region && !others.contains(&name) {
+                let known =
+                    if others.is_empty() { String::new() } else { format!(", and it knows {others:?}") };
                 faults.push(format!(
-                    "limit for region {:?}, but this cluster's region is {region:?}",
-                    limit.region
+                    "limit for region {name:?}, but this cluster's region is {region:?}{known}"
                 ));
-            } else if !std::mem::replace(&mut quota.region, limit.region).is_empty() {
-                faults.push(format!("more than one limit for region {region:?}"));
+            } else if quota.elsewhere.insert(name.clone(), limits).is_some() {
+                faults.push(format!("more than one limit for region {name:?}"));
             }
-            let mut whole = limit.region_limit.unwrap_or_default();
-            let storage = whole.storage.get_or_insert_default();
-            storage.variables_mb = storage.variables_mb.filter(|limit| *limit != 0).or(limit.variables_limit);
-            quota.limits = whole.limits(&mut faults);
-            for pool in whole.node_pools.iter().flatten() {
-                let name = &pool.node_pool;
-                let limits = pool.limits(&mut faults);
-                if limits.contains_key(VARIABLES) || limits.contains_key(HOST_VOLUMES) {
-                    faults.push(format!(
-                        "node pool {name:?}: storage can only be limited for the whole region"
-                    ));
-                }
-                quota.pool_limits.insert(name.to_owned(), limits);
-            }
-        }
-        if quota.pool_limits.len() > ENTRIES_MAX {
-            faults.push(format!("limits for more than {ENTRIES_MAX} node pools"));
         }
         faults.extend(quota.faults());
-        if faults.is_empty() { Ok(quota) } else { Err(faults) }
+        if faults.is_empty() { Ok(quota.in_region(region)) } else { Err(faults) }
+    }
+}
+
+impl QuotaLimit {
+    fn into_model(self, faults: &mut Vec<String>) -> RegionLimits {
+        let mut whole = self.region_limit.unwrap_or_default();
+        let storage = whole.storage.get_or_insert_default();
+        storage.variables_mb = storage.variables_mb.filter(|limit| *limit != 0).or(self.variables_limit);
+        let mut own = RegionLimits { limits: whole.limits(faults), ..RegionLimits::default() };
+        for pool in whole.node_pools.iter().flatten() {
+            let (name, limits) = (&pool.node_pool, pool.limits(faults));
+            if limits.contains_key(VARIABLES) || limits.contains_key(HOST_VOLUMES) {
+                faults.push(format!("node pool {name:?}: storage can only be limited for the whole region"));
+            }
+            own.pool_limits.insert(name.to_owned(), limits);
+        }
+        if own.pool_limits.len() > ENTRIES_MAX {
+            faults.push(format!("limits for more than {ENTRIES_MAX} node pools"));
+        }
+        own
     }
 }
 

@@ -1,6 +1,6 @@
 //! What is due for one running deployment. Its counters only say when to look; the allocations decide.
 
-use model::deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate};
+use model::deployment::{Deployment, DeploymentStatus, DeploymentStatusUpdate, SUCCEEDED};
 use state::State;
 
 use super::DeploymentEffect;
@@ -22,7 +22,7 @@ pub(super) fn verdict(
         Some(DeploymentEffect::End { update, stable: status == DeploymentStatus::Successful })
     };
     if may_succeed(deployment) && state.is_rolled_out(deployment) {
-        return end(DeploymentStatus::Successful, "Deployment completed successfully");
+        return end(DeploymentStatus::Successful, SUCCEEDED);
     }
     if has_failed(deployment) {
         return end(DeploymentStatus::Failed, "Failed due to unhealthy allocations");

@@ -70,7 +70,9 @@ fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation])
         DeploymentStatus::Running => {
             own.task_groups.get(&group.name).is_some_and(|own| own.awaits_promotion())
         }
-        status => matches!(status, DeploymentStatus::Paused | DeploymentStatus::Failed),
+        status => {
+            matches!(status, DeploymentStatus::Pending | DeploymentStatus::Paused | DeploymentStatus::Failed)
+        }
     });
     if !held {
         return count;

@@ -2,6 +2,7 @@
 
 use super::Job;
 use crate::cron::{Cron, Zone};
+use crate::id::RolloutId;
 use crate::wire::{List, wire};
 
 wire! {
@@ -109,6 +110,8 @@ impl Job {
             parent_id: self.id.clone(),
             version: 0,
             version_tag: None,
+            multiregion: None,
+            rollout_id: RolloutId::NIL,
             ..self.clone()
         }
     }

@@ -65,6 +65,9 @@ impl Job {
         self.validate_preferences(&mut faults);
         self.validate_groups(&mut faults);
         self.validate_launching(&mut faults);
+        if let Some(block) = &self.multiregion {
+            block.faults().lines().iter().for_each(|line| faults.add(line.clone()));
+        }
         faults.extend(count_fault(self.task_groups.iter().map(|group| group.count), count_max));
         self.validate_canaries(&mut faults);
         if !(1..=priority_max).contains(&self.priority) {

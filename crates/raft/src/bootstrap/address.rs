@@ -25,7 +25,7 @@ pub(crate) fn parse(seed: &str) -> (String, u16) {
 }
 
 /// Every address behind the seeds. A name that does not resolve yet is left out and tried again later.
-pub(crate) async fn resolve(seeds: &[String]) -> BTreeSet<String> {
+pub async fn resolve(seeds: &[String]) -> BTreeSet<String> {
     let lookups = seeds.iter().map(|seed| async move {
         let (host, port) = parse(seed);
         let found = tokio::time::timeout(RESOLVE_LIMIT, tokio::net::lookup_host((host.as_str(), port))).await;

@@ -100,11 +100,15 @@ pub(crate) async fn introduce(inner: &Inner, seed: String) -> Result<(), String>
     Err(problem)
 }
 
-/// Records a greeting. Logs and returns the reason if its sender cannot join this cluster.
+/// Records a greeting. Returns the reason if its sender cannot join this cluster.
 pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
     let theirs = &frame.body;
     if theirs.me.id == inner.me.id {
         return None;
+    }
+    if theirs.me.region != inner.me.region {
+        // No fault: such an address is how regions find each other.
+        return Some(format!("its region is {}", theirs.me.region));
     }
     let mine = inner.options.bootstrap_expect;
     let (other, cluster) = (theirs.bootstrap_expect, inner.identity.cluster_id());
@@ -113,7 +117,6 @@ pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
             Some(format!("bootstrap_expect is {mine} here and {other} there"))
         }
         (Some(a), Some(b)) if a != b => Some(format!("it is of cluster {b}, this one of {a}")),
-        _ if theirs.me.region != inner.me.region => Some(format!("its region is {}", theirs.me.region)),
         _ => None,
     };
     if let Some(problem) = &problem
@@ -130,8 +133,6 @@ pub(crate) fn note(inner: &Inner, frame: Frame<Greeting>) -> Option<String> {
         inner.peers.heard_at(theirs.me.id, &theirs.me.rpc_addr);
     }
     // Keep a server with a different `bootstrap_expect`: an operator may correct it.
-    if theirs.me.region == inner.me.region {
-        inner.known.heard(inner.me.id, frame.body, frame.cluster);
-    }
+    inner.known.heard(inner.me.id, frame.body, frame.cluster);
     problem
 }

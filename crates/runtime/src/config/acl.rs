@@ -10,6 +10,9 @@ use std::time::Duration;
 pub struct Acl {
     /// Check the token of every request. Set it on all servers; client agents follow their servers.
     pub enabled: bool,
+    /// The secret of a management token of the authoritative region, with which this region copies from it.
+    #[serde(skip_serializing)]
+    pub replication_token: String,
     /// How long a server that is cut off from the leader still accepts tokens. 30s if unset.
     #[serde(rename(serialize = "TokenTTL"), with = "duration::option")]
     pub token_ttl: Option<Duration>,

@@ -20,7 +20,8 @@ pub struct Server {
     pub bootstrap_expect: u32,
     /// Where the replicated state lives. Default `<data_dir>/server`.
     pub data_dir: String,
-    /// The region whose ACL is authoritative. Kept for the API, federation is not built.
+    /// The region from which all others copy policies, global tokens, namespaces and node pools while ACLs are on.
+    /// This region if unset.
     pub authoritative_region: String,
     /// File with a key that seals the root keys in every snapshot, for clients that cannot send one. Nomad has no such key.
     #[serde(skip_serializing_if = "String::is_empty")]

@@ -52,7 +52,6 @@ const IGNORED: &[&str] = &[
     "rpc",
     "syslog_facility",
     "ui.content_security_policy",
-    "acl.replication_token",
     "client.alloc_mounts_dir",
     "client.bridge_network_subnet_ipv6",
     "client.client_max_port",
@@ -109,7 +108,6 @@ const UNREAD: &[&str] = &[
     "client.artifact.gcs_timeout",
     "client.artifact.hg_timeout",
     "client.artifact.s3_timeout",
-    "server.authoritative_region",
     // Only the leader schedules: a kind of job that it left out would never be placed.
     "server.enabled_schedulers",
     "server.max_heartbeats_per_second",

@@ -24,6 +24,15 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
         DeploymentStatus::Paused => {
             Some(format!("The deployment of version {version} is paused until an operator resumes it."))
         }
+        DeploymentStatus::Pending => Some(format!(
+            "Version {version} waits for this region's turn. It comes when every region of the job has the version and \
+             answers, and the regions before this one are done."
+        )),
+        DeploymentStatus::Blocked => Some(format!(
+            "Version {version} is deployed here and waits for the job's other regions. `drover deployment unblock {}` \
+             ends the wait.",
+            deployment.id.short()
+        )),
         DeploymentStatus::Running if awaits_promotion(state, deployment) => {
             Some(format!("The canaries of version {version} are healthy and wait for promotion."))
         }

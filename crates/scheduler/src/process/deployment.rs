@@ -5,15 +5,11 @@ use model::id::DeploymentId;
 use model::injected_faults::{self, Bug};
 use model::job::ReschedulePolicy;
 use model::plan::GroupTotal;
-use model::{ByGroup, FeatureLevel, Job};
+use model::{FeatureLevel, Job};
 use state::State;
 
 use super::{DRAW_DEPLOYMENT, PlanBuilder};
-use crate::reconcile::GroupChanges;
-
-const RUNNING: &str = "Deployment is running";
-const NEEDS_PROMOTION: &str = "Deployment is running but requires manual promotion";
-const PROMOTES_ITSELF: &str = "Deployment is running pending automatic promotion";
+use crate::reconcile::{GroupChanges, ReconcileInput, reconcile};
 
 impl PlanBuilder<'_> {
     /// Cancels superseded deployments and returns whether the changes need a new one. A version that has been
@@ -42,7 +38,7 @@ impl PlanBuilder<'_> {
 
     /// Ties the plan to the running deployment, and corrects that deployment's totals.
     pub(super) fn recount_deployment(&mut self, changes: &[GroupChanges], rolled_out: bool) {
-        let running = self.deployment.filter(|deployment| deployment.status == DeploymentStatus::Running);
+        let running = self.deployment.filter(|deployment| deployment.status.advances());
         let Some(deployment) = running.filter(|_| self.state.has_level(FeatureLevel::PROMISES)) else {
             return;
         };
@@ -61,7 +57,21 @@ impl PlanBuilder<'_> {
         }
     }
 
-    pub(super) fn begin_deployment(&mut self, job: &Job, changes: &[GroupChanges]) {
+    /// For a version that takes turns with other regions and has no deployment yet: one that waits for its turn. Its
+    /// totals are those of a deployment that would begin now.
+    pub(super) fn pending_deployment(&self, input: &ReconcileInput<'_>) -> Option<Deployment> {
+        let job =
+            self.job.filter(|job| job.takes_turns() && self.deployment.is_none() && !input.rolled_out)?;
+        Some(Deployment {
+            status: DeploymentStatus::Pending,
+            status_description: "Deployment is pending, waiting for peer region".to_owned(),
+            rollout_id: job.rollout_id,
+            awaits_turn: true,
+            ..self.new_deployment(job, &reconcile(input))
+        })
+    }
+
+    pub(super) fn new_deployment(&self, job: &Job, changes: &[GroupChanges]) -> Deployment {
         let groups = job.task_groups.iter().filter_map(|group| {
             let update = group.rolling_update()?;
             let changes = changes.iter().find(|changes| changes.name == group.name)?;
@@ -76,27 +86,20 @@ impl PlanBuilder<'_> {
             };
             Some((group.name.clone(), progress))
         });
-        let task_groups: ByGroup<_> = groups.collect();
-        let canarying: Vec<_> = task_groups.values().filter(|group| group.desired_canaries > 0).collect();
-        let description = match canarying.as_slice() {
-            [] => RUNNING,
-            groups if groups.iter().all(|group| group.auto_promote) => PROMOTES_ITSELF,
-            _ => NEEDS_PROMOTION,
-        };
-        self.plan.deployment = Some(Deployment {
-            id: self.deployment_id,
+        let deployment = Deployment {
+            id: DeploymentId(self.context.seed.uuid(DRAW_DEPLOYMENT)),
             namespace: job.namespace.clone(),
             job_id: job.id.clone(),
             job_version: job.version,
             job_modify_index: job.modify_index,
             job_spec_modify_index: job.job_modify_index,
             job_create_index: job.create_index,
-            task_groups,
+            task_groups: groups.collect(),
             status: DeploymentStatus::Running,
-            status_description: description.to_owned(),
             eval_priority: self.eval.priority,
             ..Deployment::default()
-        });
+        };
+        Deployment { status_description: deployment.opening_description().to_owned(), ..deployment }
     }
 }
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use model::resources::fit::ResourceAmount;
-use model::{Allocation, ClientStatus, DeploymentStatus, Job, Node, TaskGroup};
+use model::{Allocation, ClientStatus, Job, Node, TaskGroup};
 use state::State;
 
 use super::ReconcileInput;
@@ -27,8 +27,7 @@ pub(super) fn keeps_earlier(
     let state = input.state;
     // A version in trouble displaces another only with an allocation that is healthy.
     let in_trouble = input.deployment.is_some_and(|deployment| {
-        deployment.status != DeploymentStatus::Running
-            || deployment.task_groups.values().any(|own| own.unhealthy_allocs > 0)
+        !deployment.status.advances() || deployment.task_groups.values().any(|own| own.unhealthy_allocs > 0)
     });
     let is_outdated = |alloc: &Allocation| {
         let excluded = |node: &Arc<Node>| !NodeFilter::new(state, job, group).node(node);

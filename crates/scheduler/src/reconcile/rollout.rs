@@ -10,7 +10,7 @@ use super::ReconcileInput;
 
 pub(crate) struct Rollout<'a> {
     state: &'a State,
-    /// This version's active or failed deployment, if it covers the group.
+    /// This version's active or failed deployment, if it covers the group. Before its turn it covers all.
     deployment: Option<&'a Deployment>,
     pub(crate) progress: Option<&'a GroupDeployment>,
     /// `None` if nothing paces the update.
@@ -32,7 +32,7 @@ impl<'a> Rollout<'a> {
         let progress = input.deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
         Rollout {
             state: input.state,
-            deployment: input.deployment.filter(|_| progress.is_some()),
+            deployment: input.deployment.filter(|_| progress.is_some() || input.awaits_turn()),
             progress,
             max_parallel: update.map(|update| usize::try_from(update.max_parallel).unwrap_or(usize::MAX)),
             proven: input.rolled_out,
@@ -50,9 +50,9 @@ impl<'a> Rollout<'a> {
         self.deployment.is_some_and(|deployment| deployment.status == DeploymentStatus::Failed)
     }
 
-    /// True if the deployment is paused or has failed.
+    /// True if the deployment is paused, waits for its turn or has failed.
     pub(crate) fn is_halted(&self) -> bool {
-        self.deployment.is_some_and(|deployment| deployment.status != DeploymentStatus::Running)
+        self.deployment.is_some_and(|deployment| !deployment.status.advances())
     }
 
     /// True if the new version may take the place of an older one. Otherwise like replaces like.
@@ -77,8 +77,9 @@ impl<'a> Rollout<'a> {
     /// How many allocations of older versions may be replaced now.
     pub(crate) fn room(&self) -> usize {
         match self.max_parallel {
+            _ if self.is_halted() => 0,
             None => usize::MAX,
-            Some(_) if self.troubled || self.is_halted() => 0,
+            Some(_) if self.troubled => 0,
             Some(max_parallel) => max_parallel.saturating_sub(self.unproven),
         }
     }

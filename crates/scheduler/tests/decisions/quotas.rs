@@ -11,7 +11,7 @@ use crate::request;
 fn limit(cluster: &mut Cluster, limits: serde_json::Value) {
     let spec = json!({"Name": "q", "Limits": [{"Region": "global", "RegionLimit": limits}]});
     let spec: api::quotas::QuotaSpec = api::json::from_value(&spec).unwrap();
-    let quota: Box<Quota> = spec.into_model("global").unwrap().into();
+    let quota: Box<Quota> = spec.into_model("global", &[]).unwrap().into();
     let namespace = Box::new(Namespace { quota: "q".into(), ..Namespace::built_in() });
     for operation in [Operation::PutQuota { quota }, Operation::PutNamespace { namespace }] {
         cluster.apply(Command::Operate { operation });

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::id::RolloutId;
 use model::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment, Job};
 
 use crate::apply::Tx;
@@ -52,7 +53,8 @@ impl Tx<'_> {
         self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
         let job = target?;
         let current = self.state.job(&job.key()).cloned();
-        self.write_registration((*job).clone(), current.as_deref(), false, Seed(deployment.id.0));
+        let reverted = Job { rollout_id: RolloutId::NIL, ..(*job).clone() };
+        self.write_registration(reverted, current.as_deref(), false, Seed(deployment.id.0));
         self.prune_versions(&job.key());
         Some(job.version)
     }

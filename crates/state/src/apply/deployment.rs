@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{
     Allocation, ClientStatus, Deployment, DeploymentStatus, DeploymentStatusUpdate, DesiredStatus, Job,
+    JobType,
 };
 
 use super::Tx;
@@ -39,12 +40,24 @@ impl Tx<'_> {
             self.fail_and_revert(&deployment, &update.description);
             return Outcome::Done;
         }
+        if succeeds && self.waits_for_other_regions(&deployment) {
+            let description = "Deployment is complete but waiting for peer region".to_owned();
+            let status = DeploymentStatus::Blocked;
+            self.change_deployment_status(&DeploymentStatusUpdate { id: update.id, status, description });
+            return Outcome::Done;
+        }
         self.change_deployment_status(update);
         if stable {
             self.mark_stable(&deployment);
         }
         self.evaluate_leftovers(&deployment);
         Outcome::Done
+    }
+
+    /// A system job only takes turns. No failure elsewhere can fail it, so it has nothing to wait for.
+    fn waits_for_other_regions(&self, deployment: &Deployment) -> bool {
+        !deployment.rollout_id.is_nil()
+            && self.state.job(&deployment.job_key()).is_some_and(|job| job.kind == JobType::Service)
     }
 
     /// Creates an evaluation if an ended deployment leaves work: failed allocations, whose reschedule policy now
@@ -69,7 +82,7 @@ impl Tx<'_> {
         self.evaluate_deployment(deployment, id);
     }
 
-    fn mark_stable(&mut self, deployment: &Deployment) {
+    pub(super) fn mark_stable(&mut self, deployment: &Deployment) {
         let key = deployment.job_key();
         let current = self.state.job(&key);
         // If a newer version has been registered, only the old version's row is updated.

@@ -1,6 +1,6 @@
 //! Registering and stopping jobs.
 
-use model::id::{EvalId, JobKey};
+use model::id::{EvalId, JobKey, RolloutId};
 use model::injected_faults::{self, Bug};
 use model::job::{JobSubmission, ScalingPolicy};
 use model::{EvalStatus, Evaluation, Job, JobStatus};
@@ -123,11 +123,14 @@ impl Tx<'_> {
         }
         job.create_index = existing.create_index;
         job.status = existing.status;
-        if job.same_specification(existing) {
+        // Every region takes part in a rollout, even one whose copy stays the same.
+        let is_rollout = !job.rollout_id.is_nil() && job.rollout_id != existing.rollout_id;
+        if !is_rollout && job.same_specification(existing) {
             // An unchanged specification is re-evaluated without creating a version.
             return existing.job_modify_index;
         }
-        job.version = existing.version + 1;
+        // The copies of a rollout ask for the same version in all regions.
+        job.version = (existing.version + 1).max(if is_rollout { job.version } else { 0 });
         self.put_job(job);
         self.index
     }
@@ -209,6 +212,7 @@ impl Tx<'_> {
             let mut stopped = Job {
                 stop: true,
                 stable: false,
+                rollout_id: RolloutId::NIL,
                 version: job.version + 1,
                 submit_time_ns: self.now_ns,
                 modify_index: self.index,

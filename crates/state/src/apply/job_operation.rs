@@ -1,7 +1,7 @@
 //! Applies a `JobOperation`: version tags, stability and scaling.
 
 use model::Evaluation;
-use model::id::{EvalId, JobKey};
+use model::id::{EvalId, JobKey, RolloutId};
 use model::job::VersionTag;
 use model::job::scaling::{SCALING_EVENTS_MAX, ScalingEvent};
 use model::{Job, JobStatus};
@@ -129,6 +129,7 @@ impl Tx<'_> {
                 version: job.version + 1,
                 stable: false,
                 version_tag: None,
+                rollout_id: RolloutId::NIL,
                 submit_time_ns: self.now_ns,
                 modify_index: self.index,
                 job_modify_index: self.index,

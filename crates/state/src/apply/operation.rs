@@ -6,7 +6,10 @@ mod drain;
 mod evals;
 mod namespaces_and_pools;
 mod quota;
+mod regions;
+mod sentinel;
 mod settings;
+mod turns;
 mod variable;
 
 use super::Tx;
@@ -56,6 +59,14 @@ impl Tx<'_> {
             }
             Operation::ChangeAcl { change } => self.change_acl(change),
             Operation::RemoveRootKey { id } => self.remove_root_key(id),
+            Operation::PutSentinelPolicy { policy } => Ok(self.put_sentinel_policy(policy)),
+            Operation::DeleteSentinelPolicy { name } => Ok(self.delete_sentinel_policy(name)),
+            Operation::PutRegion { region } => Ok(self.put_region(region)),
+            Operation::FollowCluster { cluster_id } => Ok(self.follow_cluster(cluster_id)),
+            Operation::TakeTurn { tenure, id, step, eval_id } => match self.holds_tenure(*tenure) {
+                Ok(()) => self.take_turn(*id, *step, *eval_id),
+                Err(refused) => return refused,
+            },
             Operation::AdvanceDrains { tenure, allocs, nodes, seed } => match self.holds_tenure(*tenure) {
                 Ok(()) => {
                     self.advance_drains(allocs, nodes, *seed);

@@ -11,10 +11,7 @@ use model::alloc::{RescheduleEvent, StatusChange};
 use model::id::{AllocId, NodeId};
 use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Mark, Placement, Plan, PlannedStop};
-use model::{
-    AllocatedResources, Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Evaluation, Job,
-    PlanResult,
-};
+use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, Job, PlanResult};
 
 use super::Tx;
 use super::succession::Stopping;
@@ -107,10 +104,7 @@ impl Tx<'_> {
     /// an allocation to update has completed.
     fn is_overtaken(&self, plan: &Plan, moves: bool) -> bool {
         let reborn = self.state.job(&plan.job).is_some_and(|job| job.create_index != plan.job_create_index);
-        let running = self
-            .state
-            .deployment(plan.running_deployment)
-            .is_some_and(|own| own.status == DeploymentStatus::Running);
+        let running = self.state.deployment(plan.running_deployment).is_some_and(|own| own.status.advances());
         // Finished batch work would stay at the old version, and a later evaluation would do it again.
         let ended = |update: &InPlaceUpdate| {
             self.state.alloc(update.alloc_id).is_some_and(|own| own.client_status == ClientStatus::Complete)

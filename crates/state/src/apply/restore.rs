@@ -83,6 +83,9 @@ impl Tx<'_> {
         // The level belongs to the servers that run now, not to those that saved the snapshot.
         restored.feature_level = self.state.feature_level;
         restored.restore.clear();
+        // A copy of another cluster must not claim that one's place in its federation.
+        restored.cluster.regions = self.state.cluster.regions.clone();
+        restored.cluster.followed = self.state.cluster.followed.clone();
         Arc::make_mut(&mut restored.former_clusters).extend(self.state.former_clusters.iter().cloned());
         let keys: Vec<Arc<RootKey>> = self.state.root_keys().cloned().collect();
         *self.state = restored;

@@ -4,7 +4,7 @@ use model::FeatureLevel;
 
 use super::Command;
 use super::job_operation::JobOperation;
-use super::operation::Operation;
+use super::operation::{DeploymentAction, Operation};
 
 impl Command {
     /// The level that the state must have before this command is proposed. A server below it cannot read the command.
@@ -12,6 +12,7 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
+            Command::RegisterJob { job, .. } if job.multiregion.is_some() => FeatureLevel::REGIONS,
             // The state cannot have the level yet. The leader asks the members instead.
             Command::RaiseFeatureLevel { .. }
             | Command::BeginTenure { .. }
@@ -49,6 +50,13 @@ impl JobOperation {
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
+            Operation::PutSentinelPolicy { .. }
+            | Operation::DeleteSentinelPolicy { .. }
+            | Operation::PutRegion { .. }
+            | Operation::FollowCluster { .. }
+            | Operation::TakeTurn { .. }
+            | Operation::ChangeDeployment { action: DeploymentAction::Unblock, .. } => FeatureLevel::REGIONS,
+            Operation::PutQuota { quota } if !quota.elsewhere.is_empty() => FeatureLevel::REGIONS,
             Operation::PutNamespace { .. }
             | Operation::DeleteNamespace { .. }
             | Operation::PutQuota { .. }

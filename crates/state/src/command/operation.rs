@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 
 use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
+use model::region::Region;
+use model::sentinel::SentinelPolicy;
 use model::{
     AutopilotConfiguration, DrainStrategy, Namespace, NodePool, Quota, SchedulerConfiguration, Variable,
 };
@@ -91,6 +93,22 @@ pub enum Operation {
         nodes: Vec<NodeId>,
         seed: Seed,
     },
+    /// Creates or replaces a Sentinel policy.
+    PutSentinelPolicy { policy: Box<SentinelPolicy> },
+    /// Deletes a Sentinel policy. An unknown name is no error.
+    DeleteSentinelPolicy { name: String },
+    /// Remembers another region.
+    PutRegion { region: Box<Region> },
+    /// Records that this region has given up its own shared objects for those of the cluster with this id.
+    FollowCluster { cluster_id: String },
+    /// Moves a deployment on because of what other regions have done. Leader only.
+    TakeTurn {
+        tenure: u64,
+        id: DeploymentId,
+        step: TurnStep,
+        /// Used if the step creates an evaluation.
+        eval_id: EvalId,
+    },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,4 +127,17 @@ pub enum DeploymentAction {
         healthy: Vec<AllocId>,
         unhealthy: Vec<AllocId>,
     },
+    /// Lets a blocked deployment succeed without the other regions.
+    Unblock,
+}
+
+/// What the other regions of a multiregion job cause in this one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TurnStep {
+    /// A pending deployment begins to run.
+    Begin,
+    /// A blocked deployment succeeds.
+    Succeed,
+    /// An active deployment fails.
+    Fail,
 }

@@ -43,7 +43,8 @@ impl Command {
             | Command::Collect { .. }
             | Command::OperateJob { operation: JobOperation::LaunchPeriodic { tenure: Some(_), .. } }
             | Command::Operate {
-                operation: Operation::AdvanceDrains { .. } | Operation::ExpireLock { .. },
+                operation:
+                    Operation::AdvanceDrains { .. } | Operation::ExpireLock { .. } | Operation::TakeTurn { .. },
             } => Urgency::Plans,
             Command::OperateJob { .. }
             | Command::DeregisterJob { .. }

@@ -13,9 +13,12 @@ pub(super) const CONFIGURATION: u8 = 34;
 pub(super) const VARIABLE: u8 = 35;
 pub(super) const SERVICE: u8 = 36;
 pub(super) const QUOTA: u8 = 37;
+pub(super) const SENTINEL_POLICY: u8 = 38;
+pub(super) const REGION: u8 = 39;
 
 const SCHEDULER: &str = "scheduler";
 const AUTOPILOT: &str = "autopilot";
+const FOLLOWED: &str = "followed";
 
 impl RowKey {
     fn of_name(tag: u8, name: &str) -> Self {
@@ -36,6 +39,18 @@ impl RowKey {
 
     pub(crate) fn node_pool(name: &str) -> Self {
         Self::of_name(NODE_POOL, name)
+    }
+
+    pub(crate) fn sentinel_policy(name: &str) -> Self {
+        Self::of_name(SENTINEL_POLICY, name)
+    }
+
+    pub(crate) fn region(name: &str) -> Self {
+        Self::of_name(REGION, name)
+    }
+
+    pub(crate) fn followed_cluster() -> Self {
+        Self::of_name(CONFIGURATION, FOLLOWED)
     }
 
     pub(crate) fn scheduler_configuration() -> Self {
@@ -66,6 +81,9 @@ impl State {
             (NODE_POOL, _) => self.cluster.pools.get(name).map(|row| encode(&**row)),
             (CONFIGURATION, SCHEDULER) => self.cluster.scheduler.as_ref().map(|row| encode(&**row)),
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot.as_ref().map(|row| encode(&**row)),
+            (CONFIGURATION, FOLLOWED) => self.cluster.followed.as_ref().map(|row| encode(&**row)),
+            (SENTINEL_POLICY, _) => self.cluster.sentinel_policies.get(name).map(|row| encode(&**row)),
+            (REGION, _) => self.cluster.regions.get(name).map(|row| encode(&**row)),
             (VARIABLE, _) => self.variables.named(name).map(|row| encode(&**row)),
             (SERVICE, _) => self.services.named(name).map(|row| encode(&**row)),
             _ => None,
@@ -76,6 +94,7 @@ impl State {
         let configurations = [
             self.cluster.scheduler.as_ref().map(|_| RowKey::scheduler_configuration()),
             self.cluster.autopilot.as_ref().map(|_| RowKey::autopilot_configuration()),
+            self.cluster.followed.as_ref().map(|_| RowKey::followed_cluster()),
         ];
         let namespaces = self.cluster.namespaces.names().map(|name| RowKey::namespace(name));
         namespaces
@@ -84,6 +103,8 @@ impl State {
             .chain(self.variables.names().map(|name| RowKey::variable(name)))
             .chain(self.services.names().map(|name| RowKey::service(name)))
             .chain(self.cluster.quotas.names().map(|name| RowKey::quota(name)))
+            .chain(self.cluster.sentinel_policies.names().map(|name| RowKey::sentinel_policy(name)))
+            .chain(self.cluster.regions.names().map(|name| RowKey::region(name)))
     }
 
     pub(super) fn load_cluster_row(&mut self, key: RowKey, value: &[u8]) -> Result<(), RowError> {
@@ -96,6 +117,9 @@ impl State {
             (NODE_POOL, name) => self.cluster.pools.put(name, Arc::new(read(&key, value)?)),
             (CONFIGURATION, SCHEDULER) => self.cluster.scheduler = Some(Arc::new(read(&key, value)?)),
             (CONFIGURATION, AUTOPILOT) => self.cluster.autopilot = Some(Arc::new(read(&key, value)?)),
+            (CONFIGURATION, FOLLOWED) => self.cluster.followed = Some(Arc::new(read(&key, value)?)),
+            (SENTINEL_POLICY, name) => self.cluster.sentinel_policies.put(name, Arc::new(read(&key, value)?)),
+            (REGION, name) => self.cluster.regions.put(name, Arc::new(read(&key, value)?)),
             (VARIABLE, _) => self.variables.put(Arc::new(read(&key, value)?)),
             (SERVICE, _) => self.services.put(Arc::new(read(&key, value)?)),
             _ => return Err(RowError::UnknownKey(key)),

@@ -1,8 +1,10 @@
-//! Queries of namespaces, node pools, configurations and variables.
+//! Queries of namespaces, node pools, Sentinel policies, other regions, configurations and variables.
 
 use std::sync::Arc;
 
 use model::id::DEFAULT_NAMESPACE;
+use model::region::Region;
+use model::sentinel::SentinelPolicy;
 use model::{AutopilotConfiguration, Namespace, NodePool, SchedulerConfiguration, Variable};
 
 use super::State;
@@ -35,6 +37,29 @@ impl State {
     /// Node pools with this prefix, by name.
     pub fn node_pools<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Arc<NodePool>> {
         self.cluster.pools.starting_with(prefix)
+    }
+
+    pub fn sentinel_policy(&self, name: &str) -> Option<&Arc<SentinelPolicy>> {
+        self.cluster.sentinel_policies.get(name)
+    }
+
+    /// Sentinel policies with this prefix, by name. Their writes advance [`crate::Table::Configurations`].
+    pub fn sentinel_policies<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Arc<SentinelPolicy>> {
+        self.cluster.sentinel_policies.starting_with(prefix)
+    }
+
+    pub fn region(&self, name: &str) -> Option<&Arc<Region>> {
+        self.cluster.regions.get(name)
+    }
+
+    /// The other regions that this one remembers, by name.
+    pub fn regions(&self) -> impl Iterator<Item = &Arc<Region>> {
+        self.cluster.regions.starting_with("")
+    }
+
+    /// True if this region has begun to copy the shared objects of the cluster with this id.
+    pub fn follows(&self, cluster_id: &str) -> bool {
+        self.cluster.followed.as_ref().is_some_and(|followed| **followed == cluster_id)
     }
 
     pub fn scheduler_configuration(&self) -> Arc<SchedulerConfiguration> {

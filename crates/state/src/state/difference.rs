@@ -25,7 +25,7 @@ impl State {
     }
 }
 
-fn differing<'a, K: Ord, V: PartialEq>(
+pub(crate) fn differing<'a, K: Ord, V: PartialEq>(
     one: &'a OrdMap<K, V>,
     other: &'a OrdMap<K, V>,
 ) -> impl Iterator<Item = &'a K> {

@@ -30,9 +30,10 @@ impl State {
         // While a rollout is under way or has failed, a name's last allocation says which version replaces it.
         let last = wanted && job.kind == JobType::Service && !replaced;
         self.deployments_of_job(&key).any(|deployment| match deployment.status {
-            DeploymentStatus::Running | DeploymentStatus::Paused => {
-                last || deployment.id == alloc.deployment_id
-            }
+            DeploymentStatus::Running
+            | DeploymentStatus::Paused
+            | DeploymentStatus::Pending
+            | DeploymentStatus::Blocked => last || deployment.id == alloc.deployment_id,
             DeploymentStatus::Failed => last && deployment.is_of(job),
             DeploymentStatus::Successful | DeploymentStatus::Cancelled => false,
         })

@@ -1,9 +1,11 @@
-//! The tables of namespaces, quotas, node pools and cluster-wide configurations.
+//! The tables of namespaces, quotas, node pools, Sentinel policies, other regions and cluster-wide configurations.
 
 use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::quota::{Quota, Usage};
+use model::region::Region;
+use model::sentinel::SentinelPolicy;
 use model::{AutopilotConfiguration, Namespace, NodePool, SchedulerConfiguration};
 
 use super::named::Named;
@@ -15,6 +17,10 @@ pub(crate) struct Cluster {
     /// What each quota's allocations use. Rebuilt on load, never stored.
     pub(crate) quota_usage: OrdMap<String, Arc<Usage>>,
     pub(crate) pools: Named<NodePool>,
+    pub(crate) sentinel_policies: Named<SentinelPolicy>,
+    pub(crate) regions: Named<Region>,
+    /// The id of the authoritative region's cluster, once this one has begun to copy it.
+    pub(crate) followed: Option<Arc<String>>,
     /// `None` until the first leader has begun.
     pub(crate) scheduler: Option<Arc<SchedulerConfiguration>>,
     /// `None` until the first leader has begun.

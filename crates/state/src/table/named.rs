@@ -33,6 +33,14 @@ impl<T> Named<T> {
         self.rows.keys()
     }
 
+    /// The names of the rows that only one of the tables has, or that differ. The cost follows their number.
+    pub(crate) fn differing<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a String>
+    where
+        T: PartialEq,
+    {
+        crate::state::difference::differing(&self.rows, &other.rows)
+    }
+
     /// Rows whose name has this prefix, by name.
     pub fn starting_with<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Arc<T>> + use<'a, T> {
         let prefix = prefix.to_owned();

@@ -22,7 +22,7 @@ pub(super) struct Agent {
 }
 
 pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused> {
-    let refuse = |reason: String, fatal: bool| Refused { reason, fatal };
+    let refuse = |reason: String, fatal: bool| Refused { reason, fatal, servers: Vec::new() };
     let node_id: NodeId = hello.node_id.parse().map_err(|error| refuse(format!("node id: {error}"), true))?;
     if hello.secret.len() < 16 {
         return Err(refuse("the node secret must have at least 16 characters".to_owned(), true));
@@ -52,7 +52,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
 /// other errors (a full disk, an unknown outcome) clear up sooner.
 fn not_registered(error: &CommandError) -> Refused {
     let reason = error.to_string();
-    Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason }
+    Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason, servers: Vec::new() }
 }
 
 /// Rejects an agent of another cluster, because this cluster would stop all its tasks.

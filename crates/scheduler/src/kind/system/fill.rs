@@ -17,9 +17,9 @@ impl<'a> SystemReconciler<'a> {
             for index in 0..self.group.count.unsigned_abs() {
                 let held = self.held.contains(&(node.id, index));
                 self.changes.updates.place += u64::from(rolls || !held);
-                if !held {
-                    wanted.push(self.request(node, index, changed, staying));
-                }
+                let request = (!held).then(|| self.request(node, index, changed, staying));
+                // Before this region's turn, a node gets an older version or nothing.
+                wanted.extend(request.filter(|own| own.older_version.is_some() || !self.input.awaits_turn()));
             }
         }
         wanted

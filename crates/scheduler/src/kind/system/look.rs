@@ -38,6 +38,7 @@ impl<'a> SystemReconciler<'a> {
         let purged = alloc.job_create_index != self.job.create_index;
         let unwanted = purged || slot.1 >= self.group.count.unsigned_abs() || !self.held.insert(slot);
         match node {
+            _ if slot.1 >= self.group.count.unsigned_abs() && self.input.spares(alloc) => {}
             _ if unwanted => self.changes.stop_needless(&self.input, alloc, NOT_NEEDED),
             None => {
                 self.changes.updates.ignore += 1;

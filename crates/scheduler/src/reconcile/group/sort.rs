@@ -49,6 +49,7 @@ impl<'a> GroupReconciler<'a> {
         for (alloc, presence) in surplus {
             match (presence == Presence::Here).then(|| free.next()).flatten() {
                 Some(slot) => slot.live.push((alloc, presence)),
+                None if self.input.spares(alloc) => {}
                 None => self.changes.stop_needless(&self.input, alloc, NOT_NEEDED),
             }
         }

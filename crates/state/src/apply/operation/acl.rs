@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::FeatureLevel;
 use model::acl::{Kind, Object, Token, Written};
 
 use super::DONE;
@@ -42,8 +43,13 @@ impl Tx<'_> {
     }
 
     fn put_acl(&mut self, mut object: Object) -> Answer {
+        // A copy from the authoritative region keeps the time at which it was created there.
+        let create_time_ns = match object.written_mut().create_time_ns {
+            given if given != 0 && self.state.has_level(FeatureLevel::REGIONS) => given,
+            _ => self.now_ns,
+        };
         let (kind, id) = object.key();
-        let first = Written { create_index: self.index, create_time_ns: self.now_ns, ..Written::default() };
+        let first = Written { create_index: self.index, create_time_ns, ..Written::default() };
         let before = self.take_acl(kind, id).map_or(first, |mut old| *old.written_mut());
         *object.written_mut() = Written { modify_index: self.index, modify_time_ns: self.now_ns, ..before };
         Arc::make_mut(&mut self.state.acl).insert(&object);

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::alloc::DeploymentHealth;
+use model::deployment::RUNNING;
 use model::id::{AllocId, DeploymentId, EvalId};
 use model::{Allocation, Deployment, DeploymentStatus, EvalStatus, Evaluation, JobType, Trigger};
 
@@ -12,7 +13,6 @@ use crate::command::operation::DeploymentAction;
 use crate::outcome::Refusal;
 use crate::outcome::answer::Answer;
 
-const RUNNING: &str = "Deployment is running";
 const PAUSED: &str = "Deployment is paused";
 const FAILED: &str = "Deployment marked as failed";
 const UNHEALTHY: &str = "Failed due to unhealthy allocations";
@@ -30,6 +30,16 @@ impl Tx<'_> {
         if !deployment.status.active() {
             return Err(Refusal::TerminalDeployment { what: what(action).to_owned() });
         }
+        let fits = match action {
+            DeploymentAction::Fail => true,
+            DeploymentAction::Unblock => deployment.status == DeploymentStatus::Blocked,
+            // Resuming such a deployment would let it run out of turn.
+            _ => !matches!(deployment.status, DeploymentStatus::Pending | DeploymentStatus::Blocked),
+        };
+        if !fits {
+            let (what, status) = (what(action).to_owned(), deployment.status.as_str().to_owned());
+            return Err(Refusal::DeploymentHasStatus { what, status });
+        }
         let mut reverted = None;
         match action {
             DeploymentAction::Fail => {
@@ -38,6 +48,10 @@ impl Tx<'_> {
             }
             DeploymentAction::Pause => {
                 self.set_paused(&deployment, DeploymentStatus::Paused, PAUSED);
+                return Ok(Answer::Deployment { eval_id: EvalId::NIL, reverted });
+            }
+            DeploymentAction::Unblock => {
+                self.unblock(&deployment);
                 return Ok(Answer::Deployment { eval_id: EvalId::NIL, reverted });
             }
             DeploymentAction::Resume => {
@@ -181,6 +195,7 @@ fn what(action: &DeploymentAction) -> &'static str {
         DeploymentAction::Fail => "fail",
         DeploymentAction::Pause => "pause",
         DeploymentAction::Resume => "resume",
+        DeploymentAction::Unblock => "unblock",
         DeploymentAction::Promote { .. } => "promote",
         DeploymentAction::SetHealth { .. } => "set health of allocations for a",
     }
