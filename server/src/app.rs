@@ -19,11 +19,13 @@ pub(crate) mod jobs;
 mod jwt;
 pub(crate) mod keys;
 mod login;
+pub(crate) mod multiregion;
 pub(crate) mod nodes;
 pub(crate) mod operations;
 mod parts;
 pub(crate) mod peers;
 pub(crate) mod plan;
+pub(crate) mod regions;
 mod restore;
 pub(crate) mod variables;
 mod whatif;
@@ -36,7 +38,7 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch;
 
-pub(crate) use self::parts::{Access, Acls, Identities, Jobs, Keys, Logins, Variables};
+pub(crate) use self::parts::{Access, Acls, Identities, Jobs, Keys, Logins, Regions, Variables};
 use crate::equal_queries::EqualQueries;
 use crate::error::ApiError;
 use crate::events::Events;
@@ -63,6 +65,7 @@ pub struct App {
     pub(crate) sessions: Sessions,
     pub(crate) peers: peers::Peers,
     health: health::Health,
+    federation: regions::Federation,
     callers: access::Cache,
     freshness: access::Freshness,
     pub(crate) keystore: Arc<Keystore>,
@@ -83,6 +86,7 @@ pub(crate) struct LeaderState {
     pub(crate) level_tried_in: watch::Sender<u64>,
     /// Held by a worker from reading the state until its plan is applied; exclusively after a conflict.
     pub(crate) planning: tokio::sync::RwLock<()>,
+    pub(crate) replication: parking_lot::Mutex<api::replication::ReplicationStatus>,
 }
 
 /// Answers that are made once for many readers.
@@ -138,6 +142,7 @@ impl App {
             sessions: Sessions::default(),
             peers: peers::Peers::new(options.raft.transport.clone()),
             health: health::Health::default(),
+            federation: regions::Federation::default(),
             callers: access::Cache::default(),
             freshness: access::Freshness::default(),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
@@ -149,6 +154,7 @@ impl App {
                 backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
                 level_tried_in: watch::Sender::new(0),
                 planning: tokio::sync::RwLock::default(),
+                replication: parking_lot::Mutex::default(),
             },
             answers: SharedAnswers::default(),
             restoring: tokio::sync::Mutex::default(),

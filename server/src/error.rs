@@ -5,7 +5,7 @@ use api::query::{InvalidBool, InvalidQuery};
 use http::StatusCode;
 use raft::ReadError;
 
-use crate::message::Response;
+use crate::message::{Body, Response};
 
 /// Why a request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +49,14 @@ impl ApiError {
     /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
     pub(crate) fn try_later(text: String) -> Self {
         ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
+    }
+
+    /// The message that a client would get.
+    pub(crate) fn text(&self) -> String {
+        match self.clone().into_response().body {
+            Body::Full(text) => String::from_utf8_lossy(&text).into_owned(),
+            Body::Stream(_) => String::new(),
+        }
     }
 
     pub(crate) fn into_response(self) -> Response {

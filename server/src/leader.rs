@@ -10,6 +10,8 @@ pub(crate) mod liveness;
 pub(crate) mod locks;
 pub(crate) mod node_status;
 mod periodic;
+mod replication;
 mod settings;
 pub(crate) mod tenure;
+mod turns;
 pub(crate) mod worker;

@@ -83,6 +83,7 @@ impl Server {
         }
         tasks.spawn(watch::run(app.clone(), cancel.clone()));
         tasks.spawn(app::health::probe(app.clone(), cancel.clone()));
+        tasks.spawn(cancel.clone().run_until_cancelled_owned(app::regions::keep_in_touch(app.clone())));
         tasks.spawn(cancel.clone().run_until_cancelled_owned(app::access::keep_fresh(app.clone())));
         tasks.spawn(app::keys::replicate(app.clone(), cancel.clone()));
         tasks.spawn(sessions::report::report_alive(app.clone(), cancel.clone()));

@@ -12,6 +12,7 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::Serialize;
 
 use crate::app::access::{Caller, Identity};
+use crate::app::multiregion::CopyOrder;
 use crate::upload::Upload;
 
 /// A request, received directly or forwarded.
@@ -28,6 +29,8 @@ pub(crate) struct Request {
     pub(crate) upload: Option<Upload>,
     /// Number of servers that have forwarded the request.
     pub(crate) hops: u32,
+    /// Set if the request has come from another region.
+    pub(crate) crossing: Option<Box<Crossing>>,
     /// `None` for a request that this agent makes for itself.
     pub(crate) origin: Option<Origin>,
     /// Has no rights until the router has checked the token.
@@ -36,12 +39,23 @@ pub(crate) struct Request {
     pub(crate) needs: &'static [acl::Capability],
 }
 
+/// What a request carries from one region to another.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Crossing {
+    /// The region that it is meant for.
+    pub(crate) region: String,
+    /// How often it has changed regions, this time included.
+    pub(crate) count: u32,
+    /// Set if it is about this region's copy of a multiregion job alone.
+    pub(crate) order: Option<CopyOrder>,
+}
+
 /// Where a request came from.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Origin {
     /// A connection to this agent's HTTP port.
     Direct { remote: SocketAddr, local: SocketAddr },
-    /// The client agent at this address forwarded it.
+    /// The client agent, or the server of another region, at this address forwarded it.
     ClientAgent(IpAddr),
 }
 
@@ -84,10 +98,20 @@ impl Request {
             body,
             upload: None,
             hops,
+            crossing: None,
             origin: None,
             caller: Caller::default(),
             needs: &[],
         }
+    }
+
+    /// How often the request has gone from one region to another.
+    pub(crate) fn crossings(&self) -> u32 {
+        self.crossing.as_ref().map_or(0, |crossing| crossing.count)
+    }
+
+    pub(crate) fn copy_order(&self) -> Option<CopyOrder> {
+        self.crossing.as_ref()?.order
     }
 
     /// Path and query as they were sent.

@@ -27,6 +27,8 @@ pub struct Options {
     pub gc: Thresholds,
     pub gc_interval_ms: u64,
     pub acl: runtime::config::Acl,
+    /// The region that holds the shared objects while ACLs are on; empty for this one.
+    pub authoritative_region: String,
     /// Where client agents register services; empty without a real Consul.
     pub consul_url: String,
     pub vault: runtime::config::Vault,

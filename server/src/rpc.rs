@@ -1,6 +1,7 @@
-//! The RPC listener for raft peers, other servers and client agents.
+//! The RPC listener for raft peers, other servers, other regions and client agents.
 
 mod agent;
+mod federation;
 mod peer;
 mod template_data;
 
@@ -12,6 +13,7 @@ use axum::middleware::{Next, from_fn};
 use axum::response::Response;
 use proto::MESSAGE_MAX;
 use proto::peer_connection::{self, Handler, Topic};
+use proto::v1::federation_server::FederationServer;
 use proto::v1::node_agent_server::NodeAgentServer;
 use proto::v1::server_server::ServerServer;
 use tokio::net::TcpListener;
@@ -28,7 +30,9 @@ pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: Cancella
     let incoming = peer_connection::incoming(listener, acceptor, handler(Arc::clone(&app), peers.clone()));
     let peers = ServerServer::new(peers);
     let agents = NodeAgentServer::new(agent::AgentService::new(app.clone(), cancel.clone()));
+    let regions = FederationServer::new(federation::FederationService::new(app.clone(), cancel.clone()));
     let routes = Routes::new(app.raft.service())
+        .add_service(regions)
         .add_service(peers.max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX))
         .add_service(agents.max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX))
         .into_axum_router()

@@ -44,6 +44,7 @@ pub(super) fn options(
             node_ns: ns(server.node_gc_threshold),
         },
         acl: config.acl.clone(),
+        authoritative_region: config.server.authoritative_region.clone(),
         consul_url: config.consul.url(),
         vault: config.vault.clone(),
         token_gc_ns: ns(Some(server.acl_token_gc_threshold).filter(|set| !set.is_zero()).unwrap_or(TOKEN_GC)),

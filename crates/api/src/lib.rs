@@ -28,6 +28,7 @@ pub mod parse;
 pub mod plan;
 pub mod query;
 pub mod quotas;
+pub mod replication;
 pub mod search;
 pub mod services;
 mod shape;

@@ -17,6 +17,8 @@ shape! {
         "Job" job: Option<Job>,
         /// Has no effect, but needs the capability `sentinel-override`.
         "PolicyOverride" policy_override: bool,
+        /// The region to plan the job in. It overrides the query parameter and the job's own.
+        "Region" region: String,
     }
     /// What the scheduler would do if the job were registered now.
     PlanResponse as "JobPlanResponse" {

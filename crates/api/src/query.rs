@@ -118,6 +118,16 @@ impl Params {
     }
 }
 
+/// Escapes a text for a path's segment or a parameter's value.
+pub fn percent_encode(text: &str) -> String {
+    text.bytes()
+        .map(|byte| match byte {
+            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => char::from(byte).to_string(),
+            _ => format!("%{byte:02X}"),
+        })
+        .collect()
+}
+
 /// Decodes `%XX`, and optionally `+` as a space. Malformed escapes are left unchanged.
 pub fn percent_decode(text: &str, plus_is_blank: bool) -> String {
     let decode = |text: &str| percent_encoding::percent_decode_str(text).decode_utf8_lossy().into_owned();

@@ -13,6 +13,7 @@ use model::{Job, JobType};
 
 use super::Jobs;
 use super::jobs::namespace_or_default;
+use super::regions::no_path;
 use crate::app::access::{Caller, require};
 use crate::error::ApiError;
 
@@ -60,6 +61,9 @@ impl Jobs<'_> {
             limit_submission(request.submission, self.app.options.limits.source_max);
         let mut warnings = job.warnings(self.oversubscribes());
         warnings.extend(too_large);
+        if job.multiregion.is_none() {
+            warnings.extend(self.region_warnings(&job));
+        }
         let eval_priority = if request.eval_priority == 0 { job.priority } else { request.eval_priority };
         Ok(Registration { job, submission, eval_priority, warnings: warnings_text(&warnings) })
     }
@@ -118,9 +122,9 @@ impl Jobs<'_> {
         Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
     }
 
-    /// Fills in defaults. `namespace` overrides the job's own.
+    /// Fills in defaults, and a multiregion job's values for this region. `namespace` overrides the job's own.
     fn canonicalize(self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
-        let mut job = self.app.options.limits.with_priority(job);
+        let mut job = self.app.options.limits.with_priority(job).in_region(self.app.regions().own());
         if let Some(namespace) = namespace {
             job.namespace = Some(namespace.to_owned());
         }
@@ -130,11 +134,15 @@ impl Jobs<'_> {
     /// Sets the job's region, validates the job and adds its implied constraints.
     fn admit_canonical(self, caller: &Caller, job: &mut Job) -> Result<(), ApiError> {
         let region = &self.app.options.raft.region;
-        if job.region == model::job::defaults::DEFAULT_REGION {
-            job.region.clone_from(region);
-        } else if job.region != *region {
-            return Err(ApiError::Server("No path to region".into()));
+        // A request for another region comes here only if that region is unknown.
+        let belongs_here = match &job.multiregion {
+            Some(block) => block.names().any(|name| name == region) || !block.faults().is_empty(),
+            None => job.region == *region || job.region == model::job::defaults::DEFAULT_REGION,
+        };
+        if !belongs_here {
+            return Err(no_path());
         }
+        job.region.clone_from(region);
         if let Some(text) = job.incomplete() {
             return Err(ApiError::Server(text));
         }

@@ -163,12 +163,14 @@ pub(super) fn wire(request: &Request, hops: u32) -> HttpRequest {
         headers.push(Header { name: name.to_owned(), value: Bytes::from(value.to_owned()) });
     });
     HttpRequest {
+        crossings: request.crossings(),
+        region: request.crossing.as_ref().map(|crossing| crossing.region.clone()).unwrap_or_default(),
+        copy_order: request.copy_order().map(|order| model::codec::encode(&order).into()).unwrap_or_default(),
         method: request.method.as_str().to_owned(),
         target: request.target(),
         headers,
         body: request.body.clone(),
         hops,
-        ..HttpRequest::default()
     }
 }
 

@@ -15,6 +15,7 @@ use crate::error::ApiError;
 const PRESERVE_TRIES: u32 = 8;
 
 /// The result of a write to a job.
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct JobWriteResult {
     /// Index of the command.
     pub(crate) index: u64,
@@ -122,7 +123,7 @@ impl Jobs<'_> {
 }
 
 /// Copies each task's resources from the task of the same name in the current version.
-fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
+pub(super) fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
     for group in &mut job.task_groups {
         let Some(old) = current.and_then(|current| current.group(&group.name)) else { continue };
         for task in &mut group.tasks {

@@ -39,6 +39,12 @@ pub(crate) struct Logins<'a> {
     pub(super) app: &'a App,
 }
 
+/// The other regions, and the calls to them.
+#[derive(Clone, Copy)]
+pub(crate) struct Regions<'a> {
+    pub(super) app: &'a App,
+}
+
 /// The encryption of variables.
 #[derive(Clone, Copy)]
 pub(crate) struct Variables<'a> {
@@ -68,6 +74,10 @@ impl App {
 
     pub(crate) fn logins(&self) -> Logins<'_> {
         Logins { app: self }
+    }
+
+    pub(crate) fn regions(&self) -> Regions<'_> {
+        Regions { app: self }
     }
 
     pub(crate) fn variables(&self) -> Variables<'_> {

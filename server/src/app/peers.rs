@@ -7,7 +7,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use proto::MESSAGE_MAX;
 use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
+use proto::v1::federation_client::FederationClient;
 use proto::v1::server_client::ServerClient;
+use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 use transport::Transport;
 
@@ -36,6 +38,18 @@ impl Peers {
 
     /// A client of the server at `address` (`ip:port`); connects when it is first used.
     pub(crate) fn client(&self, address: &str) -> Result<ServerClient<Channel>, tonic::transport::Error> {
+        Ok(ServerClient::new(self.channel(address)?)
+            .max_decoding_message_size(MESSAGE_MAX)
+            .max_encoding_message_size(MESSAGE_MAX))
+    }
+
+    /// Like [`Peers::client`], for the calls between regions.
+    pub(crate) fn federation(&self, address: &str) -> Result<FederationClient<Channel>, Status> {
+        let channel = self.channel(address).map_err(|error| Status::invalid_argument(error.to_string()))?;
+        Ok(FederationClient::new(channel).max_decoding_message_size(MESSAGE_MAX))
+    }
+
+    fn channel(&self, address: &str) -> Result<Channel, tonic::transport::Error> {
         let mut channels = self.channels.lock();
         let channel = match channels.get(address) {
             Some(channel) => channel.clone(),
@@ -50,8 +64,6 @@ impl Peers {
                 channel
             }
         };
-        Ok(ServerClient::new(channel)
-            .max_decoding_message_size(MESSAGE_MAX)
-            .max_encoding_message_size(MESSAGE_MAX))
+        Ok(channel)
     }
 }

@@ -64,7 +64,8 @@ impl Jobs<'_> {
         let snapshot = self.app.state();
         let key: JobKey = job.key();
         let existing = snapshot.job(&key).cloned();
-        let warnings = warnings_text(&job.warnings(self.oversubscribes()));
+        let warnings =
+            warnings_text(&[job.warnings(self.oversubscribes()), self.region_warnings(&job)].concat());
         let next_launch = next_launch(&job, self.app.clock.now_ns());
         let shown = api::job::Job::from(&job);
         let old = existing.as_ref().map(|job| api::job::Job::from(&**job));

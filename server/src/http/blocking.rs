@@ -178,6 +178,7 @@ mod tests {
             consul_url: String::new(),
             vault: Default::default(),
             acl: Default::default(),
+            authoritative_region: String::new(),
             token_gc_ns: 0,
             serf_port: 0,
             snapshot_key_file: None,

@@ -1,9 +1,10 @@
 //! What a request passes on its way to a handler: `listener`, `read`, `cors`, `cross_site`, `entry` with `throttle`,
-//! `router` and `guard`. `catch_panic` and `gzip` act on the answer.
+//! `router` with `destination`, and `guard`. `catch_panic` and `gzip` act on the answer.
 
 pub(crate) mod catch_panic;
 pub(crate) mod cors;
 pub(crate) mod cross_site;
+pub(crate) mod destination;
 pub(crate) mod entry;
 pub(crate) mod guard;
 pub(crate) mod gzip;

@@ -16,6 +16,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::node_status::NodeStatuses;
+use super::turns::Turns;
 use super::worker::{self, Verdict};
 use crate::app::{App, CommandError};
 use crate::metrics::timers;
@@ -115,6 +116,7 @@ struct Tenure<'a> {
     blocked: BlockedEvals,
     nodes: NodeStatuses,
     deployments: Deployments,
+    turns: Turns,
     /// The state after the last batch that the controllers were fed.
     seen: Arc<State>,
     /// Number of evaluations that workers are processing.
@@ -149,6 +151,8 @@ impl<'a> Tenure<'a> {
         tenure.work.spawn(super::periodic::run(app.clone(), number));
         tenure.work.spawn(super::drainer::run(app.clone(), number));
         tenure.work.spawn(super::autopilot::run(app.clone()));
+        tenure.work.spawn(super::replication::run(app.clone()));
+        tenure.work.spawn(super::turns::run(app.clone(), number, tenure.turns.subscribe()));
         let mut interval = tokio::time::interval(TICK);
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
         let mut is_idle = false;
@@ -193,6 +197,7 @@ impl<'a> Tenure<'a> {
             blocked: BlockedEvals::new(state.capacity_freed(), state.index()),
             nodes: NodeStatuses::new(app.clone(), number, state),
             deployments: Deployments::default(),
+            turns: Turns::default(),
             seen: state.clone(),
             busy: 0,
             last_ready: app.clock.ticks(),
@@ -207,6 +212,7 @@ impl<'a> Tenure<'a> {
         }
         for deployment in state.deployments() {
             tenure.deployments.note(deployment, now_ns, app.clock.ticks().as_ns());
+            tenure.turns.note(deployment);
         }
         tenure
     }
@@ -232,6 +238,7 @@ impl<'a> Tenure<'a> {
                         modified => modified,
                     };
                     self.deployments.note(deployment, written_ns, self.app.clock.ticks().as_ns());
+                    self.turns.note(deployment);
                 }
                 Event::NodeRemoved(node) => {
                     self.blocked.node_removed(node.id);

@@ -27,7 +27,7 @@ use crate::app::exec_stream::ExecStream;
 use crate::app::nodes::reply;
 use crate::error::ApiError;
 use crate::http::forwarded;
-use crate::message::{self, Body};
+use crate::message::{self, Body, Crossing};
 use crate::upload::Upload;
 
 #[derive(Clone)]
@@ -46,6 +46,9 @@ impl PeerService {
     /// Decodes a forwarded request and checks that this server may answer it.
     fn admit(&self, wire: HttpRequest, peer: Peer) -> Result<message::Request, Status> {
         let request = incoming(wire, peer)?;
+        if let Some(crossing) = &request.crossing {
+            super::federation::require_region(&self.app, &crossing.region)?;
+        }
         // A server that forwarded a write to a non-leader retries on its own. A client-only agent may pick any server;
         // its requests have 0 hops and are forwarded from here.
         if request.hops > 0 && forwarded::needs_leader(&request) && !self.app.leads() {
@@ -151,7 +154,7 @@ impl Server for PeerService {
     async fn converse(&self, request: Request<Streaming<ConverseInput>>) -> Result<Response<Chunks>, Status> {
         let (peer, mut messages) = (peer_of(&request)?, request.into_inner());
         let first = messages.message().await?.and_then(|first| first.request);
-        let first = incoming(first.ok_or_else(|| Status::invalid_argument("no request"))?, peer)?;
+        let first = self.admit(first.ok_or_else(|| Status::invalid_argument("no request"))?, peer)?;
         let stream = match forwarded::open_exec_stream(&self.app, &first, peer.ip).await {
             Ok(stream) => stream,
             Err(error) => return Ok(Response::new(refusal(error))),
@@ -249,7 +252,13 @@ fn incoming(wire: HttpRequest, peer: Peer) -> Result<message::Request, Status> {
     }
     // A client agent must not avoid the audit log and the limits by claiming that a server has seen the request.
     let hops = if peer.role >= Role::Server { wire.hops } else { 0 };
-    Ok(message::Request::new(method, &wire.target, headers, wire.body, hops))
+    let mut request = message::Request::new(method, &wire.target, headers, wire.body, hops);
+    if wire.crossings > 0 && peer.role != Role::Client {
+        let order = (!wire.copy_order.is_empty()).then(|| decode(&wire.copy_order));
+        let order = order.transpose().map_err(malformed("copy order"))?;
+        request.crossing = Some(Box::new(Crossing { region: wire.region, count: wire.crossings, order }));
+    }
+    Ok(request)
 }
 
 /// A rejected exec stream: the status, then the reason as the only message.

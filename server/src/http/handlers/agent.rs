@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::agent::{AgentSelf, HealthOf, Member, Members};
+use controllers::directory::Status;
 use controllers::health::Fault;
 use http::StatusCode;
+use model::region::RegionServer;
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -23,7 +25,7 @@ pub(crate) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, A
         ("leader".to_owned(), text(&app.leads())),
         ("leader_addr".to_owned(), leader),
         ("bootstrap".to_owned(), text(&(app.options.raft.bootstrap_expect == 1))),
-        ("known_regions".to_owned(), text(&1)),
+        ("known_regions".to_owned(), text(&app.regions().alive().len())),
     ]
     .into();
     let serf = [("members".to_owned(), text(&app.raft.members().len()))].into();
@@ -120,6 +122,9 @@ pub(crate) async fn health(app: &Arc<App>, request: &Request) -> Result<Response
 pub(crate) async fn members(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let me = &app.options.raft;
     let mut members: Vec<_> = app.raft.servers().into_iter().map(|member| member_of(app, member)).collect();
+    members.extend(
+        app.regions().members().into_iter().map(|(region, server, status)| shown(&region, server, status)),
+    );
     members.sort_by(|left, right| left.name.cmp(&right.name));
     let answer = Members {
         server_name: me.name.clone(),
@@ -131,32 +136,38 @@ pub(crate) async fn members(app: &Arc<App>, request: &Request) -> Result<Respons
 }
 
 fn member_of(app: &App, member: raft::Member) -> Member {
-    let (addr, port) = member.rpc_addr.rsplit_once(':').unwrap_or((&member.rpc_addr, "0"));
-    let text = str::to_owned;
-    let mut tags: BTreeMap<String, String> = [
-        (text("role"), text("nomad")),
-        (text("region"), member.region.clone()),
-        (text("dc"), member.datacenter.clone()),
-        (text("build"), runtime::COMPAT_VERSION.to_owned()),
-        (text("raft_vsn"), text("3")),
-        (text("vsn"), text("1")),
-        (text("id"), member.id.to_string()),
-        (text("rpc_addr"), text(addr)),
-        (text("port"), text(port)),
-        (text("expect"), app.options.raft.bootstrap_expect.to_string()),
-    ]
-    .into();
-    if app.options.raft.bootstrap_expect == 1 {
-        tags.insert(text("bootstrap"), text("1"));
-    }
-    let alive = app.reachable(member.id);
-    let serf_port = app.seen(member.id).condition.serf_port;
+    let status = if app.reachable(member.id) { Status::Alive } else { Status::Failed };
+    let mut shown = shown(&member.region.clone(), app.regions().entry_of(member), status);
+    let expect = app.options.raft.bootstrap_expect;
+    shown.tags.insert("expect".to_owned(), expect.to_string());
+    shown.tags.extend((expect == 1).then(|| ("bootstrap".to_owned(), "1".to_owned())));
+    shown
+}
+
+fn shown(region: &str, server: RegionServer, status: Status) -> Member {
+    let (addr, port) = server.rpc_addr.rsplit_once(':').unwrap_or((&server.rpc_addr, "0"));
+    let tags = [
+        ("role", "nomad"),
+        ("region", region),
+        ("dc", &server.datacenter),
+        ("build", runtime::COMPAT_VERSION),
+        ("raft_vsn", "3"),
+        ("vsn", "1"),
+        ("id", &server.id.to_string()),
+        ("rpc_addr", addr),
+        ("port", port),
+    ];
+    let status = match status {
+        Status::Alive => "alive",
+        Status::Failed => "failed",
+        Status::Left => "left",
+    };
     Member {
-        name: format!("{}.{}", member.name, member.region),
+        name: format!("{}.{region}", server.name),
         addr: addr.to_owned(),
-        port: if serf_port == 0 { port.parse().unwrap_or(0) } else { serf_port as _ },
-        tags,
-        status: if alive { "alive" } else { "failed" }.to_owned(),
+        port: if server.serf_port == 0 { port.parse().unwrap_or(0) } else { server.serf_port as _ },
+        tags: tags.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        status: status.to_owned(),
         protocol_min: 1,
         protocol_max: 5,
         protocol_cur: 2,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use api::agent::Joined;
 use http::StatusCode;
+use model::region::Departure;
 
 use super::system;
 use crate::app::App;
@@ -37,7 +38,8 @@ pub(crate) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, 
     if addresses.is_empty() {
         return Err(ApiError::BadRequest("missing address to join".into()));
     }
-    let answers = futures::future::join_all(addresses.iter().map(|address| app.raft.join(address))).await;
+    let answers =
+        futures::future::join_all(addresses.iter().map(|address| app.regions().join(address))).await;
     let failed = addresses
         .iter()
         .zip(answers)
@@ -59,12 +61,29 @@ pub(crate) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Res
     let members = app.raft.members();
     let named =
         |member: &&raft::Member| member.name == name || format!("{}.{}", member.name, member.region) == name;
-    let Some(member) = members.iter().find(named) else {
-        return Ok(Response::empty(StatusCode::OK));
-    };
+    let Some(member) = members.iter().find(named) else { return force_out_abroad(app, request, name).await };
     // A reachable server would just rejoin.
     if !app.reachable(member.id) {
         system::remove(app, member.id).await?;
+    }
+    Ok(Response::empty(StatusCode::OK))
+}
+
+/// Marks a server of another region. Only its own region can take it out of raft, so that is asked too, if it can be.
+async fn force_out_abroad(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+    let how = if request.params.flag("prune").unwrap_or(false) { Departure::Pruned } else { Departure::Left };
+    match app.regions().force_out(name, how).await? {
+        Some(region) if request.crossings() == 0 => {
+            match app.forward_to_region(&region, request, true, None).await {
+                Ok(answer) => return Ok(answer),
+                Err(error) => tracing::info!(
+                    name,
+                    why = error.text(),
+                    "the region of a server that was forced out was not told"
+                ),
+            }
+        }
+        _ => {}
     }
     Ok(Response::empty(StatusCode::OK))
 }

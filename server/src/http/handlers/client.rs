@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use api::client::{AllocRestartRequest, AllocSignalRequest, NodeMetaApplyRequest};
 use api::json::JsonError;
+use api::query::percent_encode;
 use http::StatusCode;
 use model::NodeId;
 use model::id::AllocId;
@@ -18,7 +19,7 @@ use crate::app::App;
 use crate::app::access::{Permit, Rule, Verdict};
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
-use crate::http::pipeline::guard;
+use crate::http::pipeline::{destination, guard};
 use crate::http::{blocking, lookup};
 use crate::message::{Request, Response};
 use route_to_agent::ask_agent;
@@ -189,15 +190,6 @@ pub(crate) fn is_exec_path(path: &str) -> bool {
     exec_alloc(&path).is_some() || action_job(&path).is_some()
 }
 
-fn encoded(text: &str) -> String {
-    text.bytes()
-        .map(|byte| match byte {
-            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => char::from(byte).to_string(),
-            _ => format!("%{byte:02X}"),
-        })
-        .collect()
-}
-
 /// Validates an exec or action request, and rewrites an action as the exec request that agents understand.
 pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError> {
     let path = api::query::percent_decode(&request.path, false);
@@ -226,9 +218,10 @@ pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
             return Err(missing(what));
         }
     }
-    let mut target = format!("/v1/client/allocation/{}/exec?job={}", encoded(alloc), encoded(job));
+    let mut target =
+        format!("/v1/client/allocation/{}/exec?job={}", percent_encode(alloc), percent_encode(job));
     for name in ["task", "action", "tty", "ws_handshake", "namespace", "region"] {
-        target.push_str(&format!("&{name}={}", encoded(request.param(name))));
+        target.push_str(&format!("&{name}={}", percent_encode(request.param(name))));
     }
     let (headers, body) = (request.headers.clone(), request.body.clone());
     Ok(Request::new(request.method.clone(), &target, headers, body, request.hops))
@@ -248,6 +241,9 @@ pub(crate) async fn without_socket(app: &Arc<App>, request: &Request) -> Result<
 
 /// Opens an exec stream to the allocation in the path.
 pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
+    if let Some(region) = destination::asked_for(app, request) {
+        return app.open_stream_in_region(region, request).await;
+    }
     if request.path.starts_with(super::ui::sockets::PREFIX) {
         return super::ui::sockets::open(app, request).await;
     }

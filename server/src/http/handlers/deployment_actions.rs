@@ -32,11 +32,14 @@ pub(crate) async fn promote(app: &Arc<App>, request: &Request, id: &str) -> Resu
     change(app, request, known(app, request, id)?, action).await
 }
 
-/// Multi-region deployments are not supported, so an active deployment gets a response of zero values.
+/// As in Nomad's free edition, an active deployment of one region gets a response of zero values.
 pub(crate) async fn unblock(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentUnblockRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let id = known(app, request, id)?;
+    if app.state().deployment(id).is_some_and(|own| !own.rollout_id.is_nil()) {
+        return change(app, request, id, DeploymentAction::Unblock).await;
+    }
     if app.state().deployment(id).is_some_and(|deployment| !deployment.status.active()) {
         return Err(ApiError::Server("can't unblock terminal deployment".into()));
     }

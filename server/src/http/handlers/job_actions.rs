@@ -19,6 +19,7 @@ use crate::app::job_operations::check_scaling_request;
 use crate::app::jobs::namespace_or_default;
 use crate::error::ApiError;
 use crate::http::blocking::{self, Found};
+use crate::http::pipeline::destination;
 use crate::message::{Request, Response};
 
 fn key_of(request: &Request, id: &str) -> JobKey {
@@ -74,7 +75,8 @@ pub(crate) async fn stable(app: &App, request: &Request, id: &str) -> Result<Res
 
 /// Runs a registration as a dry run.
 pub(crate) async fn plan(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
-    let body: PlanRequest = api::json::from_slice(&request.body)?;
+    let mut body: PlanRequest = api::json::from_slice(&request.body)?;
+    destination::settle(app, request, &body.region, &mut body.job);
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
         return Err(bad("Job ID does not match"));
     }

@@ -18,6 +18,7 @@ use crate::error::ApiError;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token, seek};
+use crate::http::pipeline::destination;
 use crate::job_summary::summary_of;
 use crate::json_cache;
 use crate::message::{Request, Response};
@@ -65,14 +66,30 @@ pub(super) fn filter_view<'a>() -> FilterView<Listed<'a>> {
 }
 
 /// Registers the job in the body.
-pub(crate) async fn register(app: &App, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     update(app, request, "").await
 }
 
 /// Registers the job in the body. Its id must equal `path_id`, unless that is empty.
-pub(crate) async fn update(app: &App, request: &Request, path_id: &str) -> Result<Response, ApiError> {
-    let body: RegisterRequest = api::json::from_slice(&request.body)?;
-    let written = app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?;
+pub(crate) async fn update(app: &Arc<App>, request: &Request, path_id: &str) -> Result<Response, ApiError> {
+    let mut body: RegisterRequest = api::json::from_slice(&request.body)?;
+    destination::settle(app, request, &body.region, &mut body.job);
+    if let Some(order) = request.copy_order() {
+        return Ok(Response::json(
+            &Box::pin(app.jobs().carry_out(order, request, body, path_id)).await?,
+            false,
+        ));
+    }
+    let written = match body.job.as_ref().and_then(|job| job.multiregion.clone()) {
+        None => app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?,
+        Some(block) => {
+            let (app, request, path_id) = (app.clone(), request.clone(), path_id.to_owned());
+            // Spawned, so that a client that hangs up does not leave the job in some regions only.
+            let all =
+                tokio::spawn(async move { app.register_in_regions(&request, &body, &block, &path_id).await });
+            all.await.map_err(|error| ApiError::OutcomeUnknown(error.to_string()))??
+        }
+    };
     let answer = register_response(&written);
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
@@ -89,13 +106,12 @@ pub(crate) fn register_response(written: &JobWriteResult) -> RegisterResponse {
     }
 }
 
-pub(crate) async fn deregister(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn deregister(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing job ID for deregistering".into()));
     }
     let purge = request.params.flag("purge")? || request.params.flag("Purge")?;
-    // There is only one region, so `global` is validated but has no effect.
-    request.params.flag("global")?;
+    let global = request.params.flag("global")?;
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let eval_priority = match request.params.get("eval_priority") {
         None | Some("") => 0,
@@ -112,10 +128,25 @@ pub(crate) async fn deregister(app: &App, request: &Request, id: &str) -> Result
                 .rights
                 .namespace(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]),
     )?;
+    let failures = match request.copy_order() {
+        // Another job has this id here.
+        Some(_) if app.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => {
+            return Ok(Response::empty(http::StatusCode::OK));
+        }
+        None if global => Box::pin(app.stop_in_other_regions(request, &key)).await,
+        _ => Vec::new(),
+    };
     if no_shutdown_delay {
         app.skip_shutdown_delays(&key).await?;
     }
-    let written = app.jobs().deregister_job(key, purge, eval_priority).await?;
+    // A second attempt finds the other regions in this region's copy.
+    let written = app.jobs().deregister_job(key, purge && failures.is_empty(), eval_priority).await?;
+    if !failures.is_empty() {
+        let failures = failures.join("; ");
+        return Err(ApiError::Server(format!(
+            "the job is stopped here, but not everywhere; try again: {failures}"
+        )));
+    }
     let answer = DeregisterResponse {
         eval_id: written.eval_id.text(),
         eval_create_index: written.index,

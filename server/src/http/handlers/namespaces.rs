@@ -5,6 +5,7 @@ use std::sync::Arc;
 use acl::Scope;
 use api::namespaces::Namespace;
 use model::job::validate::Faults;
+use state::shared::{SharedKey, SharedKind};
 use state::{Operation, Table};
 
 use crate::app::App;
@@ -88,9 +89,9 @@ fn not_built(body: &Namespace) -> Vec<String> {
     rules.into_iter().filter(|(is_set, _)| *is_set).map(|(_, fault)| fault.to_owned()).collect()
 }
 
-pub(crate) async fn delete(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
-    let _ = request;
+pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
+    app.regions().require_unused_abroad(&SharedKey(SharedKind::Namespace, name.to_owned())).await?;
     let written = app.operate(Operation::DeleteNamespace { name: name.to_owned() }).await?;
     Ok(Response::written(written.index))
 }

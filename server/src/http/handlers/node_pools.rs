@@ -7,6 +7,7 @@ use api::jobs::JobStub;
 use api::node_pools::NodePool;
 use model::job::validate::Faults;
 use model::node_pool;
+use state::shared::{SharedKey, SharedKind};
 use state::{Operation, Table};
 
 use super::jobs;
@@ -86,9 +87,9 @@ async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Res
     Ok(Response::written(written.index))
 }
 
-pub(crate) async fn delete(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
-    let _ = request;
+pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
+    app.regions().require_unused_abroad(&SharedKey(SharedKind::NodePool, name.to_owned())).await?;
     let written = app.operate(Operation::DeleteNodePool { name: name.to_owned() }).await?;
     Ok(Response::written(written.index))
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use api::agent::{RaftConfiguration, RaftServer};
+use api::replication::ReplicationStatus;
 use http::StatusCode;
 
 use crate::app::App;
@@ -34,7 +35,13 @@ pub(crate) async fn peers(app: &Arc<App>, request: &Request) -> Result<Response,
 }
 
 pub(crate) async fn regions(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    Ok(Response::json(&[&app.options.raft.region], request.params.pretty()))
+    Ok(Response::json(&app.regions().alive(), request.params.pretty()))
+}
+
+pub(crate) async fn replication(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let authoritative_region = app.regions().followed().unwrap_or_default().to_owned();
+    let status = ReplicationStatus { authoritative_region, ..app.leader.replication.lock().clone() };
+    Ok(Response::json(&status, request.params.pretty()))
 }
 
 pub(crate) async fn raft_configuration(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
@@ -78,6 +85,10 @@ fn publish_gauges(app: &App) {
     gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));
     gauge("nomad.nomad.autopilot.healthy", f64::from(healthy));
     gauge("nomad.nomad.autopilot.failure_tolerance", failure_tolerance as f64);
+    gauge("nomad.regions.alive", app.regions().alive().len() as f64);
+    if app.leads() && app.regions().followed().is_some() {
+        gauge("nomad.replication.up_to_date", f64::from(app.leader.replication.lock().up_to_date));
+    }
     for (name, value) in super::agent::raft_stats(app) {
         if let Ok(number) = value.parse::<f64>() {
             gauge(&format!("nomad.raft.{name}"), number);

@@ -49,7 +49,7 @@ pub(crate) async fn put_at(app: &Arc<App>, request: &Request, path: &str) -> Res
     }
     let invalid =
         |faults| ApiError::BadRequest(format!("Invalid quota {name:?}: {}", Faults::from_lines(faults)));
-    let quota = Box::new(body.into_model(&app.options.raft.region, &[]).map_err(invalid)?);
+    let quota = Box::new(body.into_model(app.regions().own(), &app.regions().known()).map_err(invalid)?);
     Ok(Response::written(app.operate(Operation::PutQuota { quota }).await?.index))
 }
 

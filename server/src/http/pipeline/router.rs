@@ -1,4 +1,4 @@
-//! Dispatches a request: finds its route, then calls the handler or forwards to the leader.
+//! Dispatches a request: finds its route, then calls the handler or forwards to the leader or to another region.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use http::StatusCode;
 use tokio::time::Instant;
 
-use super::guard;
+use super::{destination, guard};
 use crate::app::App;
 use crate::app::access::Caller;
 use crate::error::ApiError;
@@ -26,9 +26,9 @@ pub(crate) async fn dispatch(app: &Arc<App>, mut request: Request) -> Result<Res
     }
     let find = if app.acls_enabled() { Route::with_acls } else { Route::without_acls };
     let route = find(&request.method, &request.path)?;
-    let region = request.params.get("region").unwrap_or_default();
-    if !region.is_empty() && region != app.options.raft.region {
-        return Err(ApiError::Server("No path to region".to_owned()));
+    // The other region authorizes the request, because it may not know this one's tokens.
+    if let Some(region) = destination::of(app, &request, &route).await? {
+        return Box::pin(app.forward_to_region(&region, &request, route.row.changes(), None)).await;
     }
     if app.acls_enabled() {
         return guard::answer(app, &mut request, &route).await;

@@ -27,6 +27,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
     if hello.secret.len() < 16 {
         return Err(refuse("the node secret must have at least 16 characters".to_owned(), true));
     }
+    check_region(app, &hello)?;
     let secret_hash = secret_hash(&hello.secret);
     // Not fatal: the agent has to be back within seconds of a restore, before its tasks are replaced.
     check_cluster(app, &hello.cluster_id, node_id, &secret_hash).map_err(|reason| refuse(reason, false))?;
@@ -53,6 +54,24 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
 fn not_registered(error: &CommandError) -> Refused {
     let reason = error.to_string();
     Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason, servers: Vec::new() }
+}
+
+/// Sends a new agent of another region to that region's servers. An agent that has a cluster stays with it, and one
+/// with the default name joins any, because the first releases never compared regions.
+fn check_region(app: &App, hello: &Hello) -> Result<(), Refused> {
+    let (theirs, own) = (hello.region.as_str(), app.regions().own());
+    let servers = app.regions().routes(theirs);
+    let has_no_region =
+        theirs.is_empty() || theirs == model::job::defaults::DEFAULT_REGION && servers.is_empty();
+    let is_ours = hello.node_id.parse().is_ok_and(|id| app.state().node(id).is_some())
+        || app.raft.cluster_id().is_some_and(|id| id == hello.cluster_id)
+        || app.state().descends_from(&hello.cluster_id);
+    if theirs == own || has_no_region || is_ours {
+        return Ok(());
+    }
+    let next = if servers.is_empty() { "which knows no server of" } else { "which names the servers of" };
+    let reason = format!("this is region {own}, {next} the agent's region {theirs}");
+    Err(Refused { reason, fatal: false, servers })
 }
 
 /// Rejects an agent of another cluster, because this cluster would stop all its tasks.

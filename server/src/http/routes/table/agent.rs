@@ -33,7 +33,7 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().answers(&[Json(Value::schema)]);
     /// List regions
     ///
-    /// The list has the cluster's own region only.
+    /// The list has the regions with a live server, by name.
     Get "/v1/regions" Local [Public] => operator::regions(),
         no_query().answers(&[Json(Vec::<String>::schema)]);
     /// Read an agent's configuration and statistics
@@ -46,7 +46,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: A part is unhealthy, such as a server without a leader. The body is the same JSON as for 200.
     Get "/v1/agent/health" Local [Public] => agent::health(),
         query("type").answers(&[Json(BTreeMap::<String, HealthOf>::schema)]);
-    /// List the servers
+    /// List the servers of all regions
     Get "/v1/agent/members" Local [NODE_READ] => agent::members(),
         no_query().answers(&[Json(Members::schema)]);
     /// List the servers that a client agent knows
@@ -61,14 +61,16 @@ pub(super) const ROWS: &[Row] = rows! {
         query("address").always_fails();
     /// Join other servers
     ///
-    /// The status is 200 even if no server was joined, so read the answer.
+    /// A server of another region makes the two regions know each other. The status is 200 even if no server was
+    /// joined, so read the answer.
     ///
     /// - 400: `address` is missing.
     Put "/v1/agent/join" Local [AGENT_WRITE] => agent_actions::join(),
         query("address").answers(&[Json(Joined::schema)]);
     /// Remove a failed server
     ///
-    /// An unknown name is no error.
+    /// An unknown name is no error. A server of another region is named `name.region`. It is listed as `left`
+    /// afterwards, or with `prune` not at all.
     ///
     /// - 400: `node` is missing.
     Put "/v1/agent/force-leave" Write [AGENT_WRITE] => agent_actions::force_leave(),

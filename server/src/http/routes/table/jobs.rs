@@ -254,7 +254,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Stop a job
     ///
     /// Stops the job's allocations. Without `purge`, the job can still be read and started again until it is collected.
-    /// An unknown job is no error: the answer then has no `EvalID`.
+    /// An unknown job is no error: the answer then has no `EvalID`. With `global`, a multiregion job is stopped in all
+    /// its regions.
     ///
     /// Rights: With `purge`, `deregister-job` is not enough.
     ///

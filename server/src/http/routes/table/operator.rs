@@ -5,6 +5,7 @@ use api::keyring::{Jwks, RootKey, Rotated};
 use api::openapi::Content::{Bytes, Json};
 use api::openapi::{no_query, query};
 use api::operator::{Autopilot, AutopilotHealth, SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
+use api::replication::ReplicationStatus;
 use api::whatif::{WhatIf, WhatIfRequest};
 use model::openapi_schema::Described;
 
@@ -30,6 +31,11 @@ pub(super) const ROWS: &[Row] = rows! {
         query("id address").answers(&[Json(Transferred::schema)]);
     Other "/v1/operator/raft/transfer-leadership" Local [Public] => unsupported::wrong_method();
     Other "/v1/operator/raft/*rest" Local [Public] => unsupported::not_found_method();
+    /// Read how this region copies from the authoritative region
+    ///
+    /// Nomad does not have this endpoint.
+    Get "/v1/operator/replication" Write [OPERATOR_READ] => operator::replication(),
+        no_query().answers(&[Json(ReplicationStatus::schema)]);
     /// Read the licence
     ///
     /// The answer is empty, because Drover needs no licence key.

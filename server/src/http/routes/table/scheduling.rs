@@ -115,7 +115,8 @@ pub(super) const ROWS: &[Row] = rows! {
         no_query().takes(DeploymentPromoteRequest::schema).answers(&[Json(DeploymentUpdated::schema)]);
     /// Unblock a deployment
     ///
-    /// Changes nothing, because only deployments across several regions are ever blocked.
+    /// Lets the blocked deployment of a multiregion job succeed in this region, whatever the others do. For a
+    /// deployment of any other job it changes nothing.
     ///
     /// - 400: `DeploymentID` is missing or differs from the path.
     /// - 500: The deployment is unknown or has ended.

@@ -1,0 +1,59 @@
+//! Which requests write an object that all regions share.
+
+use serde_json::Value;
+
+use crate::app::App;
+use crate::http::routes::{Route, Verb};
+use crate::message::Request;
+
+/// Every write to these paths, and to those below them, is one.
+const ALWAYS: [&str; 10] = [
+    "/v1/acl/auth-method",
+    "/v1/acl/binding-rule",
+    "/v1/acl/bootstrap",
+    "/v1/acl/policy",
+    "/v1/acl/role",
+    "/v1/namespace",
+    "/v1/node/pool",
+    "/v1/node/pools",
+    "/v1/quota",
+    "/v1/sentinel/policy",
+];
+
+pub(super) async fn is_one(app: &App, request: &Request, route: &Route) -> bool {
+    let field = |name: &str| {
+        let body: Value = api::json::from_slice(&request.body).unwrap_or_default();
+        let mut fields = body.as_object().into_iter().flatten();
+        fields
+            .find(|(key, _)| key.eq_ignore_ascii_case(name))
+            .map(|(_, value)| value.clone())
+            .unwrap_or_default()
+    };
+    match route.row.path {
+        _ if !matches!(route.row.verb, Verb::Put | Verb::Delete) => false,
+        "/v1/acl/token/:token" => !is_local_token(app, route.args.last()).await,
+        "/v1/acl/token" => match field("AccessorID").as_str().unwrap_or_default() {
+            "" => field("Global") == true,
+            accessor_id => !is_local_token(app, accessor_id).await,
+        },
+        "/v1/acl/login" | "/v1/acl/oidc/auth-url" | "/v1/acl/oidc/complete-auth" => {
+            let (name, state) = (field("AuthMethodName"), app.state());
+            let method = state.acl().auth_methods.get(name.as_str().unwrap_or_default());
+            method.is_some_and(|method| method.token_locality == "global")
+        }
+        path => ALWAYS.iter().any(|shared| {
+            path.strip_prefix(shared).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        }),
+    }
+}
+
+/// A token that this region lacks may be a global one that has not arrived yet.
+async fn is_local_token(app: &App, accessor_id: &str) -> bool {
+    let is_global =
+        || app.state().acl().tokens.get(&accessor_id.to_ascii_lowercase()).map(|token| token.global);
+    if is_global().is_none() {
+        // Without a leader, no local token could be changed either.
+        let _ = app.raft.read_barrier().await;
+    }
+    is_global() == Some(false)
+}
