@@ -84,6 +84,12 @@ impl ApiClient {
         ApiClient { connection, ..self.clone() }
     }
 
+    /// A copy of this client for another region.
+    pub fn in_region(&self, region: &str) -> ApiClient {
+        let connection = Connection { region: region.to_owned(), ..self.connection.clone() };
+        ApiClient { connection, ..self.clone() }
+    }
+
     /// Sends a GET and parses the JSON response. `path` starts with `/v1/`; escape its segments with `path_segment`.
     pub async fn get<T: DeserializeOwned>(
         &self,

@@ -22,6 +22,8 @@ PAGES = {
     "docs/api.md": empty_directory,
     "docs/operations.md": empty_directory,
     "docs/securing.md": empty_directory,
+    "docs/regions.md": empty_directory,
+    "docs/multiregion.md": empty_directory,
     "README.md": checkout_with_docker,
     "docs/failover.md": checkout_with_docker,
 }

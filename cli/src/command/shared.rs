@@ -4,6 +4,7 @@ pub(super) mod alloc_target;
 pub(super) mod exec;
 pub(super) mod hint;
 pub(super) mod job_file;
+pub(super) mod multiregion;
 pub(super) mod passthrough;
 pub(super) mod spec;
 pub(super) mod tail;

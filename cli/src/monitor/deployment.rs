@@ -70,7 +70,7 @@ async fn until_ended(
             Vec::new()
         };
         let now_ns = runtime::Clock::system().now_ns();
-        let mut block = view::deployment::details(console, &deployment, verbose);
+        let mut block = view::deployment::details(console, &deployment, &[], verbose);
         if verbose {
             block.push_str(&format!(
                 "\n\n{}\n{}",

@@ -1,8 +1,16 @@
 //! A deployment and the progress of its groups.
 
 use crate::console::Console;
+use crate::http::HttpError;
 use crate::output::{self, absolute_text};
 use api::deployments::{Deployment, GroupDeployment};
+
+/// One region's deployment of a multiregion job. `Ok(None)` if the region has none of that version.
+#[derive(Debug)]
+pub struct InRegion {
+    pub region: String,
+    pub deployment: Result<Option<Deployment>, HttpError>,
+}
 
 /// The table of deployments, the newest first.
 pub fn list(deployments: &[Deployment], verbose: bool) -> String {
@@ -36,18 +44,31 @@ pub fn basics(deployment: &Deployment, verbose: bool) -> String {
 }
 
 /// The block and the groups.
-pub fn details(console: Console, deployment: &Deployment, verbose: bool) -> String {
-    with_groups(console, basics(deployment, verbose), deployment)
+pub fn details(console: Console, deployment: &Deployment, regions: &[InRegion], verbose: bool) -> String {
+    with_groups(console, with_regions(console, basics(deployment, verbose), regions, verbose), deployment)
 }
 
 /// The deployment at the end of a job's status, which names the job already.
-pub fn latest(console: Console, deployment: &Deployment, verbose: bool) -> String {
+pub fn latest(console: Console, deployment: &Deployment, regions: &[InRegion], verbose: bool) -> String {
     let block = output::key_values(&[
         ("ID", output::id(&deployment.id, verbose)),
         ("Status", &deployment.status),
         ("Description", &deployment.status_description),
     ]);
-    with_groups(console, block, deployment)
+    with_groups(console, with_regions(console, block, regions, verbose), deployment)
+}
+
+fn with_regions(console: Console, block: String, regions: &[InRegion], verbose: bool) -> String {
+    if regions.is_empty() {
+        return block;
+    }
+    let mut rows = vec![["Region", "ID", "Status"].map(str::to_owned)];
+    rows.extend(regions.iter().map(|InRegion { region, deployment }| match deployment {
+        Ok(Some(own)) => [region.clone(), output::id(&own.id, verbose).to_owned(), own.status.clone()],
+        Ok(None) => [region.clone(), String::new(), String::new()],
+        Err(error) => [format!("{region} (error)"), String::new(), error.to_string()],
+    }));
+    format!("{block}\n\n{}", console.heading_with("Multiregion Deployment", &output::list(&rows)))
 }
 
 fn with_groups(console: Console, block: String, deployment: &Deployment) -> String {
@@ -123,7 +144,7 @@ mod tests {
             healthy_allocs: 1,
             ..GroupDeployment::default()
         };
-        let text = details(Console::plain(), &deployment(&[("g", group)]), false);
+        let text = details(Console::plain(), &deployment(&[("g", group)]), &[], false);
         assert_eq!(
             text,
             "ID          = 54330498\n\
@@ -136,6 +157,6 @@ mod tests {
              Task Group  Promoted  Desired  Canaries  Placed  Healthy  Unhealthy  Progress Deadline\n\
              g           false     1        1         1       1        0          N/A"
         );
-        assert!(!latest(Console::plain(), &deployment(&[]), true).contains("Job ID"));
+        assert!(!latest(Console::plain(), &deployment(&[]), &[], true).contains("Job ID"));
     }
 }

@@ -98,6 +98,8 @@ pub struct Details {
     pub evals: Vec<Evaluation>,
     /// Its newest deployment.
     pub deployment: Option<Deployment>,
+    /// The deployments of the same version in all its regions, if it has several.
+    pub regions: Vec<deployment::InRegion>,
 }
 
 /// Display options for those sections.
@@ -127,7 +129,7 @@ pub fn details(console: Console, job: &Job, details: &Details, depth: Depth) -> 
         section("Placement Failure", &failure(failed));
     }
     if let Some(latest) = &details.deployment {
-        section("Latest Deployment", &deployment::latest(console, latest, depth.verbose));
+        section("Latest Deployment", &deployment::latest(console, latest, &details.regions, depth.verbose));
     }
     if let Some(actions) = actions(job) {
         section("Actions", &actions);

@@ -1,10 +1,12 @@
 //! Server members and Raft peers.
 
+use std::collections::BTreeMap;
+
 use crate::output;
 use api::agent::{Member, RaftServer};
 
-/// The table of members. `leader` is the RPC address of the leader, empty when there is none.
-pub fn members(members: &[Member], leader: &str, verbose: bool) -> String {
+/// The table of members. `leaders` has the RPC address of each region's leader, if it has one.
+pub fn members(members: &[Member], leaders: &BTreeMap<&str, String>, verbose: bool) -> String {
     let mut heading = vec!["Name", "Address", "Port", "Status", "Leader"];
     if verbose {
         heading.push("Protocol");
@@ -22,7 +24,7 @@ pub fn members(members: &[Member], leader: &str, verbose: bool) -> String {
             member.addr.clone(),
             member.port.to_string(),
             member.status.clone(),
-            (!leader.is_empty() && rpc == leader).to_string(),
+            (leaders.get(tag("region").as_str()) == Some(&rpc)).to_string(),
         ];
         if verbose {
             row.push(member.protocol_cur.to_string());
@@ -70,11 +72,11 @@ mod tests {
             tags: tags.map(|(k, v)| (k.to_owned(), v.to_owned())).into(),
             ..Member::default()
         };
-        let table = members(std::slice::from_ref(&member), "10.0.0.1:4647", false);
+        let table = members(std::slice::from_ref(&member), &[("", "10.0.0.1:4647".to_owned())].into(), false);
         assert_eq!(
             table.lines().nth(1),
             Some("a.global  10.0.0.1  4648  alive   true    <none>        <none>  dc1         <none>")
         );
-        assert!(members(&[member], "", false).contains("alive   false"));
+        assert!(members(&[member], &BTreeMap::new(), false).contains("alive   false"));
     }
 }

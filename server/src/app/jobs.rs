@@ -25,6 +25,13 @@ pub(crate) struct JobWriteResult {
     pub(crate) warnings: String,
 }
 
+impl JobWriteResult {
+    /// Adds a paragraph to the warnings.
+    pub(crate) fn warn(&mut self, text: &str) {
+        self.warnings = format!("{}\n\n{text}", self.warnings.trim_end()).trim_start().to_owned();
+    }
+}
+
 impl Jobs<'_> {
     /// Checks a job (see `admission`) and registers it. `path_id` and `namespace` come from the URL.
     pub(crate) async fn register_job(

@@ -59,7 +59,7 @@ impl App {
             let checks = all.check().await?;
             match all.register(&checks).await? {
                 Ok(mut written) => {
-                    written.warnings += &all.stop_removed(&checks).await;
+                    all.stop_removed(&checks, &mut written).await;
                     return Ok(written);
                 }
                 Err(error) => conflict = Some(error),
@@ -126,31 +126,27 @@ impl Registration<'_> {
         let first = own.warnings.clone();
         for (region, check) in self.regions.iter().zip(checks) {
             if !check.warnings.is_empty() && check.warnings != first {
-                own.warnings += &format!("\n\nRegion \"{region}\": {}", check.warnings);
+                own.warn(&format!("Region \"{region}\": {}", check.warnings));
             }
         }
         Ok(Ok(own))
     }
 
-    /// Stops the job in the regions that the block no longer names. Returns warnings for the user.
-    async fn stop_removed(&self, checks: &[Checked]) -> String {
+    /// Stops the job in the regions that the block no longer names, and says so in the warnings.
+    async fn stop_removed(&self, checks: &[Checked], written: &mut JobWriteResult) {
         let before = checks.iter().flat_map(|check| &check.regions).map(String::as_str);
         let removed: BTreeSet<_> = before.filter(|region| !self.regions.contains(region)).collect();
-        let (mut warnings, Some(check)) = (String::new(), checks.first()) else { return String::new() };
+        let Some(check) = checks.first() else { return };
         let request = stop::request_like(self.request, &JobKey::new(&check.namespace, &check.job_id));
         for region in removed {
-            warnings += &match self.app.order_copy(region, &request, CopyOrder::Stop).await {
-                Ok(_) => format!(
-                    "\n\nRegion \"{region}\" is no longer in the multiregion block. The job was stopped there."
-                ),
-                Err(error) => format!(
-                    "\n\nRegion \"{region}\" is no longer in the multiregion block, and the job still runs there: {}. \
-                     Stop it with `drover job stop -region={region}`.",
-                    error.text()
-                ),
+            let outcome = match self.app.order_copy(region, &request, CopyOrder::Stop).await {
+                Ok(_) => "The job was stopped there.".to_owned(),
+                Err(error) => {
+                    format!("The job still runs there ({}). Stop it with -region={region}.", error.text())
+                }
             };
+            written.warn(&format!("Region \"{region}\" is no longer in the multiregion block. {outcome}"));
         }
-        warnings
     }
 
     async fn order(&self, region: &str, order: CopyOrder) -> Result<CopyAnswer, ApiError> {

@@ -22,6 +22,7 @@ mod mixed;
 mod pages;
 mod peers;
 mod quorum;
+mod regions;
 mod replace;
 mod restore;
 mod rolling;

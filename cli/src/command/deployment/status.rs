@@ -2,7 +2,7 @@
 
 use super::{FIND_ERROR, find};
 use crate::args::{Format, General};
-use crate::command::shared::{decode, print_raw, raw};
+use crate::command::shared::{decode, multiregion, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::view;
@@ -62,6 +62,7 @@ pub(crate) async fn run(args: &DeploymentStatus, console: Console) -> Result<u8,
         let well = crate::monitor::deployment(&client, console, &deployment.id, args.verbose).await?;
         return Ok(u8::from(!well));
     }
-    console.line(view::deployment::details(console, &deployment, args.verbose));
+    let regions = multiregion::deployments(&client, &deployment).await;
+    console.line(view::deployment::details(console, &deployment, &regions, args.verbose));
     Ok(0)
 }

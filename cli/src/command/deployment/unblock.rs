@@ -7,7 +7,7 @@ use crate::definition::{Arity, Command};
 pub(super) fn command() -> Command {
     Command::new("unblock", "Unblock a deployment that waits for another region", run)
         .usage("[options] <deployment id>")
-        .note("Drover has no multi-region deployments, so no deployment is ever blocked.")
+        .note("The deployment then succeeds in this region, whatever becomes of the others.")
         .example("6c9aa227")
         .arity(Arity::one("<deployment id>"))
 }

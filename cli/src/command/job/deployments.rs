@@ -53,7 +53,8 @@ async fn run(args: &JobDeployments, console: Console) -> Result<u8, Failure> {
     }
     if args.latest {
         let deployment: Option<Deployment> = decode(error_prefix, &answer)?;
-        let text = deployment.map(|deployment| view::deployment::details(console, &deployment, args.verbose));
+        let text =
+            deployment.map(|deployment| view::deployment::details(console, &deployment, &[], args.verbose));
         console.line(text.unwrap_or_else(|| "No deployment found".to_owned()));
     } else {
         let all: Vec<Deployment> = decode(error_prefix, &answer)?;

@@ -3,10 +3,10 @@
 //! Exit status: 0 for no changes, 1 if allocations would be created or destroyed, 255 for an error.
 
 use crate::args::{General, Source};
-use crate::command::shared::{decode, job_client, job_file, now_ns};
+use crate::command::shared::{decode, job_client, job_file, multiregion, now_ns};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
-use crate::http::path_segment;
+use crate::http::{ApiClient, path_segment};
 use crate::output::{self, Color, Paint, shell};
 use crate::view;
 use api::evaluations::Metric;
@@ -50,26 +50,56 @@ pub(super) fn command() -> Command {
 async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
     let job = job_file::read(&args.path, &args.source)?;
     let client = job_client(&args.general, &job)?;
-    let shown = args.diff.unwrap_or(true);
-    let path = format!("/v1/job/{}/plan", path_segment(job_file::field(&job, "ID").unwrap_or_default()));
-    let system = matches!(job_file::field(&job, "Type"), Some("system" | "sysbatch"));
-    let body = json!({ "Diff": shown, "Job": job, "PolicyOverride": args.policy_override });
-    let (answer, _) = client
-        .put::<_, Value>(&path, &[], &body)
-        .await
-        .map_err(|e| Failure::because("Error during plan", &e))?;
-    let answer: PlanResponse = decode("Error during plan", &answer)?;
+    let regions = multiregion::regions(&job);
+    if regions.is_empty() {
+        let answer = plan(&client, args, &job, "Error during plan").await?;
+        print_plan(console, args, &job, &answer);
+        print_index(console, args, answer.job_modify_index);
+        return Ok(u8::from(changes(&answer)));
+    }
+    let mut answers = Vec::new();
+    for region in &regions {
+        let failed = format!("Error during plan for region {region:?}");
+        answers.push(plan(&client.in_region(region), args, &job, &failed).await?);
+    }
+    // Each region has an index of its own, so there is none to print.
+    for (region, answer) in regions.iter().zip(&answers) {
+        console.line(console.heading(&format!("Region: {region:?}")));
+        print_plan(console, args, &job, answer);
+    }
+    Ok(u8::from(answers.iter().any(changes)))
+}
+
+/// `failed` begins the error's message.
+async fn plan(
+    client: &ApiClient,
+    args: &JobPlan,
+    job: &Value,
+    failed: &str,
+) -> Result<PlanResponse, Failure> {
+    let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
+    let body =
+        json!({ "Diff": args.diff.unwrap_or(true), "Job": job, "PolicyOverride": args.policy_override });
+    let (answer, _) =
+        client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(failed, &e))?;
+    decode(failed, &answer)
+}
+
+fn print_plan(console: Console, args: &JobPlan, job: &Value, answer: &PlanResponse) {
+    let system = matches!(job_file::field(job, "Type"), Some("system" | "sysbatch"));
     let paint = console.paint();
-    if let Some(diff) = answer.diff.as_ref().filter(|_| shown) {
+    if let Some(diff) = answer.diff.as_ref().filter(|_| args.diff.unwrap_or(true)) {
         console.line(format!("{}\n", view::diff::job(diff, args.verbose, paint)));
     }
-    console.line(format!("{}\n{}\n", console.heading("Scheduler dry-run:"), dry_run(&answer, system, paint)));
+    console.line(format!("{}\n{}\n", console.heading("Scheduler dry-run:"), dry_run(answer, system, paint)));
     if !answer.warnings.is_empty() {
         let text = format!("Job Warnings:\n{}", crate::output::listed(&answer.warnings));
         console.line(format!("{}\n", paint.sentence(Color::Yellow, &text)));
     }
-    let index = answer.job_modify_index;
-    let flags = run_flags(args);
+}
+
+fn print_index(console: Console, args: &JobPlan, index: u64) {
+    let (flags, paint) = (run_flags(args), console.paint());
     let bold = paint.part(Color::Bold, &format!("Job Modify Index: {index}"));
     console.line(format!("{}{bold}", paint.begin(Color::Reset)));
     console.line(format!(
@@ -78,7 +108,6 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
          still be {index}, so that what happens is what this plan says.",
         shell::word(&args.path)
     ));
-    Ok(u8::from(changes(&answer)))
 }
 
 /// The flags that `job run` needs to parse the file the same way, and to send the job to the same place.

@@ -1,7 +1,7 @@
 //! `job run`: run a new job or update an existing one.
 
 use crate::args::{General, Source};
-use crate::command::shared::{Raw, hint, job_client, job_file, now_ns, parse_index, print_raw};
+use crate::command::shared::{Raw, hint, job_client, job_file, multiregion, now_ns, parse_index, print_raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
 use crate::http::{ApiClient, HttpError};
@@ -84,7 +84,9 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         return print_raw(console, &Raw::Json, &json!({ "Job": job }));
     }
     let client = job_client(&args.general, &job)?;
-    let unmonitored = job_file::has(&job, "Periodic") || job_file::has(&job, "ParameterizedJob");
+    let unmonitored = job_file::has(&job, "Periodic")
+        || job_file::has(&job, "ParameterizedJob")
+        || !multiregion::regions(&job).is_empty();
     // Ignore decoding errors here; the servers report them.
     let next = api::json::from_value::<Job>(&job)
         .ok()

@@ -1,7 +1,7 @@
 //! `job status`: display status information about a job.
 
 use crate::args::{Format, General};
-use crate::command::shared::{Raw, hint, now_ns, print_typed, raw};
+use crate::command::shared::{Raw, hint, multiregion, now_ns, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
 use crate::http::{ApiClient, Query, path_segment};
@@ -154,7 +154,11 @@ async fn print_one(
             "latest deployment",
         )
         .await?,
+        regions: Vec::new(),
     };
+    if let Some(deployment) = &details.deployment {
+        details.regions = multiregion::deployments(&client, deployment).await;
+    }
     reasons::name_missing_drivers(&client, &stub.id, &mut details.evals).await;
     let depth = view::job::Depth { evals: args.evals, verbose: args.verbose, now_ns: now_ns() };
     console.line(format!("\n{}", view::job::details(console, &job, &details, depth)));

@@ -19,7 +19,7 @@ struct JobStop {
     /// Priority of the evaluation, 1 to 100. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<i32>,
-    /// Accepted for compatibility; has no effect
+    /// Stop a multiregion job in all its regions
     #[arg(long)]
     global: bool,
     /// Ignore the shutdown_delay of the tasks
@@ -69,6 +69,15 @@ async fn one(client: &ApiClient, console: Console, args: &JobStop, prefix: &str)
     // Confirm a prefix match, so that the wrong job is not stopped by accident.
     let question = format!("Are you sure you want to stop job {:?}?", stub.id);
     if stub.id != prefix && !args.yes && !console.confirm(&question, "Cancelling job stop")? {
+        return Ok(0);
+    }
+    let question =
+        format!("Are you sure you want to stop multi-region job {:?} in a single region?", stub.id);
+    if stub.multiregion.is_some()
+        && !args.global
+        && !args.yes
+        && !console.confirm(&question, "Cancelling job stop")?
+    {
         return Ok(0);
     }
     let client = client.in_namespace(&stub.namespace);

@@ -1,5 +1,7 @@
 //! `server members`: display the known servers and their status.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::args::{Format, General};
 use crate::command::shared::{hint, print_raw, raw};
 use crate::console::{Console, Failure, client};
@@ -44,14 +46,27 @@ async fn run(args: &ServerMembers, console: Console) -> Result<u8, Failure> {
         api::json::from_value(&answer).map_err(|e| Failure::new(format!("Error querying servers: {e}")))?;
     answer.members.sort_by(|a, b| (&a.name, &a.addr).cmp(&(&b.name, &b.addr)));
     // Print the members even without a leader, since operators need them most then.
-    let leader = client.get::<Option<String>>("/v1/status/leader", &[]).await;
-    let leader_error = leader.as_ref().err().map(ToString::to_string);
-    let leader = leader.ok().and_then(|(address, _)| address).unwrap_or_default();
-    let verbose = args.verbose || args.detailed;
-    console.line(view::server::members(&answer.members, &leader, verbose));
-    if let Some(error) = leader_error {
+    let regions: BTreeSet<_> = answer
+        .members
+        .iter()
+        .filter(|member| member.status != "left")
+        .filter_map(|member| member.tags.get("region"))
+        .collect();
+    let asked = regions
+        .iter()
+        .map(async |region| client.in_region(region).get::<Option<String>>("/v1/status/leader", &[]).await);
+    let (mut leaders, mut errors) = (BTreeMap::new(), Vec::new());
+    for (region, leader) in regions.iter().zip(futures::future::join_all(asked).await) {
+        match leader {
+            Ok((address, _)) => leaders.extend(address.map(|address| (region.as_str(), address))),
+            Err(error) if regions.len() > 1 => errors.push(format!("Region {region:?}: {error}")),
+            Err(error) => errors.push(error.to_string()),
+        }
+    }
+    console.line(view::server::members(&answer.members, &leaders, args.verbose || args.detailed));
+    if !errors.is_empty() {
         console.line("");
-        return Err(Failure::new(format!("Error determining leaders: {error}")));
+        return Err(Failure::new(format!("Error determining leaders: {}", errors.join("; "))));
     }
     Ok(0)
 }

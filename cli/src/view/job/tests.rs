@@ -77,6 +77,7 @@ fn placement_failures_are_listed() {
     };
     let group = GroupSummary { queued: 1, ..GroupSummary::default() };
     let mut all = Details {
+        regions: Vec::new(),
         summary: Some(JobSummary {
             summary: BTreeMap::from([("g".to_owned(), group)]),
             ..JobSummary::default()

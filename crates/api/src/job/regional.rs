@@ -3,10 +3,17 @@
 use super::Job;
 
 impl Job {
+    /// True for a job that was read from a cluster. Of a multiregion job that is one region's copy, in which the
+    /// region's values have replaced the job's own, so no other region's copy can be made from it.
+    pub fn was_read_back(&self) -> bool {
+        self.create_index.is_some_and(|index| index > 0)
+    }
+
     /// The job with the values that its `multiregion` block gives for `region`, if any. This comes before the defaults
     /// are filled in, because some of them depend on the count.
     pub fn in_region(mut self, region: &str) -> Job {
-        let mut listed = self.multiregion.iter().flat_map(|block| &block.regions);
+        let mut listed =
+            self.multiregion.iter().filter(|_| !self.was_read_back()).flat_map(|block| &block.regions);
         let Some(own) = listed.find(|own| own.name == region).cloned() else { return self };
         for group in self.task_groups.iter_mut().flatten().filter(|group| group.count == Some(0)) {
             group.count = own.count.or(Some(0));

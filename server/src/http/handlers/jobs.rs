@@ -82,6 +82,12 @@ pub(crate) async fn update(app: &Arc<App>, request: &Request, path_id: &str) -> 
     }
     let written = match body.job.as_ref().and_then(|job| job.multiregion.clone()) {
         None => app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?,
+        Some(_) if body.job.as_ref().is_some_and(Job::was_read_back) => {
+            let mut written =
+                app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?;
+            written.warn("This is one region's copy of a multiregion job, because it has a CreateIndex. Only this region has got it.");
+            written
+        }
         Some(block) => {
             let (app, request, path_id) = (app.clone(), request.clone(), path_id.to_owned());
             // Spawned, so that a client that hangs up does not leave the job in some regions only.

@@ -13,6 +13,8 @@ use transport::{Port, Settings, Transport};
 use super::{ALL_ON, Authority, CA, bin, logged, output};
 
 const FOR_CLIENTS: [&str; 5] = ["Session", "Identify", "Forward", "ForwardUpload", "Converse"];
+const FOR_OTHER_REGIONS: [&str; 7] =
+    ["Forward", "ForwardUpload", "Converse", "Exchange", "Follow", "Users", "Standings"];
 
 #[derive(Debug, PartialEq)]
 enum Call {
@@ -108,23 +110,27 @@ async fn each_method_admits_only_its_roles() {
         ("not valid yet", caller(&ours, &valid_in(&ours, 2201))),
         ("no TLS", Transport::default()),
     ] {
-        let expected = |for_clients: bool| match name {
+        let expected = |method: &str| match name {
             "server" => Call::Handled,
-            "client" if for_clients => Call::Handled,
+            "client" if FOR_CLIENTS.contains(&method) => Call::Handled,
+            "other region" if FOR_OTHER_REGIONS.contains(&method) => Call::Handled,
             "client" | "cli" | "other region" => Call::Denied,
             _ => Call::NoConnection,
         };
         let channel = channel(&caller, &address);
         for path in &methods {
-            let for_clients = FOR_CLIENTS.contains(&path.rsplit('/').next().unwrap());
-            assert_eq!(call(&channel, path).await, expected(for_clients), "{name}: {path}");
+            assert_eq!(
+                call(&channel, path).await,
+                expected(path.rsplit('/').next().unwrap()),
+                "{name}: {path}"
+            );
         }
-        for topic in [Topic::Raft, Topic::Relay] {
+        for (topic, like) in [(Topic::Raft, "InstallSnapshot"), (Topic::Relay, "Forward")] {
             // A greeting may time out on a busy machine.
             eventually(&format!("{name}: {topic:?}"), async || {
                 let connection = PeerConnection::open(caller.clone(), address.clone(), topic);
                 let error = connection.ask(Subject::Unspecified, Default::default()).await.unwrap_err();
-                (error.sent == (expected(topic == Topic::Relay) == Call::Handled)).then_some(()).ok_or(error)
+                (error.sent == (expected(like) == Call::Handled)).then_some(()).ok_or(error)
             })
             .await;
         }
