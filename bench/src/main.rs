@@ -16,6 +16,7 @@ mod parse;
 mod picture;
 mod placing;
 mod reading;
+mod regions;
 mod register;
 mod relay;
 mod report;
@@ -149,6 +150,8 @@ enum Benchmark {
     Ui(swarm::ui::Plan),
     /// Access control: processor time per request with ACLs on and off.
     Acl(acl::Plan),
+    /// Regions: the round trips of a request through another region, and the delay of replication.
+    Regions(regions::Plan),
     /// Soak test: server memory under an hour of constant load.
     Soak(soak::Plan),
     /// The full suite, on servers started on loopback; with --nomad, beside Nomad in alternating turns.
@@ -184,6 +187,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Pages { addr, jobs } => report.add(pages::run(&addr, &jobs).await?),
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
+        Benchmark::Regions(plan) => report.add(regions::run(&plan).await?),
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),
         Benchmark::Suite(plan) => suite::run(&plan, &mut report).await?,
     }

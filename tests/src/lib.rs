@@ -11,5 +11,6 @@ pub mod history;
 pub mod image;
 pub mod invariant;
 pub mod job;
+pub mod region;
 pub mod swarm;
 pub mod workload;

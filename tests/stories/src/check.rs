@@ -8,6 +8,7 @@ mod doubles;
 mod finality;
 mod hangs;
 mod success;
+mod turn;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -53,7 +54,7 @@ type Version = (String, u64, u64);
 pub(crate) struct Checker {
     breach: Option<Breach>,
     allocs: BTreeMap<AllocId, Arc<Allocation>>,
-    deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
+    pub(crate) deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
     /// When an operator stopped each of these allocations, or forced its replacement, ns.
     given_up: BTreeMap<AllocId, i64>,
     /// Since when each state that may not last has been seen, ns.
@@ -90,6 +91,7 @@ impl Checker {
     pub(crate) fn before_plan(&mut self, state: &State, plan: &Plan) {
         self.note_plan(state, plan);
         self.update_stops_few(state, plan);
+        self.nothing_changes_before_the_turn(state, plan);
         self.reconnection_keeps_the_right_one(state, plan);
     }
 

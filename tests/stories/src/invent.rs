@@ -1,5 +1,9 @@
 //! Makes a story from a seed: some nodes, jobs with random policies, and things that happen to them.
 
+mod regions;
+
+pub use regions::invent_regions;
+
 use crate::random::Random;
 
 /// Repeated words are more likely.

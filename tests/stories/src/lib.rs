@@ -2,10 +2,11 @@
 //! `docs/promises.md` after every command.
 //!
 //! A story is text, one step on a line; `step.rs` lists the steps. Nodes and the clock are modelled, and there is no
-//! raft.
+//! raft. A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps.
 
 mod check;
 mod ending;
+mod federation;
 mod invent;
 mod job;
 mod leader;
@@ -17,7 +18,7 @@ mod step;
 mod world;
 
 pub use check::Breach;
-pub use invent::invent;
+pub use invent::{invent, invent_regions};
 pub use shrink::shrink;
 
 use world::World;
@@ -32,8 +33,13 @@ const SECOND_NS: i64 = 1_000_000_000;
 /// # Panics
 /// A line is no step.
 pub fn tell(story: &str, verbose: bool) -> Result<(), Breach> {
+    let mut lines =
+        story.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).peekable();
+    if let Some(count) = lines.peek().and_then(|line| line.strip_prefix("regions ")) {
+        return federation::tell(job::number(count).unsigned_abs() as usize, lines.skip(1), verbose);
+    }
     let mut world = World::new(verbose);
-    for line in story.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    for line in lines {
         world.step(line);
         world.checker.verdict()?;
     }

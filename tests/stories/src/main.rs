@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use clap::Parser;
 use model::injected_faults::{self, Bug};
-use stories::{Breach, invent, shrink, tell};
+use stories::{Breach, invent, invent_regions, shrink, tell};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -31,6 +31,9 @@ struct Arguments {
     /// Plant each mended fault again, and fail unless one of the seeds finds it.
     #[arg(long)]
     bugs: bool,
+    /// Tell stories of several regions.
+    #[arg(long)]
+    regions: bool,
     /// Tell the story in this file, and print its course.
     #[arg(long)]
     file: Option<std::path::PathBuf>,
@@ -71,6 +74,7 @@ fn find_planted(arguments: &Arguments) -> bool {
 fn tell_many(arguments: &Arguments) -> bool {
     let (start, next, told) = (Instant::now(), AtomicU64::new(0), AtomicU64::new(0));
     let found: Mutex<BTreeMap<&str, Vec<(u64, Breach)>>> = Mutex::default();
+    let invent = if arguments.regions { invent_regions } else { invent };
     let work = || {
         while arguments.time.is_none_or(|seconds| start.elapsed().as_secs() < seconds) {
             let number = next.fetch_add(1, Ordering::Relaxed);

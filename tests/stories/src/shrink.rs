@@ -15,9 +15,10 @@ pub fn shrink(story: &str, breach: &Breach) -> String {
 
 /// Every story that is one cut simpler, the larger cuts first.
 fn simpler(lines: &[String]) -> Vec<Vec<String>> {
-    let without_line = (0..lines.len()).rev().map(|at| [&lines[..at], &lines[at + 1..]].concat());
+    let steps = (0..lines.len()).rev().filter(|at| !lines[*at].starts_with("regions "));
+    let without_line = steps.map(|at| [&lines[..at], &lines[at + 1..]].concat());
     let mut candidates: Vec<Vec<String>> = without_line.collect();
-    let described = |line: &&String| line.starts_with("job ") || line.starts_with("node ");
+    let described = |line: &&String| ["job ", "node ", "rollout "].iter().any(|verb| line.starts_with(verb));
     // A word goes from all lines at once, because a difference between two versions of a job is an update.
     for word in lines
         .iter()

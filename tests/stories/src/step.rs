@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use controllers::gc::{Ages, Thresholds, candidates};
 use model::alloc::DesiredTransition;
-use model::id::JobKey;
+use model::id::{JobKey, RolloutId};
 use model::node::Eligibility;
 use model::{Allocation, ClientStatus, DrainStrategy, Evaluation, Job, JobType, NodeId, Trigger};
 use state::{Command, DeploymentAction, JobOperation, Operation};
@@ -48,7 +48,12 @@ impl World {
         }
     }
 
+    /// Registers a version that only this region has.
     pub(crate) fn register(&mut self, job: Job) {
+        self.register_copy(Job { rollout_id: RolloutId::NIL, ..job });
+    }
+
+    pub(crate) fn register_copy(&mut self, job: Job) {
         self.checker.asked_to_run(&job.id);
         let eval = Box::new(self.eval(&job, Trigger::JobRegister));
         let (job, enforce_index, submission) = (Box::new(job), None, None);
@@ -110,6 +115,7 @@ impl World {
             "pause" => DeploymentAction::Pause,
             "resume" => DeploymentAction::Resume,
             "fail" => DeploymentAction::Fail,
+            "unblock" => DeploymentAction::Unblock,
             "stop-alloc" | "crash" | "reschedule" => return self.change_allocs(verb, job, number),
             _ => return self.rewrite_job(verb, job, number, deployment.is_some()),
         };

@@ -1,6 +1,6 @@
 //! The short stories of mended faults, and a few generated ones. `.ci/run` tells thousands.
 
-use stories::{invent, tell};
+use stories::{invent, invent_regions, tell};
 
 #[test]
 fn mended_faults_stay_mended() {
@@ -15,5 +15,12 @@ fn mended_faults_stay_mended() {
 fn generated_stories_keep_every_promise() {
     for seed in 1_000_000..1_000_050 {
         assert_eq!(tell(&invent(seed), false), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn generated_stories_of_several_regions_keep_every_promise() {
+    for seed in 1_000_000..1_000_020 {
+        assert_eq!(tell(&invent_regions(seed), false), Ok(()), "seed {seed}");
     }
 }

@@ -4,41 +4,17 @@ mod federation;
 mod multiregion;
 mod replication;
 
-use std::fs;
-
 use reqwest::Method;
 use serde_json::Value;
-use tests::cluster::{Cluster, Setup};
+use tests::cluster::Cluster;
 use tests::eventually::eventually;
+use tests::region::{Region, join};
 
 use super::bin;
 
 /// Starts a region. `lines` are added to each server's configuration.
 async fn region(name: &str, servers: usize, clients: usize, lines: &str) -> Cluster {
-    let mut cluster =
-        Cluster::prepare_with(bin(), &std::env::temp_dir(), servers, &Setup::default()).unwrap();
-    for server in 0..servers {
-        let path = cluster.dir().join(format!("server{server}.hcl"));
-        let config = fs::read_to_string(&path).unwrap();
-        fs::write(path, format!("region = \"{name}\"\n{config}{lines}\n")).unwrap();
-        cluster.spawn(server).unwrap();
-    }
-    for _ in 0..clients {
-        cluster.add_client("").unwrap();
-    }
-    eventually("a leader", || cluster.get(0, "/v1/status/leader")).await;
-    cluster
-}
-
-/// Joins two regions, and waits until the second reaches the first, which is called `name`.
-async fn join(first: &Cluster, name: &str, second: &Cluster) {
-    let path = format!("/v1/agent/join?address={}", second.reached_at()[0]);
-    eventually("the join", async || {
-        let answer = first.put(0, &path, &Value::Null).await?;
-        anyhow::ensure!(answer["num_joined"] == 1, "{answer}");
-        second.get(0, &format!("/v1/status/peers?region={name}")).await
-    })
-    .await;
+    Region { name, servers, clients, lines, behind: None }.start(bin(), &std::env::temp_dir()).await.unwrap()
 }
 
 /// Sends `"METHOD path"` with a token, which may be empty. Returns the status and the body.

@@ -5,10 +5,11 @@ use model::id::DeploymentId;
 use model::injected_faults::{self, Bug};
 use model::job::ReschedulePolicy;
 use model::plan::GroupTotal;
-use model::{FeatureLevel, Job};
+use model::{FeatureLevel, Job, JobType};
 use state::State;
 
 use super::{DRAW_DEPLOYMENT, PlanBuilder};
+use crate::kind;
 use crate::reconcile::{GroupChanges, ReconcileInput, reconcile};
 
 impl PlanBuilder<'_> {
@@ -62,12 +63,19 @@ impl PlanBuilder<'_> {
     pub(super) fn pending_deployment(&self, input: &ReconcileInput<'_>) -> Option<Deployment> {
         let job =
             self.job.filter(|job| job.takes_turns() && self.deployment.is_none() && !input.rolled_out)?;
+        let mut changes = reconcile(input);
+        // Nothing is placed yet, and only placing would show which nodes a system job's constraints rule out.
+        for (group, changes) in
+            job.task_groups.iter().zip(&mut changes).filter(|_| job.kind == JobType::System)
+        {
+            changes.total = changes.total.min(kind::desired_total(self.state, job, group));
+        }
         Some(Deployment {
             status: DeploymentStatus::Pending,
             status_description: "Deployment is pending, waiting for peer region".to_owned(),
             rollout_id: job.rollout_id,
             awaits_turn: true,
-            ..self.new_deployment(job, &reconcile(input))
+            ..self.new_deployment(job, &changes)
         })
     }
 

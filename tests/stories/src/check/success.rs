@@ -41,7 +41,10 @@ impl Checker {
                 self.broken("SuccessIsTrue", "too few healthy canaries are promoted", subject());
             }
         }
-        if now.status == DeploymentStatus::Successful {
+        // A deployment that waits for other regions has made its claim when it became blocked.
+        let is_done =
+            |own: &Deployment| matches!(own.status, DeploymentStatus::Successful | DeploymentStatus::Blocked);
+        if is_done(now) {
             self.availability.settle(job);
         }
         // A later deployment of a system job's version only updates the nodes that were away.
@@ -52,7 +55,8 @@ impl Checker {
         {
             return;
         }
-        if now.status == DeploymentStatus::Successful && !is_complete(state, job) {
+        // Without `update`, a deployment watches no group and only takes its turn.
+        if is_done(now) && !is_done(before) && !now.task_groups.is_empty() && !is_complete(state, job) {
             self.broken("SuccessIsTrue", "a deployment succeeds with too few healthy", subject());
         }
         let complete_since = self.lasting.get(&(super::hangs::COMPLETE, job.id.clone()));

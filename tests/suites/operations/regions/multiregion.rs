@@ -5,11 +5,12 @@ use std::path::Path;
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
 use tests::eventually::eventually;
-use tests::fault::process::{self, Signal};
+use tests::fault::proxy::Links;
 use tests::job::{raw_exec, unplaceable};
+use tests::region::{Region, links_between};
 
 use super::{ask, becomes, join, region};
-use crate::{attempt, succeeds, succeeds_eventually};
+use crate::{attempt, bin, succeeds, succeeds_eventually};
 
 /// A service whose task starts in a region once `gates` has a file of that name, and fails unless that says `go`.
 fn gated(gates: &Path, release: &str, strategy: Value) -> Value {
@@ -32,9 +33,14 @@ async fn status(cluster: &Cluster, agent: usize, wanted: &str) {
     becomes(cluster, agent, "/v1/job/web/deployment", "/Status", wanted).await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rollout_goes_on_after_a_lost_leader_and_a_cut_and_fails_as_told() {
-    let (mut west, east) = tokio::join!(region("west", 3, 1, ""), region("east", 1, 1, ""));
+    let (links, dir) = (Links::default(), std::env::temp_dir());
+    let start = async |name, servers, first| {
+        let region = Region { name, servers, clients: 1, lines: "", behind: Some((&links, first)) };
+        region.start(bin(), &dir).await.unwrap()
+    };
+    let (mut west, east) = tokio::join!(start("west", 3, 0), start("east", 1, 3));
     join(&west, "west", &east).await;
     let gates = tempfile::tempdir().unwrap();
     let open = |gate: &str, text: &str| std::fs::write(gates.path().join(gate), text).unwrap();
@@ -47,11 +53,13 @@ async fn a_rollout_goes_on_after_a_lost_leader_and_a_cut_and_fails_as_told() {
     let shown = succeeds(&east, 0, &["job", "status", "web"]);
     assert!(shown.contains("Multiregion Deployment") && shown.contains("No allocations placed"), "{shown}");
 
-    process::send(east.pid(0).unwrap(), Signal::Stop).unwrap();
+    links.cut(links_between(0..3, 3..4));
     west.kill(west.leader().await.unwrap()).unwrap();
     ["one-west", "one-east"].iter().for_each(|gate| open(gate, "go"));
     status(&west, 3, "blocked").await;
-    process::send(east.pid(0).unwrap(), Signal::Continue).unwrap();
+    assert_eq!(ask(&east, 0, "", "GET /v1/jobs?region=west", &Value::Null).await.0, 500);
+    assert_eq!(east.get(0, "/v1/job/web/deployment").await.unwrap()["Status"], "pending");
+    links.heal();
     status(&west, 3, "successful").await;
     status(&east, 0, "successful").await;
     eventually("the same job again", || east.put(0, "/v1/jobs", &job)).await;
