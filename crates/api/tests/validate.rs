@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 const CASES: &str = include_str!("../../../tests/vectors/validate.json");
 
 /// Cases where Drover's result differs, with the reason.
-const DIFFERENT: [(&str, &str); 4] = [
+const DIFFERENT: [(&str, &str); 5] = [
+    ("multiregion", "Drover has multiregion jobs, which Nomad leaves to its Enterprise edition"),
     ("lifecycle #4", "Drover rejects a poststop sidecar"),
     ("schedule #0", "Drover has schedules, which Nomad leaves to its Enterprise edition"),
     ("schedule #2", "Drover says what an empty schedule lacks"),

@@ -27,6 +27,7 @@ fn every_key_is_read_or_named_at_the_start() {
         "cli/src/agent.rs",
         "client-agent/src",
         "server/src/metrics",
+        "server/src/leader/replication.rs",
         "server/src/app/identities",
         "server/src/app/access",
         "server/src/audit",

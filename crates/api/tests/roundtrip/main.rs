@@ -126,7 +126,6 @@ proptest! {
     #[test]
     fn canonicalization_is_idempotent(seed: u64, size in 0..SIZE) {
         let mut given: api::job::Job = generate::value(seed, size);
-        given.multiregion = None;
         for group in given.task_groups.iter_mut().flatten() {
             // Connect blocks generate sidecar tasks on every registration.
             group.services.iter_mut().for_each(|service| service.connect = None);

@@ -18,6 +18,7 @@ const NOT_SERVED: &[(&str, &str)] = &[
 const EXTENSIONS: &[(&str, &str)] = &[
     ("GET /v1/acl/role/name/:role", "Nomad has it too"),
     ("GET /v1/openapi.json", "the document of this interface"),
+    ("GET /v1/operator/replication", "why a region does not copy, and what it would lose"),
     ("GET /v1/consul/v1/*path", "Consul's read API"),
     ("PUT /ui/*rest", "the forms of the web interface"),
     ("GET /v1/job/*job/explain", "why a job is where it is"),

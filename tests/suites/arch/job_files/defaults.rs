@@ -3,7 +3,7 @@
 use jobspec::{KeyOutline, Options};
 use serde_json::Value;
 
-/// The job that a file becomes. `None` if it cannot be stored, as with `multiregion`.
+/// The job that a file becomes. `None` if it cannot be stored.
 pub(super) fn stored(file: &str) -> Option<model::Job> {
     let options = Options { given: Vec::new(), undeclared_is_error: true, files: None, mint: &|| [0; 16] };
     let parsed =

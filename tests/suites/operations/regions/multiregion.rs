@@ -95,7 +95,7 @@ async fn copies_are_registered_everywhere_or_nowhere_and_stopped_as_asked() {
         std::fs::write(&path, text).unwrap();
         path.display().to_string()
     };
-    let both = "region \"west\" { count = 2 }\nregion \"east\" { node_pool = \"gpu\" }";
+    let both = "region \"west\" {\ncount = 2\ndatacenters = [\"far\"]\nmeta { tier = \"gold\" }\n}\nregion \"east\" { node_pool = \"gpu\" }";
     eventually("the refusal", async || {
         let refusal = attempt(&north, 0, &["job", "run", &file(both)]).unwrap_err();
         (refusal.contains("region \"east\"") && refusal.contains("nonexistent node pool"))
@@ -115,6 +115,9 @@ async fn copies_are_registered_everywhere_or_nowhere_and_stopped_as_asked() {
         (west.get(0, "/v1/job/web").await.unwrap(), east.get(0, "/v1/job/web").await.unwrap());
     assert_eq!((&of_west["Version"], &of_east["Version"]), (&json!(4), &json!(4)));
     assert_eq!((&of_west["TaskGroups"][0]["Count"], &of_east["NodePool"]), (&json!(2), &json!("gpu")));
+
+    assert_eq!((&of_west["Datacenters"], &of_west["Meta"]), (&json!(["far"]), &json!({ "tier": "gold" })));
+    assert_eq!((&of_east["Datacenters"], &of_east["Meta"]), (&json!(["*"]), &Value::Null));
 
     succeeds(&west, 0, &["job", "stop", "-yes", "-detach", "web"]);
     succeeds(&west, 0, &["job", "start", "-detach", "web"]);

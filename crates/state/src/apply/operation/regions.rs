@@ -16,6 +16,11 @@ impl Tx<'_> {
     }
 
     pub(super) fn follow_cluster(&mut self, cluster_id: &str) -> Answer {
+        // The region has management tokens from now on. If it stops following, no stranger may bootstrap it.
+        if self.state.acl.bootstrap_index == 0 {
+            Arc::make_mut(&mut self.state.acl).bootstrap_index = self.index;
+            self.dirty.push(RowKey::acl_bootstrap());
+        }
         self.state.cluster.followed = Some(Arc::new(cluster_id.to_owned()));
         self.dirty.push(RowKey::followed_cluster());
         DONE
