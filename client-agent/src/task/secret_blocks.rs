@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::job::{Secret, Task, Template};
+use model::job::{Secret, SecretProvider, Task, Template};
 use serde_json::Value;
 
 use super::config::TaskSite;
@@ -25,11 +25,15 @@ pub(super) enum SecretError {
 
 /// What a block asks for that is not built, if anything.
 pub(super) fn refusal(task: &Task, block: &Secret) -> Option<String> {
-    let key = match block.provider.as_str() {
-        "nomad" => "namespace",
-        "vault" if task.vault.is_none() => return Some("the provider vault needs a vault block".to_owned()),
-        "vault" => "engine",
-        other => return Some(format!("the provider {other:?} is not supported; nomad and vault are")),
+    let key = match &block.provider {
+        SecretProvider::Nomad => "namespace",
+        SecretProvider::Vault if task.vault.is_none() => {
+            return Some("the provider vault needs a vault block".to_owned());
+        }
+        SecretProvider::Vault => "engine",
+        other => {
+            return Some(format!("the provider {:?} is not supported; nomad and vault are", other.as_str()));
+        }
     };
     if !block.env.0.is_empty() {
         return Some("env is only for the providers of plugins".to_owned());
@@ -49,7 +53,7 @@ pub(super) fn query(block: &Secret, variables: &Variables<'_>) -> Template {
     let setting = |key| variables.text(block.config.get(key).and_then(Value::as_str).unwrap_or_default());
     let path = variables.text(&block.path);
     // A JSON string is also a quoted text of templates, so a path cannot add an action.
-    let embedded_tmpl = if block.provider == "nomad" {
+    let embedded_tmpl = if block.provider == SecretProvider::Nomad {
         format!("{{{{ toJSON (nomadVar {}) }}}}", Value::from(format!("{path}@{}", setting("namespace"))))
     } else {
         let data = if setting("engine") == "kv_v2" { ".Data.data" } else { ".Data" };

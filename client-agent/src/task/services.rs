@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use drivers::network::AllocNetwork;
 use drivers::{Root, TaskAddress};
-use model::job::{Service, ServiceCheck, Task};
+use model::job::{Service, ServiceCheck, ServiceProvider, Task};
 use model::service_registration::{CheckState, Details, registration_id};
 use model::wire::Dict;
 use model::{Allocation, Node, ServiceRegistration};
@@ -122,7 +122,7 @@ impl Site<'_> {
             active.checks.insert(spec.id.clone(), spec);
         }
         let id = registration_id(self.alloc.id, self.of, &name, &label);
-        if service.provider != "nomad" {
+        if service.provider != ServiceProvider::Nomad {
             active.for_consul.insert(id.clone(), service.enable_tag_override);
         }
         active.registrations.push(ServiceRegistration {
@@ -179,7 +179,7 @@ impl Site<'_> {
             service: name.to_owned(),
             address,
             port,
-            of_consul: service.provider != "nomad",
+            of_consul: service.provider != ServiceProvider::Nomad,
             check,
         }
     }

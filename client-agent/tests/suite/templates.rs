@@ -16,7 +16,7 @@ pub(crate) fn template(name: &str, text: &str, mode: &str) -> Template {
     Template {
         embedded_tmpl: text.to_owned(),
         dest_path: format!("local/{name}"),
-        change_mode: Some(mode.to_owned()),
+        change_mode: Some(mode.into()),
         splay: Some(Ns(0)),
         ..Template::default()
     }

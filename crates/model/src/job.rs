@@ -12,6 +12,7 @@ pub mod gateway;
 pub mod group;
 pub mod identity;
 mod implied_constraints;
+mod keyword;
 pub mod limits;
 mod mesh;
 pub mod multiregion;
@@ -46,6 +47,7 @@ pub use group::{
     TaskGroup,
 };
 pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
+pub use keyword::{ChangeMode, DelayFunction, SecretProvider, ServiceProvider};
 pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};

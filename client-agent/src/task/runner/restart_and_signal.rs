@@ -2,6 +2,7 @@
 
 use drivers::TaskHandle;
 use model::TaskEvent;
+use model::job::ChangeMode;
 use nix::sys::signal::Signal;
 use supervisor::parse_signal;
 
@@ -68,16 +69,16 @@ impl TaskRunner {
     pub(super) async fn token_changed(
         &mut self,
         why: &str,
-        mode: &str,
+        mode: &ChangeMode,
         signal: &str,
         handle: &dyn TaskHandle,
     ) -> Result<(), RunnerCancelled> {
         match mode {
-            "restart" => {
+            ChangeMode::Restart => {
                 self.row.restart_asked = true;
                 self.end_for_restart(why, handle).await
             }
-            "signal" => {
+            ChangeMode::Signal => {
                 self.signal(event::signaling_because(now_ns(), why), parse_signal(signal), handle).await
             }
             _ => Ok(()),

@@ -62,7 +62,7 @@ impl TaskRunner {
                 }
                 Some(()) = async { new_tokens.as_mut()?.changed().await.ok() }, if stays => {
                     let block = site.task.vault.clone().unwrap_or_default();
-                    let [mode, signal] = [block.change_mode, block.change_signal].map(Option::unwrap_or_default);
+                    let (mode, signal) = (block.change_mode.unwrap_or_default(), block.change_signal.unwrap_or_default());
                     self.token_changed("Vault: new Vault token acquired", &mode, &signal, handle.as_ref()).await?;
                 }
                 control = self.control.recv() => self.obey(control.ok_or(RunnerCancelled)?, handle.as_ref()).await?,

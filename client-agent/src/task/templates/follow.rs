@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::TaskEvent;
-use model::job::{ChangeScript, Template};
+use model::job::{ChangeMode, ChangeScript, Template};
 use runtime::config::Template as Settings;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -163,7 +163,7 @@ impl Templates {
     /// Commands that are to run once the task has started, not only after changes.
     fn first_scripts(&self) -> Vec<ChangeScript> {
         let scripts =
-            self.templates.iter().filter(|template| template.change_mode.as_deref() == Some("script"));
+            self.templates.iter().filter(|template| template.change_mode == Some(ChangeMode::Script));
         let scripts = scripts.filter_map(|template| template.change_script.clone());
         scripts.filter(|script| self.fresh && script.run_on_first_render).collect()
     }
@@ -287,11 +287,11 @@ struct Effects {
 
 impl Effects {
     fn add(&mut self, template: &Template, jitter: &impl Fn() -> f64) {
-        match template.change_mode.as_deref().unwrap_or("restart") {
-            "restart" => self.restart = true,
-            "signal" => self.signals.push(template.change_signal.clone().unwrap_or_default()),
-            "script" => self.scripts.extend(template.change_script.clone()),
-            _ => return,
+        match template.change_mode.as_ref().unwrap_or(&ChangeMode::Restart) {
+            ChangeMode::Restart => self.restart = true,
+            ChangeMode::Signal => self.signals.push(template.change_signal.clone().unwrap_or_default()),
+            ChangeMode::Script => self.scripts.extend(template.change_script.clone()),
+            ChangeMode::Noop | ChangeMode::Unset | ChangeMode::Unknown(_) => return,
         }
         // Many nodes get the same change at once. Splay keeps their tasks from restarting together.
         let splay = template.splay.map_or(Duration::ZERO, |splay| pause(splay.0));
@@ -336,7 +336,7 @@ mod tests {
     #[test]
     fn restart_replaces_other_actions() {
         let mut effects = Effects::default();
-        let of = |mode: &str| Template { change_mode: Some(mode.to_owned()), ..Template::default() };
+        let of = |mode: &str| Template { change_mode: Some(mode.into()), ..Template::default() };
         effects.add(&of("noop"), &|| 0.0);
         assert!(effects.at.is_none());
         effects.add(&Template { change_signal: Some("SIGHUP".into()), ..of("signal") }, &|| 0.0);

@@ -20,7 +20,7 @@ const ADDRESS: &str = "echo address $(ip -o -4 address show eth0 | awk '{print $
 const STAY: &str = "trap 'exit 0' TERM; echo ready; sleep 600 & wait";
 
 fn service(mode: &str) -> model::wire::List<Service> {
-    let (name, provider) = ("inner".to_owned(), "nomad".to_owned());
+    let (name, provider) = ("inner".to_owned(), "nomad".into());
     vec![Service { name, provider, port_label: "80".into(), address_mode: mode.into(), ..Service::default() }]
         .into()
 }

@@ -1,6 +1,8 @@
 //! Small blocks that jobs, groups and tasks share.
 
-use model::job::{MigrateStrategy, ReschedulePolicy, RestartMode, RestartPolicy, UpdateStrategy};
+use model::job::{
+    DelayFunction, MigrateStrategy, ReschedulePolicy, RestartMode, RestartPolicy, UpdateStrategy,
+};
 
 use crate::shape::shape;
 use crate::time::Ns;
@@ -210,7 +212,10 @@ impl Reschedule {
             attempts: self.attempts.unwrap_or(default.attempts),
             interval_ns: self.interval.map_or(default.interval_ns, |ns| ns.0),
             delay_ns: self.delay.map_or(default.delay_ns, |ns| ns.0),
-            delay_function: self.delay_function.unwrap_or(default.delay_function),
+            delay_function: self
+                .delay_function
+                .as_deref()
+                .map_or(default.delay_function, DelayFunction::from),
             max_delay_ns: self.max_delay.map_or(default.max_delay_ns, |ns| ns.0),
             unlimited: self.unlimited.unwrap_or(default.unlimited),
         }
@@ -223,7 +228,7 @@ impl From<&ReschedulePolicy> for Reschedule {
             attempts: Some(policy.attempts),
             interval: Some(Ns(policy.interval_ns)),
             delay: Some(Ns(policy.delay_ns)),
-            delay_function: Some(policy.delay_function.clone()),
+            delay_function: Some(policy.delay_function.to_string()),
             max_delay: Some(Ns(policy.max_delay_ns)),
             unlimited: Some(policy.unlimited),
         }

@@ -3,8 +3,8 @@
 //! The `api` crate knows which fields a request omitted and fills them from here.
 
 use super::{
-    EphemeralDisk, JobType, LogConfig, MigrateStrategy, ReschedulePolicy, Resources, RestartMode,
-    RestartPolicy, UpdateStrategy,
+    DelayFunction, EphemeralDisk, JobType, LogConfig, MigrateStrategy, ReschedulePolicy, Resources,
+    RestartMode, RestartPolicy, UpdateStrategy,
 };
 
 pub const SECOND_NS: i64 = 1_000_000_000;
@@ -48,7 +48,7 @@ impl ReschedulePolicy {
                 attempts: 0,
                 interval_ns: 0,
                 delay_ns: 30 * SECOND_NS,
-                delay_function: "exponential".into(),
+                delay_function: DelayFunction::Exponential,
                 max_delay_ns: HOUR_NS,
                 unlimited: true,
             }),
@@ -56,7 +56,7 @@ impl ReschedulePolicy {
                 attempts: 1,
                 interval_ns: 24 * HOUR_NS,
                 delay_ns: 5 * SECOND_NS,
-                delay_function: "constant".into(),
+                delay_function: DelayFunction::Constant,
                 max_delay_ns: 0,
                 unlimited: false,
             }),

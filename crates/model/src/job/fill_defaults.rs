@@ -4,8 +4,8 @@ use super::defaults::{DEFAULT_CLUSTER, DEFAULT_KILL_TIMEOUT_NS, SECOND_NS};
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
 use super::limits::NAME_MAX;
 use super::{
-    Affinity, Artifact, CheckRestart, Job, Service, ServiceCheck, Spread, Task, TaskGroup, Template, Vault,
-    WorkloadIdentity,
+    Affinity, Artifact, ChangeMode, CheckRestart, Job, Service, ServiceCheck, ServiceProvider, Spread, Task,
+    TaskGroup, Template, Vault, WorkloadIdentity,
 };
 use crate::wire::Ns;
 
@@ -148,9 +148,11 @@ impl Service {
         }
         fill(&mut self.address_mode, "auto");
         fill(&mut self.on_update, "require_healthy");
-        fill(&mut self.provider, "consul");
+        if self.provider == ServiceProvider::Unset {
+            self.provider = ServiceProvider::Consul;
+        }
         fill(&mut self.cluster, DEFAULT_CLUSTER);
-        if self.provider == "nomad" {
+        if self.provider == ServiceProvider::Nomad {
             namespace.clone_into(&mut self.namespace);
         }
         fill(&mut self.namespace, crate::id::DEFAULT_NAMESPACE);
@@ -203,9 +205,10 @@ impl ServiceCheck {
 
 impl Template {
     fn fill_blocks(&mut self) {
-        let mode = self.change_mode.get_or_insert_with(|| "restart".to_owned());
-        let signal =
-            self.change_signal.get_or_insert_with(|| if mode == "signal" { "SIGHUP" } else { "" }.to_owned());
+        let mode = self.change_mode.get_or_insert(ChangeMode::Restart);
+        let signal = self
+            .change_signal
+            .get_or_insert_with(|| if *mode == ChangeMode::Signal { "SIGHUP" } else { "" }.to_owned());
         *signal = signal.to_uppercase();
         self.splay.get_or_insert(Ns(5 * SECOND_NS));
         self.perms.get_or_insert_with(|| "0644".to_owned());
@@ -236,7 +239,7 @@ impl Vault {
         self.namespace.get_or_insert_default();
         self.allow_token_expiration.get_or_insert(false);
         fill(&mut self.cluster, DEFAULT_CLUSTER);
-        self.change_mode.get_or_insert_with(|| "restart".to_owned());
+        self.change_mode.get_or_insert(ChangeMode::Restart);
         self.change_signal.get_or_insert_with(|| "SIGHUP".to_owned());
     }
 }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Affinity, Cni, Constraint, Consul, Disconnect, Dns, ScalingPolicy, Service, Spread, Task, UpdateStrategy,
-    VolumeRequest,
+    Affinity, Cni, Constraint, Consul, DelayFunction, Disconnect, Dns, ScalingPolicy, Service, Spread, Task,
+    UpdateStrategy, VolumeRequest,
 };
 use crate::wire::{List, Map, Ns};
 
@@ -162,8 +162,7 @@ pub struct ReschedulePolicy {
     pub interval_ns: i64,
     /// First delay, ns.
     pub delay_ns: i64,
-    /// `constant`, `exponential` or `fibonacci`.
-    pub delay_function: String,
+    pub delay_function: DelayFunction,
     pub max_delay_ns: i64,
     pub unlimited: bool,
 }

@@ -1,5 +1,6 @@
 //! Workload identities, and the `vault`, `consul` and `secret` blocks that rely on them.
 
+use super::{ChangeMode, SecretProvider};
 use crate::wire::{Dict, Free, List, Ns, wire};
 
 wire! {
@@ -8,7 +9,7 @@ wire! {
         /// The audiences of the token. The default identity always has the same one.
         "Audience" audience: List<String>,
         /// What the node does with the task when it renews the token: `noop` or empty, `restart` or `signal`.
-        "ChangeMode" change_mode: String,
+        "ChangeMode" change_mode: ChangeMode,
         /// The signal for the mode `signal`.
         "ChangeSignal" change_signal: String,
         /// If true, the task gets the token in `NOMAD_TOKEN`, or in `NOMAD_TOKEN_<name>` for a named identity.
@@ -32,7 +33,7 @@ wire! {
         /// If true, the node does not renew the token.
         "AllowTokenExpiration" allow_token_expiration: Option<bool>,
         /// What the node does with the task when it gets a new token: `restart`, `signal` or `noop`.
-        "ChangeMode" change_mode: Option<String>,
+        "ChangeMode" change_mode: Option<ChangeMode>,
         /// The signal for the mode `signal`.
         "ChangeSignal" change_signal: Option<String>,
         /// The Vault cluster. Only `default` is supported.
@@ -69,7 +70,7 @@ wire! {
         /// The path of the variable, or of the secret in Vault.
         "Path" path: String,
         /// `nomad` reads a variable, and `vault` a key-value secret.
-        "Provider" provider: String,
+        "Provider" provider: SecretProvider,
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
-use super::{Constraint, Job, Service, TaskGroup};
+use super::{ChangeMode, Constraint, Job, Service, ServiceProvider, TaskGroup};
 
 /// The CNI plugins that a bridge network needs.
 const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
@@ -35,16 +35,15 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
         let signals: Vec<_> = signals.into_iter().collect();
         wanted.push(constraint("${attr.os.signals}", "set_contains", signals.join(",")));
     }
-    let of_provider =
-        |provider: &str| services(group).filter(|own| own.provider == provider).collect::<Vec<_>>();
-    let native = of_provider("nomad");
+    let of_provider = |provider| services(group).filter(|own| own.provider == provider).collect::<Vec<_>>();
+    let native = of_provider(ServiceProvider::Nomad);
     if !native.is_empty() {
         wanted.push(constraint("${attr.nomad.service_discovery}", "=", "true"));
     }
     if native.iter().any(|service| !service.checks.is_empty()) {
         wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.4.0"));
     }
-    if !of_provider("consul").is_empty() {
+    if !of_provider(ServiceProvider::Consul).is_empty() {
         wanted.push(constraint("${attr.consul.version}", "semver", ">= 1.8.0"));
     }
     let partitions = group.consul.iter().chain(group.tasks.iter().filter_map(|task| task.consul.as_ref()));
@@ -75,13 +74,14 @@ fn signals(group: &TaskGroup) -> BTreeSet<&str> {
     let mut signals = BTreeSet::new();
     for task in &group.tasks {
         signals.insert(task.kill_signal.as_str());
-        let on_signal = |mode: Option<&String>| mode.is_some_and(|mode| mode == "signal");
-        if let Some(vault) = task.vault.as_ref().filter(|vault| on_signal(vault.change_mode.as_ref())) {
+        if let Some(vault) = task.vault.as_ref().filter(|vault| vault.change_mode == Some(ChangeMode::Signal))
+        {
             signals.extend(vault.change_signal.as_deref());
         }
-        let templates = task.templates.iter().filter(|template| on_signal(template.change_mode.as_ref()));
+        let templates =
+            task.templates.iter().filter(|template| template.change_mode == Some(ChangeMode::Signal));
         signals.extend(templates.filter_map(|template| template.change_signal.as_deref()));
-        let identities = task.identities.iter().filter(|identity| identity.change_mode == "signal");
+        let identities = task.identities.iter().filter(|identity| identity.change_mode == ChangeMode::Signal);
         signals.extend(identities.map(|identity| identity.change_signal.as_str()));
     }
     signals.remove("");

@@ -1,6 +1,6 @@
 //! Services that a group or task registers.
 
-use super::{Connect, WorkloadIdentity};
+use super::{Connect, ServiceProvider, WorkloadIdentity};
 use crate::wire::{Dict, List, Map, Ns, wire};
 
 wire! {
@@ -41,7 +41,7 @@ wire! {
         "PortLabel" port_label: String,
         /// `nomad` or `consul`. Drover keeps both kinds in its own catalog, and also registers the second with Consul
         /// if one is configured.
-        "Provider" provider: String,
+        "Provider" provider: ServiceProvider,
         /// Further addresses by name, such as `wan`.
         "TaggedAddresses" tagged_addresses: Dict,
         /// Tags that are registered with the service.

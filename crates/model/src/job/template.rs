@@ -1,12 +1,13 @@
 //! The `template` and `artifact` blocks: files rendered or downloaded into a task's directory.
 
+use super::ChangeMode;
 use crate::wire::{Dict, List, Ns, wire};
 
 wire! {
     /// A file that the node renders from a Go template, and renders again when its data changes.
     Template {
         /// What the node does with the task when the file changes: `restart`, `signal`, `script` or `noop`.
-        "ChangeMode" change_mode: Option<String>,
+        "ChangeMode" change_mode: Option<ChangeMode>,
         /// The command for the mode `script`.
         "ChangeScript" change_script: Option<ChangeScript>,
         /// The signal for the mode `signal`, which has the default `SIGHUP`.

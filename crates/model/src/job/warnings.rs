@@ -3,7 +3,7 @@
 use super::VAULT_IDENTITY;
 use super::identity::DEFAULT_IDENTITY;
 use super::validate::Faults;
-use super::{Job, JobType, Task, TaskGroup, WorkloadIdentity};
+use super::{ChangeMode, Job, JobType, Task, TaskGroup, WorkloadIdentity};
 
 impl Job {
     /// The job's warnings. `memory_max` has no effect unless the cluster enables `memory_oversubscription`.
@@ -159,7 +159,7 @@ impl Task {
 impl WorkloadIdentity {
     fn warnings(&self) -> impl Iterator<Item = &'static str> {
         let lasting = (self.ttl.0 == 0).then_some("identities without an expiration are insecure");
-        let stale = (self.env && self.change_mode != "restart").then_some(
+        let stale = (self.env && self.change_mode != ChangeMode::Restart).then_some(
             "using env=true without change_mode=\"restart\" may result in task not getting updated identity",
         );
         [self.audience_warning(), lasting, stale].into_iter().flatten()

@@ -1,7 +1,7 @@
 //! Applies the `reschedule` policy to a failed allocation.
 
 use model::Allocation;
-use model::job::ReschedulePolicy;
+use model::job::{DelayFunction, ReschedulePolicy};
 
 /// A reschedule that is due within this time happens at once.
 const SOON_NS: i64 = 1_000_000_000;
@@ -51,13 +51,13 @@ pub fn next_delay(alloc: &Allocation, policy: &ReschedulePolicy, failed_ns: i64)
     let Some(last) = events.last() else {
         return policy.delay_ns;
     };
-    let delay = match policy.delay_function.as_str() {
-        "exponential" => last.delay_ns.saturating_mul(2),
-        "fibonacci" => match events.len() {
+    let delay = match policy.delay_function {
+        DelayFunction::Exponential => last.delay_ns.saturating_mul(2),
+        DelayFunction::Fibonacci => match events.len() {
             1 => last.delay_ns,
             count => last.delay_ns.saturating_add(events[count - 2].delay_ns),
         },
-        _ => policy.delay_ns,
+        DelayFunction::Constant | DelayFunction::Unset | DelayFunction::Unknown(_) => policy.delay_ns,
     };
     // A forced reschedule has no delay to grow from.
     let delay = delay.max(policy.delay_ns);

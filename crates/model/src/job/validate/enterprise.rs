@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::Faults;
 use crate::job::defaults::DEFAULT_CLUSTER;
 use crate::job::implied_constraints::services;
-use crate::job::{Job, Task};
+use crate::job::{Job, ServiceProvider, Task};
 
 /// Prefix of the identity that signs in to a Vault cluster.
 const VAULT_IDENTITY: &str = "vault_";
@@ -50,7 +50,7 @@ impl Job {
             self.task_groups
                 .iter()
                 .flat_map(services)
-                .filter(|service| service.provider == "consul")
+                .filter(|service| service.provider == ServiceProvider::Consul)
                 .map(|service| &service.cluster),
         );
         if clusters.any(|cluster| cluster != DEFAULT_CLUSTER) {

@@ -5,8 +5,8 @@ use crate::cron::{Cron, Zone};
 use crate::go_duration::format as go;
 use crate::job::defaults::SECOND_NS;
 use crate::job::{
-    Disconnect, MigrateStrategy, PeriodicConfig, ReschedulePolicy, RestartMode, RestartPolicy, ScalingPolicy,
-    TaskGroup, UpdateStrategy,
+    DelayFunction, Disconnect, MigrateStrategy, PeriodicConfig, ReschedulePolicy, RestartMode, RestartPolicy,
+    ScalingPolicy, TaskGroup, UpdateStrategy,
 };
 
 const MINIMUM_INTERVAL_NS: i64 = 15_000_000_000;
@@ -60,14 +60,13 @@ impl ReschedulePolicy {
         if self.delay_ns < MINIMUM_NS {
             faults.add(format!("Delay cannot be less than 5s (got {})", go(self.delay_ns)));
         }
-        let functions = ["constant", "exponential", "fibonacci"];
-        if !functions.contains(&self.delay_function.as_str()) {
+        if matches!(self.delay_function, DelayFunction::Unset | DelayFunction::Unknown(_)) {
             faults.add(format!(
                 "Invalid delay function \"{}\", must be one of [\"constant\" \"exponential\" \"fibonacci\"]",
                 self.delay_function
             ));
         }
-        if self.delay_function != "constant" && self.max_delay_ns < self.delay_ns {
+        if self.delay_function != DelayFunction::Constant && self.max_delay_ns < self.delay_ns {
             if self.max_delay_ns < MINIMUM_NS {
                 faults.add(format!("Max Delay cannot be less than 5s (got {})", go(self.delay_ns)));
             }
@@ -92,8 +91,8 @@ impl ReschedulePolicy {
         if possible >= self.attempts {
             return;
         }
-        let function = match self.delay_function.as_str() {
-            "constant" => " and delay function \"constant\"".to_owned(),
+        let function = match &self.delay_function {
+            DelayFunction::Constant => " and delay function \"constant\"".to_owned(),
             name => format!(", delay function \"{name}\", and delay ceiling {}", go(self.max_delay_ns)),
         };
         faults.add(format!(
@@ -111,13 +110,13 @@ impl ReschedulePolicy {
     /// Returns how many attempts fit into the interval, and the interval needed for all. Nomad uses only the last delay
     /// until the ceiling is reached, and the sum after that.
     fn possible_attempts(&self) -> (i64, i64) {
-        if self.delay_function == "constant" {
+        if self.delay_function == DelayFunction::Constant {
             let needed = self.attempts.saturating_mul(self.delay_ns);
             let possible =
                 if self.interval_ns < needed { self.interval_ns / self.delay_ns } else { self.attempts };
             return (possible, needed);
         }
-        if self.delay_function == "exponential" {
+        if self.delay_function == DelayFunction::Exponential {
             return self.possible_doublings();
         }
         let (mut possible, mut before, mut last, mut capped) = (0, 0_i64, 0_i64, false);

@@ -6,7 +6,7 @@ use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::defaults::SECOND_NS;
 use crate::job::implied_constraints::services;
-use crate::job::{CheckRestart, Service, ServiceCheck, TaskGroup, limits};
+use crate::job::{CheckRestart, Service, ServiceCheck, ServiceProvider, TaskGroup, limits};
 
 /// Maximum length of a service name.
 const NAME_MAX: usize = 63;
@@ -111,9 +111,9 @@ impl Service {
                 self.on_update
             ));
         }
-        let native = match self.provider.as_str() {
-            "nomad" => true,
-            "consul" => false,
+        let native = match &self.provider {
+            ServiceProvider::Nomad => true,
+            ServiceProvider::Consul => false,
             provider => {
                 faults.add(format!("Service provider must be \"consul\", or \"nomad\"; not \"{provider}\""));
                 return faults;

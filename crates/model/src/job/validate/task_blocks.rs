@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use super::Faults;
 use crate::go_duration::format as go;
 use crate::job::identity::DEFAULT_IDENTITY;
-use crate::job::{Action, Secret, Task, TaskGroup, Template, VolumeMount, VolumeRequest, WorkloadIdentity};
+use crate::job::{
+    Action, ChangeMode, Secret, SecretProvider, Task, TaskGroup, Template, VolumeMount, VolumeRequest,
+    WorkloadIdentity,
+};
 
 const NAME_MAX: usize = 128;
 /// The access modes of host volumes.
@@ -90,8 +93,8 @@ impl Task {
         }
         if let Some(vault) = &self.vault {
             let mut inner = Faults::default();
-            let mode = vault.change_mode.as_deref().unwrap_or_default();
-            if !["noop", "restart", "signal"].contains(&mode) {
+            let mode = vault.change_mode.clone().unwrap_or_default();
+            if !matches!(mode, ChangeMode::Noop | ChangeMode::Restart | ChangeMode::Signal) {
                 inner.add(format!("Unknown change mode \"{mode}\""));
             }
             within("Vault validation failed", inner, faults);
@@ -113,9 +116,9 @@ impl Template {
         } else if escapes(&self.dest_path) {
             faults.add("destination escapes allocation directory");
         }
-        match self.change_mode.as_deref().unwrap_or_default() {
-            "noop" | "restart" => {}
-            "signal" => {
+        match self.change_mode.as_ref().unwrap_or(&ChangeMode::Unset) {
+            ChangeMode::Noop | ChangeMode::Restart => {}
+            ChangeMode::Signal => {
                 if self.change_signal.as_deref().is_none_or(str::is_empty) {
                     faults.add("Must specify signal value when change mode is signal");
                 }
@@ -123,11 +126,11 @@ impl Template {
                     faults.add("cannot use signals with env var templates");
                 }
             }
-            "script" if self.change_script.is_none() => {
+            ChangeMode::Script if self.change_script.is_none() => {
                 faults.add("must specify change script configuration value when change mode is script");
             }
-            "script" => {}
-            _ => {
+            ChangeMode::Script => {}
+            ChangeMode::Unset | ChangeMode::Unknown(_) => {
                 faults.add("Invalid change mode. Must be one of the following: noop, signal, script, restart")
             }
         }
@@ -178,16 +181,16 @@ impl WorkloadIdentity {
                 faults.add(format!("an empty string is an invalid audience ({})", number + 1));
             }
         }
-        match self.change_mode.as_str() {
-            "" | "noop" | "restart" if !self.change_signal.is_empty() => {
+        match &self.change_mode {
+            ChangeMode::Unset | ChangeMode::Noop | ChangeMode::Restart if !self.change_signal.is_empty() => {
                 let signal = &self.change_signal;
                 faults.add(format!("can only use change_signal=\"{signal}\" with change_mode=\"signal\""));
             }
-            "" | "noop" | "restart" => {}
-            "signal" if self.change_signal.is_empty() => {
+            ChangeMode::Unset | ChangeMode::Noop | ChangeMode::Restart => {}
+            ChangeMode::Signal if self.change_signal.is_empty() => {
                 faults.add("change_signal must be specified when using change_mode=\"signal\"");
             }
-            "signal" => {}
+            ChangeMode::Signal => {}
             mode => faults.add(format!("invalid change_mode: {mode}")),
         }
         if self.ttl.0 < 0 {
@@ -221,7 +224,7 @@ impl Secret {
         if !is_name(&self.name, &['_']) {
             faults.add("secret name must match regex ^[a-zA-Z0-9_]{1,128}$");
         }
-        if self.provider.is_empty() {
+        if self.provider == SecretProvider::Unset {
             faults.add("secret provider cannot be empty");
         }
         if self.path.is_empty() {
