@@ -4,6 +4,7 @@
 //! tables and the wire carry the same bytes. [`v1`] is generated from the `.proto` files, which document it.
 
 pub mod codec;
+pub mod exec_exit;
 pub mod fs_request;
 pub mod peer_connection;
 pub mod roles;

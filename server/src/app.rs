@@ -115,6 +115,9 @@ pub(crate) enum CommandError {
     /// The command was not applied, and a retry will not help.
     #[error("{0}")]
     Refused(String),
+    /// A node was not registered, because its id is known with another secret.
+    #[error("{}", state::Refusal::WrongNodeSecret)]
+    WrongNodeSecret,
 }
 
 impl From<CommandError> for ApiError {
@@ -125,6 +128,7 @@ impl From<CommandError> for ApiError {
             CommandError::Backlog => ApiError::try_later(error.to_string()),
             CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
             CommandError::Refused(text) => ApiError::Server(text),
+            CommandError::WrongNodeSecret => ApiError::Server(error.to_string()),
         }
     }
 }

@@ -6,6 +6,7 @@ use crate::session::terminal;
 use crate::{output, reasons, view};
 use api::allocations::AllocStub;
 use api::deployments::Deployment;
+use model::deployment::Rollback;
 use std::time::Duration;
 
 /// Polling interval.
@@ -18,14 +19,12 @@ const SPINNER: [&str; 10] = ["⠋", "⠙", "⠹", "⠸", "⠼", "⠴", "⠦", "�
 
 /// Number of polls for the rollback deployment.
 const ROLLBACK_POLLS: usize = 10;
-/// Part of the status description of a deployment that is rolled back.
-const ROLLS_BACK: &str = "rolling back to job version";
 
 /// Monitors a deployment and its rollback, if any. Returns whether the first deployment succeeded.
 pub async fn watch(client: &ApiClient, console: Console, id: &str, verbose: bool) -> Result<bool, Failure> {
     let ended = until_ended(client, console, id, verbose).await?;
     if ended.status == "failed"
-        && ended.status_description.contains(ROLLS_BACK)
+        && let Some(Rollback::To(_)) = Rollback::of_description(&ended.status_description)
         && let Some(next) = roll_back(client, &ended).await?
     {
         console.line("");

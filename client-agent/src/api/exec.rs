@@ -220,5 +220,6 @@ async fn relay(
     let all = futures::future::join_all(pumps.iter_mut());
     let _ = tokio::time::timeout(DRAIN, all).await;
     pumps.iter().for_each(tokio::task::JoinHandle::abort);
-    say(&to, json!({"exited": true, "result": {"exit_code": code}})).await;
+    // The caller may have gone.
+    let _ = to.send(proto::exec_exit::message(code).into()).await;
 }

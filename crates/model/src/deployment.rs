@@ -1,11 +1,14 @@
 //! A deployment: the roll-out of one version of a service job.
 
+mod rollback;
+
 use serde::{Deserialize, Serialize};
 
 use crate::ByGroup;
 use crate::eval::named;
 use crate::id::{AllocId, DeploymentId, JobKey, RolloutId};
 use crate::job::Job;
+pub use rollback::Rollback;
 
 named!(
     DeploymentStatus {

@@ -12,6 +12,7 @@ pub mod gateway;
 pub mod group;
 pub mod identity;
 mod implied_constraints;
+mod index_conflict;
 mod keyword;
 pub mod limits;
 mod mesh;
@@ -47,6 +48,7 @@ pub use group::{
     TaskGroup,
 };
 pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
+pub use index_conflict::IndexConflict;
 pub use keyword::{ChangeMode, DelayFunction, SecretProvider, ServiceProvider};
 pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};

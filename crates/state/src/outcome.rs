@@ -4,6 +4,7 @@ pub mod answer;
 
 use model::PlanResult;
 use model::id::{AllocId, DeploymentId, EvalId};
+use model::job::IndexConflict;
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,13 +32,13 @@ pub enum Outcome {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
     /// Check-and-set: the job already exists.
-    #[error("Enforcing job modify index 0: job already exists")]
+    #[error("{}", IndexConflict::Exists)]
     JobExists,
     /// Check-and-set: the job does not exist.
-    #[error("Enforcing job modify index {wanted}: job does not exist")]
+    #[error("{}", IndexConflict::Missing { wanted: *wanted })]
     JobMissing { wanted: u64 },
     /// Check-and-set: the job has changed.
-    #[error("Enforcing job modify index {wanted}: job exists with conflicting job modify index: {actual}")]
+    #[error("{}", IndexConflict::Changed { wanted: *wanted, actual: *actual })]
     JobChanged { wanted: u64, actual: u64 },
     #[error("cannot update job from type \"{from}\" to \"{to}\"")]
     TypeChanged { from: String, to: String },

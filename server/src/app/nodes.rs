@@ -3,7 +3,7 @@
 use model::Node;
 use proto::v1::{RegisterNodeRequest, WriteReply};
 use sha2::{Digest, Sha256};
-use state::{Command, Outcome};
+use state::{Command, Outcome, Refusal};
 
 use super::{App, CommandError};
 
@@ -55,6 +55,7 @@ impl App {
         let command = Command::RegisterNode { node: Box::new(node), seed: self.seed() };
         let committed = self.propose(command).await?;
         match committed.outcome {
+            Outcome::Refused(Refusal::WrongNodeSecret) => Err(CommandError::WrongNodeSecret),
             Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),
             _ => Ok(committed.index),
         }
@@ -72,11 +73,14 @@ impl App {
     }
 }
 
-/// Converts the leader's reply to a result.
+/// Reads what [`reply`] wrote on the leader. A reply has only the text of its error, in every release.
 pub(crate) fn from_reply(reply: WriteReply) -> Result<u64, CommandError> {
     match (reply.not_leader, reply.error.is_empty()) {
         (true, _) => Err(CommandError::NotLeader),
         (false, true) => Ok(reply.index),
+        (false, false) if reply.error == CommandError::WrongNodeSecret.to_string() => {
+            Err(CommandError::WrongNodeSecret)
+        }
         (false, false) => Err(CommandError::Refused(reply.error)),
     }
 }

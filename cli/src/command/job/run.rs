@@ -9,10 +9,8 @@ use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
 use clap::Args;
+use model::job::IndexConflict;
 use serde_json::{Value, json};
-
-/// Start of the server's error for a `-check-index` mismatch.
-const ENFORCING: &str = "Enforcing job modify index";
 
 #[derive(Debug, Args)]
 struct JobRun {
@@ -127,12 +125,8 @@ fn request(args: &JobRun, job: Value, submission: Value) -> Result<Value, Failur
 }
 
 fn submit_error(error: &HttpError) -> Failure {
-    let text = error.to_string();
-    match text.find(ENFORCING) {
-        Some(start) => {
-            let sentence = text[start..].trim_end_matches(')');
-            Failure::new(format!("{sentence}\nJob not updated"))
-        }
+    match IndexConflict::within(&error.to_string()) {
+        Some(conflict) => Failure::new(format!("{conflict}\nJob not updated")),
         None => Failure::because("Error submitting job", error),
     }
 }

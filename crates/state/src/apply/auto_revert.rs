@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::deployment::Rollback;
 use model::id::RolloutId;
 use model::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment, Job};
 
@@ -32,23 +33,15 @@ impl Tx<'_> {
         // A version that an operator has registered since must not be overwritten.
         let current = self.state.job(&deployment.job_key()).is_some_and(|job| deployment.is_of(job));
         let revert = revert && (current || !self.promises());
-        let (target, description) = match self.revert_target(deployment).filter(|_| revert) {
-            None if revert => (None, format!("{reason} - no stable job version to auto revert to")),
-            None => (None, reason.to_owned()),
+        let (target, rollback) = match self.revert_target(deployment).filter(|_| revert) {
+            None => (None, revert.then_some(Rollback::NoStableVersion)),
             Some((job, true)) if self.forbids(&job).is_some() => {
-                let (version, why) = (job.version, "as its namespace no longer allows it");
-                (None, format!("{reason} - not rolling back to stable job version {version} {why}"))
+                (None, Some(Rollback::Forbidden(job.version)))
             }
-            Some((job, true)) => {
-                let version = job.version;
-                (Some(job), format!("{reason} - rolling back to job version {version}"))
-            }
-            Some((job, false)) => {
-                let version = job.version;
-                let why = "as current job has same specification";
-                (None, format!("{reason} - not rolling back to stable job version {version} {why}"))
-            }
+            Some((job, true)) => (Some(Arc::clone(&job)), Some(Rollback::To(job.version))),
+            Some((job, false)) => (None, Some(Rollback::SameSpecification(job.version))),
         };
+        let description = rollback.map_or_else(|| reason.to_owned(), |rollback| rollback.describe(reason));
         let status = DeploymentStatus::Failed;
         self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
         let job = target?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::job_actions::DispatchResponse;
+use model::job::IndexConflict;
 use model::wire::Blob;
 use model::{ClientStatus, Job, JobKey};
 use serde_json::{Value, json};
@@ -23,7 +24,7 @@ fn register(cx: &Context, draft: &Draft, index: u64) -> Result<String, Interrupt
         "Job": draft.job, "Submission": draft.submission, "EnforceIndex": true, "JobModifyIndex": index
     });
     match send(cx, Call::put(format!("/v1/jobs?namespace={}", encode(draft.key.namespace())), &body)) {
-        Err(error) if error.reason().contains("Enforcing job modify index") => Err(Interrupt::Refused(
+        Err(error) if IndexConflict::within(error.reason()).is_some() => Err(Interrupt::Refused(
             409,
             "The job was changed in the meantime, so nothing was submitted.".to_owned(),
         )),

@@ -27,8 +27,6 @@ const MESSAGE_BYTES: usize = 256 << 10;
 const READ_BUFFER_BYTES: usize = 4 << 10;
 /// How long the first message, which carries the token, may take.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(10);
-/// The prefix of an exec stream's final message.
-const EXITED: &[u8] = br#"{"exited":true"#;
 /// The protocol's limit on the reason in a close frame, in bytes.
 const REASON_BYTES: usize = 123;
 
@@ -103,7 +101,7 @@ where
                 if input.send(bytes).await.is_err() {
                     // The agent has closed the stream. Deliver its remaining output.
                     while let Some(message) = output.recv().await {
-                        exited |= message.starts_with(EXITED);
+                        exited |= proto::exec_exit::is_message(&message);
                         if !send_text(&mut socket, message).await {
                             return;
                         }
@@ -114,7 +112,7 @@ where
             }
             answered = output.recv() => match answered {
                 Some(message) => {
-                    exited |= message.starts_with(EXITED);
+                    exited |= proto::exec_exit::is_message(&message);
                     if !send_text(&mut socket, message).await {
                         return;
                     }

@@ -6,7 +6,6 @@ use model::Node;
 use model::codec::decode;
 use model::id::NodeId;
 use proto::v1::{Hello, Refused};
-use state::Refusal;
 
 use crate::app::nodes::secret_hash;
 use crate::app::{App, CommandError};
@@ -53,7 +52,7 @@ pub(super) async fn admit(app: &Arc<App>, hello: Hello) -> Result<Agent, Refused
 /// other errors (a full disk, an unknown outcome) clear up sooner.
 fn not_registered(error: &CommandError) -> Refused {
     let reason = error.to_string();
-    Refused { fatal: reason == Refusal::WrongNodeSecret.to_string(), reason, servers: Vec::new() }
+    Refused { fatal: *error == CommandError::WrongNodeSecret, reason, servers: Vec::new() }
 }
 
 /// Sends a new agent of another region to that region's servers. An agent that has a cluster stays with it, and one
@@ -103,6 +102,6 @@ mod tests {
         let fatal_at_a_follower = |error| not_registered(&from_reply(reply(Err(error))).unwrap_err()).fatal;
         assert!(!fatal_at_a_follower(CommandError::Unknown("not committed in time".into())));
         assert!(!fatal_at_a_follower(CommandError::Busy));
-        assert!(fatal_at_a_follower(CommandError::Refused(Refusal::WrongNodeSecret.to_string())));
+        assert!(fatal_at_a_follower(CommandError::WrongNodeSecret));
     }
 }

@@ -88,7 +88,7 @@ async fn show_output(
                 screen.lock().await.write(slice);
                 tokio::task::yield_now().await;
             }
-            if message["exited"] == true {
+            if proto::exec_exit::is_message(&bytes) {
                 exit = Some(bytes);
             }
         }
