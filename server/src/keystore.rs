@@ -6,8 +6,8 @@
 pub(crate) mod snapshot_key;
 
 use std::collections::BTreeMap;
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -24,6 +24,7 @@ use rsa::traits::PublicKeyParts;
 use rsa::{RsaPrivateKey, rand_core};
 use runtime::Mint;
 use serde::{Deserialize, Serialize};
+use workdir::durable_file;
 
 const RSA_BITS: usize = 2_048;
 /// Size of a nonce, bytes.
@@ -115,7 +116,9 @@ impl Keystore {
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
         let path = self.path(&secrets.id);
         let path = path.ok_or_else(|| io::Error::other("invalid root key id"))?;
-        write_private(&path, &secrets.file)?;
+        durable_file::write(&path, &secrets.file, 0o600)?;
+        // The directory may be new itself.
+        durable_file::sync_parent(&self.dir)?;
         let secrets = Arc::new(secrets);
         let mut loaded = self.loaded.lock();
         loaded.insert(secrets.id.clone(), secrets.clone());
@@ -191,18 +194,6 @@ fn seal(key: &[u8; 32], mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec
 fn open(key: &[u8; 32], sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
     let (nonce, sealed) = sealed.split_first_chunk::<NONCE>()?;
     Aes256Gcm::new(key.into()).decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
-}
-
-/// Writes a file atomically, so that a full disk or a power cut cannot leave a partial key.
-fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let new = path.with_extension("new");
-    let mut file =
-        std::fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    std::fs::rename(&new, path)?;
-    // The directory may be new itself.
-    path.ancestors().skip(1).take(2).try_for_each(|dir| std::fs::File::open(dir)?.sync_all())
 }
 
 /// Adapts the mint to the random number interface of the RSA crate.

@@ -45,8 +45,10 @@ pub(super) fn start(spec: &Spec, spec_path: &Path) -> Result<Child, String> {
     };
     if spec.oom_score_adj != 0 {
         #[expect(clippy::disallowed_methods, reason = "the path is in /proc")]
-        // The task may already have exited.
-        let _ = std::fs::write(format!("/proc/{pid}/oom_score_adj"), spec.oom_score_adj.to_string());
+        let written = std::fs::write(format!("/proc/{pid}/oom_score_adj"), spec.oom_score_adj.to_string());
+        if let Err(error) = written {
+            eprintln!("the task runs without oom_score_adj = {}: {error}", spec.oom_score_adj);
+        }
     }
     let pumps = pumps.into_iter().map(|(source, stem, logs)| LogWriter::begin(source, logs, &stem)).collect();
     Ok(Child { pid, pumps })

@@ -47,6 +47,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "state",
             "transport",
             "ui",
+            "workdir",
         ],
     ),
     ("workdir", &["model"]),

@@ -12,6 +12,7 @@ use std::time::Duration;
 use bollard::errors::Error;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
 use parking_lot::{Mutex, MutexGuard};
+use workdir::{Dir, Owner};
 
 use super::engine::{Engine, explain, status};
 use super::{image_pull, nanos};
@@ -33,7 +34,7 @@ struct Downloaded {
 
 /// The pulled images, by id.
 pub(super) struct ImageGc {
-    file: PathBuf,
+    state_dir: PathBuf,
     images: Mutex<BTreeMap<String, Downloaded>>,
     /// Held while an image is removed.
     removing: tokio::sync::Mutex<()>,
@@ -42,14 +43,17 @@ pub(super) struct ImageGc {
 impl ImageGc {
     /// Loads the saved list and treats every image as just used.
     pub(super) fn open(state_dir: &Path) -> Self {
-        let file = state_dir.join(FILE);
-        let names: BTreeMap<String, String> = std::fs::read(&file)
+        let names: BTreeMap<String, String> = std::fs::read(state_dir.join(FILE))
             .ok()
             .and_then(|bytes| serde_json::from_slice(&bytes).ok())
             .unwrap_or_default();
         let needed_at_ns = now_ns();
         let images = names.into_iter().map(|(id, name)| (id, Downloaded { name, needed_at_ns }));
-        ImageGc { file, images: Mutex::new(images.collect()), removing: Default::default() }
+        ImageGc {
+            state_dir: state_dir.to_owned(),
+            images: Mutex::new(images.collect()),
+            removing: Default::default(),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Downloaded>> {
@@ -80,13 +84,11 @@ impl ImageGc {
     }
 
     fn keep(&self) {
-        let names: BTreeMap<String, String> =
-            self.lock().iter().map(|(id, image)| (id.clone(), image.name.clone())).collect();
-        let new = self.file.with_extension("new");
-        let written = serde_json::to_vec(&names)
-            .map_err(std::io::Error::other)
-            .and_then(|bytes| std::fs::write(&new, bytes))
-            .and_then(|()| std::fs::rename(&new, &self.file));
+        // The lock is held to the end, so that an older list cannot replace a newer one.
+        let images = self.lock();
+        let names: BTreeMap<&String, &String> = images.iter().map(|(id, image)| (id, &image.name)).collect();
+        let written = Dir::open_trusted(&self.state_dir)
+            .and_then(|dir| dir.write(FILE, &serde_json::to_vec(&names)?, Owner::agent(0o644)));
         if let Err(error) = written {
             tracing::warn!(%error, "cannot save the list of pulled images; they will not be removed after a restart");
         }
