@@ -1,9 +1,10 @@
 //! Leader failover: kills the leader under load, and measures the time until the next commit.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
+use parking_lot::Mutex;
 use tests::cluster::Cluster;
 use tests::eventually::eventually;
 use tokio::task::JoinSet;
@@ -38,8 +39,7 @@ pub(crate) async fn run(cluster: &mut Cluster) -> anyhow::Result<Figure> {
     tokio::time::sleep(CALM).await;
     writers.shutdown().await;
     let lost = lost(cluster, &acknowledged).await?;
-    let mut times: Vec<_> =
-        acknowledged.lock().unwrap_or_else(PoisonError::into_inner).iter().map(|(at, _)| *at).collect();
+    let mut times: Vec<_> = acknowledged.lock().iter().map(|(at, _)| *at).collect();
     let count = times.len();
     ensure!(lost == 0, "{lost} of {count} acknowledged writes are lost");
     times.push(committed);
@@ -57,7 +57,7 @@ async fn write(address: String, prefix: String, acknowledged: Acknowledged) {
         let sent =
             client.put(format!("{address}/v1/jobs")).json(&unplaceable(&id)).timeout(Duration::from_secs(10));
         if sent.send().await.is_ok_and(|answer| answer.status().is_success()) {
-            acknowledged.lock().unwrap_or_else(PoisonError::into_inner).push((Instant::now(), id));
+            acknowledged.lock().push((Instant::now(), id));
         }
     }
 }
@@ -76,6 +76,6 @@ async fn lost(cluster: &Cluster, acknowledged: &Acknowledged) -> anyhow::Result<
     let stored: serde_json::Value = reqwest::get(url).await?.json().await?;
     let stored: std::collections::BTreeSet<_> =
         stored.as_array().into_iter().flatten().filter_map(|stub| stub["ID"].as_str()).collect();
-    let acknowledged = acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+    let acknowledged = acknowledged.lock();
     Ok(acknowledged.iter().filter(|(_, id)| !stored.contains(id.as_str())).count())
 }

@@ -102,18 +102,14 @@ impl JsonCache {
         key: CacheKey,
         make: impl FnOnce() -> Result<Fragment, ApiError>,
     ) -> Result<Bytes, ApiError> {
-        if let Some(text) = self.lock().find(key) {
+        if let Some(text) = self.0.lock().find(key) {
             return Ok(text);
         }
         // Encode outside the lock. Concurrent callers produce the same bytes.
         let made = make()?;
         let text = made.text.clone();
-        self.lock().keep(key, made);
+        self.0.lock().keep(key, made);
         Ok(text)
-    }
-
-    fn lock(&self) -> parking_lot::MutexGuard<'_, Generations> {
-        self.0.lock()
     }
 }
 
@@ -204,7 +200,7 @@ mod tests {
             let key = CacheKey::of(Form::Job, job, None);
             fragments.get(key, || Ok(fragment)).unwrap();
         }
-        let kept = fragments.lock();
+        let kept = fragments.0.lock();
         assert!(kept.young.len() + kept.old.len() <= 20, "{} and {}", kept.young.len(), kept.old.len());
     }
 
@@ -218,7 +214,7 @@ mod tests {
             fragments.stub(&changed, &summary, false).unwrap();
         }
         assert_eq!(fragments.job(&lasting).unwrap().as_ptr(), text.as_ptr());
-        let kept = fragments.lock();
+        let kept = fragments.0.lock();
         assert!(kept.bytes <= 2 * PRUNE_MIN_BYTES && kept.old.is_empty(), "{} bytes", kept.bytes);
     }
 }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use model::NodeId;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use proto::v1::{
     HttpChunkFrame, HttpInputAck, HttpInputFrame, HttpRequestFrame, ServerMessage, server_message,
 };
@@ -75,10 +75,6 @@ pub(crate) struct SessionGuard {
 }
 
 impl Sessions {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock()
-    }
-
     /// Registers a session, replacing an older one of the same node.
     pub(crate) fn enter(
         app: &Arc<App>,
@@ -88,7 +84,7 @@ impl Sessions {
     ) -> SessionGuard {
         let number = app.sessions.next.fetch_add(1, Ordering::Relaxed);
         let wake = Arc::new(Notify::new());
-        let mut inner = app.sessions.lock();
+        let mut inner = app.sessions.inner.lock();
         let ended = CancellationToken::new();
         let session = Session { number, wake: wake.clone(), ended: ended.clone(), signer, to_agent };
         inner.by_node.insert(node, session);
@@ -99,13 +95,13 @@ impl Sessions {
 
     /// Records a heartbeat.
     pub(crate) fn heard(&self, node: NodeId) {
-        self.lock().unreported.insert(node, SessionEvent::Heartbeat);
+        self.inner.lock().unreported.insert(node, SessionEvent::Heartbeat);
     }
 
     /// Records that a known node asks for a session. Its registration may wait for a stalled log, so each attempt counts
     /// as the end of a connection, which gives the node the failover time again.
     pub(crate) fn knocked(&self, node: NodeId) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         if !inner.by_node.contains_key(&node) {
             inner.unreported.insert(node, SessionEvent::Ended);
             self.entered.notify_one();
@@ -113,27 +109,27 @@ impl Sessions {
     }
 
     pub(crate) fn wake(&self, node: NodeId) {
-        if let Some(session) = self.lock().by_node.get(&node) {
+        if let Some(session) = self.inner.lock().by_node.get(&node) {
             session.wake.notify_one();
         }
     }
 
     pub(crate) fn wake_all(&self) {
-        for session in self.lock().by_node.values() {
+        for session in self.inner.lock().by_node.values() {
             session.wake.notify_one();
         }
     }
 
     /// Closes all sessions, so that every agent reconnects and registers again.
     pub(crate) fn end_all(&self) {
-        for session in self.lock().by_node.values() {
+        for session in self.inner.lock().by_node.values() {
             session.ended.cancel();
         }
     }
 
     /// Closes sessions without pending requests. Their agents reconnect, to another server if this one refuses them.
     fn end_idle(&self) {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         let busy: BTreeSet<NodeId> = inner.answers.values().map(|pending| pending.node).collect();
         for (_, session) in inner.by_node.iter().filter(|(node, _)| !busy.contains(*node)) {
             session.ended.cancel();
@@ -142,11 +138,11 @@ impl Sessions {
 
     /// True when the node's session is with this server.
     pub(crate) fn holds(&self, node: NodeId) -> bool {
-        self.lock().by_node.contains_key(&node)
+        self.inner.lock().by_node.contains_key(&node)
     }
 
     pub(crate) fn count(&self) -> usize {
-        self.lock().by_node.len()
+        self.inner.lock().by_node.len()
     }
 
     /// Sends an HTTP request to a node's agent. The response arrives in frames.
@@ -159,7 +155,7 @@ impl Sessions {
         let (sender, frames) = mpsc::channel(FRAMES);
         let window = Arc::new(Semaphore::new(proto::INPUT_WINDOW));
         let Session { to_agent, signer, .. } = {
-            let mut inner = self.lock();
+            let mut inner = self.inner.lock();
             let session = inner.by_node.get(&node)?.clone();
             inner.answers.insert(request, PendingRequest { node, frames: sender, window: window.clone() });
             session
@@ -181,7 +177,7 @@ impl Sessions {
 
     /// Reopens the input window of an exec stream by the number of frames that the agent acknowledged.
     pub(crate) fn acknowledged(&self, node: NodeId, ack: &HttpInputAck) {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         if let Some(pending) = inner.answers.get(&ack.request).filter(|pending| pending.node == node) {
             let outstanding = proto::INPUT_WINDOW.saturating_sub(pending.window.available_permits());
             pending.window.add_permits(outstanding.min(ack.frames as usize));
@@ -191,7 +187,7 @@ impl Sessions {
     /// Passes a response frame to its reader, or drops it if the reader is gone.
     pub(crate) async fn frame(&self, node: NodeId, frame: HttpChunkFrame) {
         let sender = {
-            let mut inner = self.lock();
+            let mut inner = self.inner.lock();
             let found = inner.answers.get(&frame.request).filter(|pending| pending.node == node);
             let sender = found.map(|pending| pending.frames.clone());
             if frame.end && sender.is_some() {
@@ -255,7 +251,7 @@ impl ExecInput {
 
 impl Drop for AgentResponse<'_> {
     fn drop(&mut self) {
-        let open = self.sessions.lock().answers.remove(&self.request).is_some();
+        let open = self.sessions.inner.lock().answers.remove(&self.request).is_some();
         if open {
             let cancel =
                 HttpRequestFrame { request: self.request, cancel: true, ..HttpRequestFrame::default() };
@@ -267,7 +263,7 @@ impl Drop for AgentResponse<'_> {
 
 impl Drop for SessionGuard {
     fn drop(&mut self) {
-        let mut inner = self.app.sessions.lock();
+        let mut inner = self.app.sessions.inner.lock();
         if inner.by_node.get(&self.node).is_some_and(|session| session.number == self.number) {
             inner.by_node.remove(&self.node);
             inner.unreported.insert(self.node, SessionEvent::Ended);

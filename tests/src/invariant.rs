@@ -15,7 +15,9 @@ pub mod tasks;
 pub use promise::Promise;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// Maximum number of violation messages kept per promise. Further violations are only counted.
 const MESSAGES_MAX: usize = 8;
@@ -35,7 +37,7 @@ pub struct Found {
 
 impl Verdict {
     fn change(&self, promise: Promise, change: impl FnOnce(&mut Found)) {
-        change(self.0.lock().unwrap_or_else(PoisonError::into_inner).entry(promise).or_default());
+        change(self.0.lock().entry(promise).or_default());
     }
 
     /// Counts checks.
@@ -62,7 +64,7 @@ impl Verdict {
     }
 
     pub fn of(&self, promise: Promise) -> Found {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&promise).cloned().unwrap_or_default()
+        self.0.lock().get(&promise).cloned().unwrap_or_default()
     }
 
     /// The total number of violations.

@@ -9,10 +9,11 @@ mod observations;
 mod session;
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use model::node::{DriverInfo, NodeNetwork, NodeResources};
 use model::{Job, Node, NodeId};
+use parking_lot::Mutex;
 use runtime::{Clock, Mint};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::transport::Channel;
@@ -122,7 +123,7 @@ impl Swarm {
 
     /// Sets whether an agent sends nothing but keeps its connection, as if its host had vanished.
     pub fn set_silent(&self, number: usize, silent: bool) {
-        self.agents[number].memory.lock().unwrap_or_else(PoisonError::into_inner).silent = silent;
+        self.agents[number].memory.lock().silent = silent;
     }
 
     /// How many agents there are, running or not.
@@ -136,7 +137,7 @@ impl Swarm {
 
     /// The node of an agent.
     pub fn node(&self, number: usize) -> NodeId {
-        self.agents[number].memory.lock().unwrap_or_else(PoisonError::into_inner).node.id
+        self.agents[number].memory.lock().node.id
     }
 
     /// The record of what all agents have seen.

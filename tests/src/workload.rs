@@ -9,10 +9,11 @@ pub mod registers;
 pub mod services;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use runtime::Mint;
 use tokio::task::JoinHandle;
 use tokio::time::sleep_until;
@@ -85,7 +86,7 @@ impl WorkerContext {
     }
 
     pub(crate) fn record(&self) -> MutexGuard<'_, Record> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+        self.record.lock()
     }
 
     pub(crate) fn answered(&self) {
@@ -107,7 +108,7 @@ impl WorkerContext {
     fn next_due(&self) -> Instant {
         let mean_us = 1e6 / self.options.rate;
         let gap = Duration::from_micros(self.mint.below((2.0 * mean_us) as u64));
-        let mut due = self.due.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut due = self.due.lock();
         let earliest = Instant::now().checked_sub(BEHIND_MAX).unwrap_or(*due);
         *due = (*due).max(earliest) + gap;
         *due

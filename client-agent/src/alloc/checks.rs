@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::service_registration::CheckState;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio_util::task::AbortOnDropHandle;
@@ -58,10 +58,6 @@ pub(crate) enum CheckHealth {
 }
 
 impl Results {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Held>> {
-        self.held.lock()
-    }
-
     /// Waits for a result to change.
     pub(crate) async fn changed(&self) {
         self.changed.notified().await;
@@ -69,7 +65,7 @@ impl Results {
 
     /// Checks with `on_update = "ignore"` do not count, and those that ignore warnings pass with one.
     pub(crate) fn health(&self) -> CheckHealth {
-        let held = self.lock();
+        let held = self.held.lock();
         let mut since = 0;
         for check in held.values() {
             match (check.spec.check.on_update.as_str(), check.status) {
@@ -85,7 +81,7 @@ impl Results {
 
     /// Fills in a check's state. One that does not run stays critical.
     pub(crate) fn describe(&self, state: &mut CheckState) {
-        if let Some(held) = self.lock().get(&state.id) {
+        if let Some(held) = self.held.lock().get(&state.id) {
             state.health = held.status.health();
             state.unprobed = held.reported_output.is_none();
             state.output = held.reported_output.clone().unwrap_or_default();
@@ -94,7 +90,7 @@ impl Results {
 
     /// The body of `GET /v1/client/allocation/:id/checks`; `null` without checks.
     pub(crate) fn json(&self) -> Value {
-        let held = self.lock();
+        let held = self.held.lock();
         if held.is_empty() {
             return Value::Null;
         }
@@ -107,7 +103,7 @@ impl Results {
 
 impl CheckResults for Results {
     fn await_consul(&self, id: &str, awaits: bool) {
-        if let Some(held) = self.lock().get_mut(id).filter(|held| held.awaits_consul != awaits) {
+        if let Some(held) = self.held.lock().get_mut(id).filter(|held| held.awaits_consul != awaits) {
             (held.awaits_consul, held.since_ns) = (awaits, now_ns());
             self.changed.notify_one();
         }
@@ -164,7 +160,7 @@ impl Checks {
         self.tasks.retain(|id, (spec, _)| {
             let stays = wanted.get(id) == Some(spec);
             if !stays {
-                self.results.lock().remove(id);
+                self.results.held.lock().remove(id);
             }
             stays
         });
@@ -182,7 +178,7 @@ impl Checks {
                 reported_output: None,
                 awaits_consul: false,
             };
-            self.results.lock().insert(id.clone(), held);
+            self.results.held.lock().insert(id.clone(), held);
             let watch = Watch {
                 spec: spec.clone(),
                 results: self.results(),
@@ -235,7 +231,7 @@ impl Watch {
 
     /// Stores a probe result and returns the check's status.
     fn note(&self, answer: &ProbeResult, tally: &mut Tally) -> Status {
-        let mut held = self.results.lock();
+        let mut held = self.results.held.lock();
         let Some(held) = held.get_mut(&self.spec.id) else { return Status::Pending };
         let status = tally.take(answer.status, &self.spec.check).unwrap_or(held.status);
         let now = now_ns();

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use model::{AllocId, AllocUpdate};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// Updates sent in one message.
@@ -26,32 +26,27 @@ struct Inner {
 }
 
 impl Outbox {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        // Every change is one insertion or removal: a panic elsewhere leaves nothing half made.
-        self.inner.lock()
-    }
-
     /// Queues an update, replacing any older one. Its state must already be flushed to the store.
     pub(crate) fn put(&self, update: AllocUpdate, traceparent: String) {
-        self.lock().waiting.insert(update.id, (update, traceparent));
+        self.inner.lock().waiting.insert(update.id, (update, traceparent));
         self.filled.notify_one();
     }
 
     /// Drops an allocation's updates.
     pub(crate) fn remove(&self, id: AllocId) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.waiting.remove(&id);
         inner.acknowledged.remove(&id);
     }
 
     /// Restores an acknowledgement from before the agent restarted.
     pub(crate) fn acknowledged_before(&self, update: Option<AllocUpdate>) {
-        self.lock().acknowledged.extend(update.map(|update| (update.id, update)));
+        self.inner.lock().acknowledged.extend(update.map(|update| (update.id, update)));
     }
 
     /// Sends the newest update of every allocation again.
     pub(crate) fn repeat_all(&self) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         for (id, update) in std::mem::take(&mut inner.acknowledged) {
             inner.waiting.entry(id).or_insert((update, String::new()));
         }
@@ -60,11 +55,11 @@ impl Outbox {
 
     /// The next batch, without taking it out.
     pub(crate) fn batch(&self) -> Vec<(AllocUpdate, String)> {
-        self.lock().waiting.values().take(BATCH_MAX).cloned().collect()
+        self.inner.lock().waiting.values().take(BATCH_MAX).cloned().collect()
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.lock().waiting.len()
+        self.inner.lock().waiting.len()
     }
 
     /// Waits until the outbox is not empty.
@@ -80,7 +75,7 @@ impl Outbox {
 
     /// Removes the sent updates, except those that have been replaced since.
     pub(crate) fn acknowledge(&self, sent: &[AllocUpdate]) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         for update in sent {
             if inner.waiting.get(&update.id).is_some_and(|(waiting, _)| waiting == update) {
                 inner.waiting.remove(&update.id);

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::AllocId;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use proto::v1::{Sign, Signed, SignedIdentity};
 use tokio::sync::{oneshot, watch};
 
@@ -35,15 +35,11 @@ struct Waiting<'a> {
 
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
-        self.signing.lock().waiting.remove(&self.number);
+        self.signing.inner.lock().waiting.remove(&self.number);
     }
 }
 
 impl Signing {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock()
-    }
-
     /// Waits without a timeout for a task's signed identities. The error is user-facing.
     pub(crate) async fn sign(
         self: &Arc<Self>,
@@ -61,7 +57,7 @@ impl Signing {
     async fn ask(&self, alloc_id: String, task: &str) -> Result<Vec<SignedIdentity>, String> {
         let (sender, answer) = oneshot::channel();
         let number = {
-            let mut inner = self.lock();
+            let mut inner = self.inner.lock();
             inner.next += 1;
             let number = inner.next;
             let request = Sign { number, alloc_id, task: task.to_owned() };
@@ -83,7 +79,7 @@ impl Signing {
 
     /// Returns the requests that are not in `sent`.
     pub(crate) fn due(&self, sent: &mut BTreeSet<u64>) -> Vec<Sign> {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         sent.retain(|number| inner.waiting.contains_key(number));
         let due = inner.waiting.iter().filter(|(number, _)| !sent.contains(number));
         let due: Vec<Sign> = due.map(|(_, (request, _))| request.clone()).collect();
@@ -93,7 +89,7 @@ impl Signing {
 
     /// Delivers a server's response.
     pub(crate) fn take(&self, signed: Signed) {
-        if let Some((_, asker)) = self.lock().waiting.remove(&signed.number) {
+        if let Some((_, asker)) = self.inner.lock().waiting.remove(&signed.number) {
             // The requester may have been cancelled.
             let _ = asker.send(signed);
         }

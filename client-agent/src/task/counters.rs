@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::AllocId;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 type ByTask = BTreeMap<AllocId, BTreeMap<String, Tally>>;
 
@@ -20,18 +20,14 @@ pub(crate) struct Tally {
 
 impl Tallies {
     pub(crate) fn count(&self, alloc: AllocId, task: &str, change: impl FnOnce(&mut Tally)) {
-        change(self.lock().entry(alloc).or_default().entry(task.to_owned()).or_default());
+        change(self.0.lock().entry(alloc).or_default().entry(task.to_owned()).or_default());
     }
 
     pub(crate) fn forget(&self, alloc: AllocId) {
-        self.lock().remove(&alloc);
+        self.0.lock().remove(&alloc);
     }
 
     pub(crate) fn of(&self, alloc: AllocId, task: &str) -> Tally {
-        self.lock().get(&alloc).and_then(|tasks| tasks.get(task)).copied().unwrap_or_default()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, ByTask> {
-        self.0.lock()
+        self.0.lock().get(&alloc).and_then(|tasks| tasks.get(task)).copied().unwrap_or_default()
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use proto::v1::data_question::About;
 use proto::v1::{Ask, DataQuestion, Told};
 use template::{Lookup, Query};
@@ -47,13 +47,9 @@ impl Default for TemplateData {
 }
 
 impl TemplateData {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock()
-    }
-
     /// Sets whether each task asks for variables by itself. After a change, all tasks render and subscribe again.
     pub(crate) fn ask_per_task(&self, per_task: bool) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         if std::mem::replace(&mut inner.per_task, per_task) != per_task {
             inner
                 .by_query
@@ -72,7 +68,7 @@ impl TemplateData {
 
     /// The next message for a server that has the queries in `known`; `None` if it is up to date.
     pub(crate) fn ask(&self, known: &mut BTreeSet<u64>) -> Option<Ask> {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         let enough: Vec<u64> =
             known.iter().copied().filter(|number| !inner.numbers.contains_key(number)).collect();
         let new = inner.numbers.iter().filter(|(number, _)| !known.contains(number)).take(QUESTIONS_AT_ONCE);
@@ -84,7 +80,7 @@ impl TemplateData {
 
     /// Stores a server's result and wakes the subscribers if it changed.
     pub(crate) fn take(&self, told: Told) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let Some(query) = inner.numbers.get(&told.number).cloned() else { return };
         let Some(followed) = inner.by_query.get_mut(&query) else { return };
         if !told.error.is_empty() {
@@ -131,7 +127,7 @@ impl Subscription {
 
     pub(crate) fn new(answers: &Arc<TemplateData>, alloc: &str, task: &str) -> Self {
         let number = {
-            let mut inner = answers.lock();
+            let mut inner = answers.inner.lock();
             inner.next += 1;
             inner.next
         };
@@ -146,7 +142,7 @@ impl Subscription {
 
     /// Replaces the set of queries.
     pub(crate) fn follow(&mut self, queries: BTreeSet<Query>) {
-        let mut inner = self.answers.lock();
+        let mut inner = self.answers.inner.lock();
         let before = (inner.next, inner.numbers.len());
         let asked = |query| {
             let by_task = inner.per_task && matches!(query, Query::Variable { .. } | Query::Variables { .. });
@@ -184,7 +180,7 @@ impl Subscription {
 
     /// The latest result of each query that has one.
     pub(crate) fn told(&self) -> BTreeMap<Query, Arc<Told>> {
-        let inner = self.answers.lock();
+        let inner = self.answers.inner.lock();
         let told = |query: &Asked| Some((query.0.clone(), inner.by_query.get(query)?.told.clone()?));
         self.queries.iter().filter_map(told).collect()
     }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
-use parking_lot::{Condvar, Mutex, MutexGuard};
+use parking_lot::{Condvar, Mutex};
 use workdir::Dir;
 
 use super::cores;
@@ -47,26 +47,21 @@ impl Shared {
         Shared { inner: Mutex::new(inner), monitor, changed: Condvar::new() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        // A panic elsewhere leaves no half-made state behind: every change is one assignment.
-        self.inner.lock()
-    }
-
     pub(super) fn started(&self, start: StartRecord, pid: i32) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.start = start;
         inner.alive = Some(pid);
     }
 
     /// Reaps under the lock, so that no other thread signals a freed pid.
     pub(super) fn reap<T>(&self, reap: impl FnOnce() -> T) -> T {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.alive = None;
         reap()
     }
 
     pub(super) fn exited(&self, exit: ExitRecord) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.exit = Some(exit);
         let line = inner.line();
         inner.peers.retain_mut(|(_, peer)| peer.write_all(&line).is_ok());
@@ -75,13 +70,13 @@ impl Shared {
     /// Waits for the acknowledgement. Returns true once the agent has acknowledged.
     pub(super) fn wait_acknowledged(&self, timeout: Duration) -> bool {
         let waiting = |inner: &mut Inner| !inner.acknowledged;
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         self.changed.wait_while_for(&mut inner, waiting, timeout);
         inner.acknowledged
     }
 
     fn signal(&self, signal: i32) {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         if let (Some(pid), Ok(signal)) = (inner.alive, Signal::try_from(signal)) {
             let _ = kill(Pid::from_raw(pid), signal);
         }
@@ -89,7 +84,7 @@ impl Shared {
 
     /// Kills the task's process group and all other children.
     fn end(&self) {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         if let Some(pid) = inner.alive {
             let _ = killpg(Pid::from_raw(pid), Signal::SIGKILL);
             let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
@@ -101,7 +96,7 @@ impl Shared {
             Request::Signal { signal } => self.signal(signal),
             Request::Bind { ref cores } => {
                 // Set the cpuset first, then each thread's affinity, which works even if the cpuset fails.
-                let _ = cores::confine(&self.lock().start.groups, cores);
+                let _ = cores::confine(&self.inner.lock().start.groups, cores);
                 cores::bind_descendants(cores);
             }
             Request::Stop { signal, timeout_ms } => {
@@ -114,7 +109,7 @@ impl Shared {
                 let shared = Arc::clone(self);
                 thread::spawn(move || {
                     let deadline = Instant::now() + Duration::from_millis(timeout_ms);
-                    let mut inner = shared.lock();
+                    let mut inner = shared.inner.lock();
                     while inner.exit.is_none() && inner.alive.is_some() && Instant::now() < deadline {
                         let pause = deadline
                             .saturating_duration_since(Instant::now())
@@ -126,7 +121,7 @@ impl Shared {
                 });
             }
             Request::Acknowledge { generation } => {
-                let mut inner = self.lock();
+                let mut inner = self.inner.lock();
                 if inner.exit.as_ref().is_some_and(|exit| exit.generation == generation) {
                     inner.acknowledged = true;
                     self.changed.notify_all();
@@ -177,7 +172,7 @@ pub(super) fn serve(listener: UnixListener, shared: &Arc<Shared>) -> io::Result<
 fn attend(shared: &Arc<Shared>, mut peer: UnixStream) {
     let _ = peer.set_write_timeout(Some(WRITE_TIMEOUT));
     let Ok(reader) = peer.try_clone() else { return };
-    let mut inner = shared.lock();
+    let mut inner = shared.inner.lock();
     if inner.peers.len() >= CONNECTIONS_MAX {
         inner.peers.remove(0);
     }
@@ -203,6 +198,6 @@ fn attend(shared: &Arc<Shared>, mut peer: UnixStream) {
             }
         }
         // Drop the write half too, or every agent restart would leak a descriptor.
-        shared.lock().peers.retain(|(other, _)| *other != number);
+        shared.inner.lock().peers.retain(|(other, _)| *other != number);
     });
 }

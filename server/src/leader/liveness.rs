@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::NodeId;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// Servers report twice within this time. The rest of a longer gap does not count as the silence of their nodes.
@@ -72,10 +72,6 @@ impl Liveness {
         Liveness { me, inner: Mutex::default(), reported: Notify::new() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock()
-    }
-
     /// Records a server's report: nodes that sent a heartbeat, and nodes whose connection ended.
     pub(crate) fn note(
         &self,
@@ -84,7 +80,7 @@ impl Liveness {
         ended: impl Iterator<Item = NodeId>,
         now_ms: u64,
     ) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let deaf_ms = inner.deafness(server, now_ms);
         inner.servers.insert(server, Listener { reported_ms: now_ms, deaf_ms });
         for node in ended {
@@ -105,14 +101,14 @@ impl Liveness {
 
     /// Notes that this server stops reporting because there is no node. The gap will excuse no later node.
     pub(crate) fn pause_own_reports(&self) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.servers.remove(&self.me);
         inner.excused_ms = 0;
     }
 
     /// True if no session is known and no change waits to be taken.
     pub(crate) fn is_empty(&self) -> bool {
-        self.lock().is_empty()
+        self.inner.lock().is_empty()
     }
 
     /// Waits for a report after which [`Liveness::is_empty`] was false. Only one task may wait.
@@ -122,7 +118,7 @@ impl Liveness {
 
     /// Returns and clears the recorded changes.
     pub(crate) fn take(&self, now_ms: u64) -> LivenessChanges {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let gone = |(server, own): &(&u64, &Listener)| {
             **server != self.me && own.reported_ms + SERVER_SILENCE_MS <= now_ms
         };
@@ -141,17 +137,17 @@ impl Liveness {
 
     /// For how long the server with the node's session could not have heard it, ms. No time is returned twice.
     pub(crate) fn excuse(&self, node: NodeId, now_ms: u64) -> u64 {
-        self.lock().excuse(node, now_ms)
+        self.inner.lock().excuse(node, now_ms)
     }
 
     /// The server that holds a node's session, as far as the leader knows.
     pub(crate) fn holder(&self, node: NodeId) -> Option<u64> {
-        self.lock().holders.get(&node).map(|holder| holder.server)
+        self.inner.lock().holders.get(&node).map(|holder| holder.server)
     }
 
     /// Resets everything at the start of a tenure.
     pub(crate) fn clear(&self) {
-        *self.lock() = Inner::default();
+        *self.inner.lock() = Inner::default();
     }
 }
 

@@ -13,7 +13,7 @@ use std::time::Duration;
 use acl::{Capability, Rights};
 use model::variable::Variable;
 use model::{Allocation, NodeId, ServiceRegistration};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use prost::Message;
 use proto::v1::data_question::About;
 use proto::v1::server_message::Body as ToAgent;
@@ -54,13 +54,9 @@ struct Subscription {
 }
 
 impl Subscriptions {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Subscription>> {
-        self.subscribed.lock()
-    }
-
     /// Adds new subscriptions and removes cancelled ones.
     pub(super) fn take(&self, ask: Ask) -> Result<(), Status> {
-        let mut subscribed = self.lock();
+        let mut subscribed = self.subscribed.lock();
         for number in ask.enough {
             subscribed.remove(&number);
         }
@@ -87,7 +83,7 @@ impl Subscriptions {
         // The agent may have received an allocation from a server that is ahead of this one.
         let mut behind = true;
         loop {
-            if self.lock().is_empty() {
+            if self.subscribed.lock().is_empty() {
                 self.more.notified().await;
                 continue;
             }
@@ -97,15 +93,15 @@ impl Subscriptions {
             let state = app.state();
             let rights = |question: &DataQuestion| rights_of(app, &state, node, question);
             // This server may not have the allocation yet, and its arrival wakes no session.
-            let mut failed = self
-                .lock()
-                .values()
-                .any(|one| !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none());
+            let mut failed =
+                self.subscribed.lock().values().any(|one| {
+                    !one.question.alloc_id.is_empty() && asker(&state, node, &one.question).is_none()
+                });
             for (question, digest) in self.due(&state, rights) {
                 let result = run_query(app, &state, &rights(&question), &question).await;
                 let settled = ["", DENIED].contains(&result.error.as_str());
                 failed |= !settled;
-                if let Some(subscribed) = self.lock().get_mut(&question.number) {
+                if let Some(subscribed) = self.subscribed.lock().get_mut(&question.number) {
                     subscribed.sent_digest = settled.then_some(digest);
                 }
                 send(to_agent, ToAgent::Told(result)).await?;
@@ -120,7 +116,7 @@ impl Subscriptions {
 
     /// The queries whose result differs from the one last sent.
     fn due(&self, state: &State, rights: impl Fn(&DataQuestion) -> Rights) -> Vec<(DataQuestion, u64)> {
-        let subscribed = self.lock();
+        let subscribed = self.subscribed.lock();
         let digests = subscribed.values().map(|subscribed| {
             (subscribed, digest(state, &rights(&subscribed.question), &subscribed.question))
         });

@@ -35,12 +35,12 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
             }
             last_report = Instant::now();
         }
-        let unreported = std::mem::take(&mut app.sessions.lock().unreported);
+        let unreported = std::mem::take(&mut app.sessions.inner.lock().unreported);
         if report_to_leader(&app, &unreported).await {
             last_report = Instant::now();
             continue;
         }
-        let mut inner = app.sessions.lock();
+        let mut inner = app.sessions.inner.lock();
         for (node, event) in unreported {
             // Keep any event recorded since, because it is newer.
             inner.unreported.entry(node).or_insert(event);
@@ -58,7 +58,7 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
 /// dead. A leader reports while any node exists, because it takes a gap for time in which it could not hear.
 fn is_needed(app: &App) -> bool {
     let has_sessions = {
-        let inner = app.sessions.lock();
+        let inner = app.sessions.inner.lock();
         !inner.by_node.is_empty() || !inner.unreported.is_empty()
     };
     has_sessions || (app.leads() && app.state().nodes().next().is_some())

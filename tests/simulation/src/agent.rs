@@ -13,7 +13,7 @@ use raft::simulation::Draws;
 use state::{Command, Outcome, State};
 
 use crate::promise::Promise;
-use crate::world::{CLIENTS, SERVERS, World, lock};
+use crate::world::{CLIENTS, SERVERS, World};
 
 /// Reconciliation interval.
 const PERIOD_MS: u64 = 350;
@@ -130,7 +130,7 @@ impl Agent {
     }
 
     async fn step(&mut self) -> Result<(), Died> {
-        let muted = lock(&self.world.muted).get(&self.number).copied();
+        let muted = self.world.muted.lock().get(&self.number).copied();
         if muted.is_some_and(|until| self.world.now_ms() < until) {
             self.session = None;
             return Ok(());
@@ -194,7 +194,7 @@ impl Agent {
                 return;
             }
         }
-        lock(&self.world.slots[leader].heard).insert(self.id);
+        self.world.slots[leader].heard.lock().insert(self.id);
     }
 
     /// Reconciles the node with a desired set.
@@ -240,7 +240,7 @@ impl Agent {
 
     /// The supervisor's lock on the machine says whether it was started before.
     fn start(&mut self, id: AllocId, name: &str) {
-        let mut machines = lock(&self.world.machines);
+        let mut machines = self.world.machines.lock();
         let place = (self.number, id);
         if machines.running.contains_key(&place) {
             return;
@@ -260,7 +260,7 @@ impl Agent {
     }
 
     fn stop(&mut self, id: AllocId, forget: bool) {
-        lock(&self.world.machines).running.remove(&(self.number, id));
+        self.world.machines.lock().running.remove(&(self.number, id));
         let number = self.number;
         self.world.note(|| format!("agent {number} stops {id}"));
         if forget {
@@ -272,7 +272,7 @@ impl Agent {
 
     /// Checks `TaskSurvival`: after a restart, running tasks still run and unfinished starts are completed.
     fn check_machine(&mut self) {
-        let running = &lock(&self.world.machines).running;
+        let running = &self.world.machines.lock().running;
         for (id, known) in &mut self.store.allocs {
             let runs = running.contains_key(&(self.number, *id));
             if known.handle && !known.stopping && !runs {

@@ -13,7 +13,7 @@ use state::{Answer, Command, Operation, Outcome, Refusal};
 use crate::history::{self, OperationKind, STOPPED};
 use crate::promise::Promise;
 use crate::server::NoOutcome;
-use crate::world::{SERVERS, Up, World, lock};
+use crate::world::{SERVERS, Up, World};
 
 /// Number of jobs that clients contend for.
 pub(crate) const JOBS: u64 = 3;
@@ -274,7 +274,7 @@ impl Client {
     }
 
     fn tick(&self) -> u64 {
-        lock(&self.world.history).tick()
+        self.world.history.lock().tick()
     }
 
     /// Records an operation's outcome.
@@ -304,7 +304,7 @@ impl Client {
             OperationKind::Refused { actual: Some(actual), .. } => self.known.insert(key.clone(), actual),
             _ => None,
         };
-        let mut history = lock(&self.world.history);
+        let mut history = self.world.history.lock();
         let returned = if answered { history.tick() } else { u64::MAX };
         history.push(history::Operation { client: number, key, called, returned, what });
     }

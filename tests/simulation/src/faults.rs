@@ -11,7 +11,7 @@ use state::{Outcome, Refusal};
 
 use crate::promise::Promise;
 use crate::server::propose;
-use crate::world::{Damage, End, NODES, SERVERS, World, lock};
+use crate::world::{Damage, End, NODES, SERVERS, World};
 
 /// The longest pause between two faults, ms.
 const PAUSE_MS: u64 = 900;
@@ -215,11 +215,11 @@ impl FaultInjector {
     fn end(&mut self, server: usize, end: End) {
         let down = Duration::from_millis(30 + self.draws.below(1_500));
         let server_slot = &self.world.slots[server];
-        let Some(process) = lock(&server_slot.process).clone().filter(raft::simulation::Process::is_alive)
+        let Some(process) = server_slot.process.lock().clone().filter(raft::simulation::Process::is_alive)
         else {
             return;
         };
-        *lock(&server_slot.end) = (end, down);
+        *server_slot.end.lock() = (end, down);
         self.world.fault(|faults| match end {
             End::Killed => faults.kills += 1,
             End::Power(_) => faults.power_losses += 1,
@@ -255,7 +255,7 @@ impl FaultInjector {
             self.end(server, End::Power(PowerLoss::Torn));
         } else {
             // The bit is chosen once the server is down.
-            *lock(&self.world.slots[server].damaged) = Some(Damage::Wanted);
+            *self.world.slots[server].damaged.lock() = Some(Damage::Wanted);
             self.end(server, End::Killed);
         }
     }
@@ -274,7 +274,7 @@ impl FaultInjector {
     fn failing_sync(&mut self, server: usize) {
         let loss = self.loss();
         let server_slot = &self.world.slots[server];
-        *lock(&server_slot.end) = (End::Power(loss), Duration::from_millis(400));
+        *server_slot.end.lock() = (End::Power(loss), Duration::from_millis(400));
         server_slot.disk.fail_next_sync();
         self.world.note(|| format!("the next sync of s{server} fails"));
     }
@@ -312,7 +312,7 @@ impl FaultInjector {
     fn slow_leader(&mut self) {
         let Some((leader, _)) = self.world.leading() else { return };
         let slow_ms = 500 + self.draws.below(4_000);
-        let Some(process) = lock(&self.world.slots[leader].process).clone() else { return };
+        let Some(process) = self.world.slots[leader].process.lock().clone() else { return };
         process.apply_slowly_for(Duration::from_millis(slow_ms));
         self.world.fault(|faults| faults.slow_leaders += 1);
         self.world.note(|| format!("s{leader} applies slowly for {slow_ms} ms"));
@@ -321,10 +321,10 @@ impl FaultInjector {
     /// Slows the leader's disk so that followers store entries first, then makes the leader lose them.
     fn slow_disk(&mut self) {
         let Some((leader, _)) = self.world.leading() else { return };
-        let Some(process) = lock(&self.world.slots[leader].process).clone() else { return };
+        let Some(process) = self.world.slots[leader].process.lock().clone() else { return };
         process.sync_slowly_for(Duration::from_secs(5));
         let down = Duration::from_millis(30 + self.draws.below(200));
-        *lock(&self.world.slots[leader].end) = (End::Power(PowerLoss::Everything), down);
+        *self.world.slots[leader].end.lock() = (End::Power(PowerLoss::Everything), down);
         process.die_in_sync(1 + self.draws.below(3));
         self.world.fault(|faults| faults.slow_disks += 1);
         self.world.note(|| format!("s{leader} will crash with a slow disk"));
@@ -342,13 +342,13 @@ impl FaultInjector {
         let node = usize::try_from(self.draws.below(NODES as u64)).unwrap_or(0);
         let until = self.world.now_ms() + 1_000 + self.draws.below(6_000);
         self.world.fault(|faults| faults.silent_nodes += 1);
-        lock(&self.world.muted).insert(node, until);
+        self.world.muted.lock().insert(node, until);
         self.world.note(|| format!("node {node} is silent until {until}"));
     }
 
     /// Delivers a command from an ended tenure. It must have no effect.
     async fn straggler(&mut self) {
-        let kept = lock(&self.world.stragglers).clone();
+        let kept = self.world.stragglers.lock().clone();
         let Some((server, up)) = self.world.leading() else { return };
         let tenure = up.raft.state().tenure();
         let old = kept.iter().filter(|command| tenure_of(command).is_some_and(|of| of < tenure));
@@ -382,7 +382,7 @@ impl World {
     /// Damages a stopped server's disk: torn sectors, or a flipped bit in the newest snapshot or the synced log.
     pub(crate) fn damage_disk(&self, number: usize, end: End) {
         let server_slot = &self.slots[number];
-        let mut damaged = lock(&server_slot.damaged);
+        let mut damaged = server_slot.damaged.lock();
         if end == End::Power(PowerLoss::Torn) {
             *damaged = Some(Damage::Torn);
         }

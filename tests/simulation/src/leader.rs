@@ -20,7 +20,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::server::{Committed, NoOutcome, propose};
-use crate::world::{World, lock};
+use crate::world::World;
 use worker::Verdict;
 
 const TICK: Duration = Duration::from_millis(100);
@@ -46,7 +46,7 @@ impl LeaderContext {
     }
 
     fn keep_for_stragglers(&self, command: &Command) {
-        let mut kept = lock(&self.world.stragglers);
+        let mut kept = self.world.stragglers.lock();
         if kept.len() == KEPT {
             kept.remove(0);
         }
@@ -152,7 +152,7 @@ impl<'a> Tenure<'a> {
         state: &State,
         done: mpsc::UnboundedSender<(Delivery, Verdict)>,
     ) -> Self {
-        lock(&leader_context.world.slots[leader_context.number].heard).clear();
+        leader_context.world.slots[leader_context.number].heard.lock().clear();
         let ids =
             |down: bool| state.nodes().filter(move |node| node.is_unreachable() == down).map(|node| node.id);
         let mut tenure = Tenure {
@@ -245,7 +245,7 @@ impl<'a> Tenure<'a> {
         self.broker.tick(now_ms, self.leader_context.now_ns());
         self.blocked.tick(now_ms);
         let heard =
-            std::mem::take(&mut *lock(&self.leader_context.world.slots[self.leader_context.number].heard));
+            std::mem::take(&mut *self.leader_context.world.slots[self.leader_context.number].heard.lock());
         let back: Vec<_> = heard.iter().filter_map(|node| self.heartbeats.alive(*node, now_ms)).collect();
         for effect in back.into_iter().chain(self.heartbeats.tick(now_ms, |_| false)) {
             let (node_id, status) = match effect {

@@ -1,13 +1,12 @@
 //! `simulate`: runs seeds, replays one, or shows that every planted bug is found.
 
 use std::process::ExitCode;
-use std::sync::Mutex;
-use std::sync::PoisonError;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Parser;
 use model::injected_faults::{plant, plant_named};
+use parking_lot::Mutex;
 use simulation::{FaultCounts, Promise, Report};
 
 /// Default number of seeds.
@@ -126,7 +125,7 @@ fn many(arguments: &Arguments) -> bool {
     let seeds = arguments.seeds.unwrap_or(if arguments.time.is_some() { u64::MAX } else { SEEDS });
     let enough = |number| number >= seeds || started.elapsed() > time;
     on_threads(arguments.threads, arguments.first, enough, |report| {
-        let mut sum = sum.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sum = sum.lock();
         sum.runs += 1;
         sum.acknowledged += report.acknowledged;
         sum.faults.add(&report.faults);
@@ -141,7 +140,7 @@ fn many(arguments: &Arguments) -> bool {
             println!("{} seeds after {:.0} s", sum.runs, started.elapsed().as_secs_f64());
         }
     });
-    let sum = sum.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let sum = sum.into_inner();
     print(&sum, started.elapsed())
 }
 
@@ -182,12 +181,12 @@ fn find_bugs(arguments: &Arguments) -> bool {
             runs.fetch_add(1, Ordering::Relaxed);
             if let Some(broken) = report.broken {
                 found.store(true, Ordering::Relaxed);
-                first.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert((report.seed, broken));
+                first.lock().get_or_insert((report.seed, broken));
             }
         });
         let seconds = started.elapsed().as_secs_f64();
         let runs = runs.load(Ordering::Relaxed);
-        match first.into_inner().unwrap_or_else(PoisonError::into_inner) {
+        match first.into_inner() {
             Some((seed, broken)) => println!(
                 "{bug}: found after {runs} seeds, {seconds:.1} s, by {} (--seed {seed} --planted {bug}): {}",
                 broken.promise, broken.how

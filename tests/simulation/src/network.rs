@@ -2,8 +2,8 @@
 //! can be cut in one direction.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use raft::simulation::Draws;
 
 /// The links between servers.
@@ -56,38 +56,34 @@ impl Network {
         Network { links: Mutex::new(links) }
     }
 
-    fn links(&self) -> std::sync::MutexGuard<'_, Links> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sets the loss rate, duplication rate and maximum delay.
     pub(crate) fn set(&self, lost: u64, twice: u64, slowest_ms: u64) {
-        let mut links = self.links();
+        let mut links = self.links.lock();
         (links.lost, links.twice, links.slowest_ms) = (lost, twice, slowest_ms);
     }
 
     /// Cuts one direction.
     pub(crate) fn cut(&self, from: usize, to: usize) {
-        let mut links = self.links();
+        let mut links = self.links.lock();
         links.changes += 1;
         links.cut.insert((from, to));
     }
 
     /// Restores all links.
     pub(crate) fn heal(&self) {
-        let mut links = self.links();
+        let mut links = self.links.lock();
         links.changes += 1;
         links.cut.clear();
     }
 
     pub(crate) fn is_cut(&self, from: usize, to: usize) -> bool {
-        self.links().cut.contains(&(from, to))
+        self.links.lock().cut.contains(&(from, to))
     }
 
     /// The change counter if `server` is fully isolated, otherwise `None`. Two equal results prove that it stayed
     /// isolated in between.
     pub(crate) fn isolated_since(&self, server: usize, servers: usize) -> Option<u64> {
-        let links = self.links();
+        let links = self.links.lock();
         let mut others = (0..servers).filter(|other| *other != server);
         let alone =
             others.all(|other| links.cut.contains(&(server, other)) && links.cut.contains(&(other, server)));
@@ -96,7 +92,7 @@ impl Network {
 
     /// Draws the delay, loss and duplication of a message.
     pub(crate) fn cross(&self, from: usize, to: usize) -> Transmission {
-        let mut links = self.links();
+        let mut links = self.links.lock();
         let links = &mut *links;
         links.counts.sent += 1;
         let delay_ms = 1 + links.draws.below(links.slowest_ms);
@@ -111,6 +107,6 @@ impl Network {
     }
 
     pub(crate) fn counts(&self) -> NetworkCounts {
-        self.links().counts
+        self.links.lock().counts
     }
 }

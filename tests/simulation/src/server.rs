@@ -15,7 +15,7 @@ use tonic::Status;
 
 use crate::leader;
 use crate::promise::Promise;
-use crate::world::{Damage, End, SERVERS, Up, World, lock};
+use crate::world::{Damage, End, SERVERS, Up, World};
 
 /// How long a client waits for a server.
 const CLIENT_LIMIT: Duration = Duration::from_secs(8);
@@ -40,7 +40,7 @@ pub(crate) async fn run(world: Arc<World>, number: usize) {
         let process = Process::new(world.draw());
         world.begins(number);
         let met = world.slots[number].disk.counts();
-        *lock(&world.slots[number].process) = Some(process.clone());
+        *world.slots[number].process.lock() = Some(process.clone());
         let start = process.live(raft::start(options(&world, number, &process)));
         let started = tokio::select! {
             biased;
@@ -51,7 +51,7 @@ pub(crate) async fn run(world: Arc<World>, number: usize) {
             None => world.note(|| format!("s{number} died while it started")),
             Some(Ok(raft)) => {
                 has_started(&world, number, &raft);
-                *lock(&world.slots[number].up) = Some(Up { process: process.clone(), raft: raft.clone() });
+                *world.slots[number].up.lock() = Some(Up { process: process.clone(), raft: raft.clone() });
                 tokio::spawn(process.live(observe(Arc::clone(&world), number, raft.clone())));
                 let leadership = raft.leadership();
                 tokio::spawn(process.live(leader::watch(Arc::clone(&world), number, raft)));
@@ -67,7 +67,7 @@ pub(crate) async fn run(world: Arc<World>, number: usize) {
         world.drop_server(number);
         let server_slot = &world.slots[number];
         let (end, down) =
-            std::mem::replace(&mut *lock(&server_slot.end), (End::Killed, Duration::from_millis(200)));
+            std::mem::replace(&mut *server_slot.end.lock(), (End::Killed, Duration::from_millis(200)));
         match end {
             End::Killed => server_slot.disk.process_ended(),
             End::Power(loss) => {
@@ -128,7 +128,7 @@ fn has_started(world: &World, number: usize, raft: &Raft) {
             format!("s{number} has forgotten its vote: it was in term {announced} and is in {}", stats.term);
         world.break_promise(Promise::ServerRestart, how);
     }
-    match lock(&server_slot.damaged).take_if(|damage| *damage != Damage::Wanted) {
+    match server_slot.damaged.lock().take_if(|damage| *damage != Damage::Wanted) {
         Some(Damage::LogBit) => {
             let how = format!("s{number} started over a log with a flipped bit");
             world.break_promise(Promise::DamageTolerance, how);
@@ -164,7 +164,7 @@ fn refused(world: &World, number: usize, (error, met): (&StartError, DiskCounts)
         }
         return;
     }
-    let damage = lock(&server_slot.damaged).take_if(|damage| *damage != Damage::Wanted);
+    let damage = server_slot.damaged.lock().take_if(|damage| *damage != Damage::Wanted);
     match damage {
         Some(damage) => {
             let placed = named && (damage != Damage::LogBit || text.contains("offset"));

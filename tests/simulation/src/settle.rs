@@ -11,7 +11,7 @@ use state::State;
 use crate::client::{JOBS, job_key, register_value};
 use crate::history::{Operation, OperationKind};
 use crate::promise::Promise;
-use crate::world::{CLIENTS, SERVERS, World, lock};
+use crate::world::{CLIENTS, SERVERS, World};
 
 /// Time to settle, counted from when the last delayed work is due.
 const SETTLE: Duration = Duration::from_secs(120);
@@ -47,7 +47,7 @@ pub(crate) async fn run(world: &Arc<World>) {
         }
     }
     final_reads(world).await;
-    let verdict = lock(&world.history).check();
+    let verdict = world.history.lock().check();
     for (promise, times) in verdict.checked {
         world.checked(promise, times);
     }
@@ -60,10 +60,10 @@ fn heal(world: &World) {
     world.calm.store(true, Ordering::Release);
     world.network.heal();
     world.network.set(0, 0, 3);
-    lock(&world.muted).clear();
+    world.muted.lock().clear();
     for server_slot in &world.slots {
         server_slot.disk.heal();
-        if let Some(process) = &*lock(&server_slot.process) {
+        if let Some(process) = &*server_slot.process.lock() {
             process.spare();
         }
         server_slot.skew_ns.store(0, Ordering::Relaxed);
@@ -112,7 +112,7 @@ fn delayed(world: &World, healed_ns: i64) -> Duration {
 /// Checks `Convergence`: each name runs once, and each job has its count or a blocked evaluation.
 fn jobs_unsettled(world: &World, state: &State) -> Option<String> {
     let mut running: BTreeMap<String, u64> = BTreeMap::new();
-    for name in lock(&world.machines).running.values() {
+    for name in world.machines.lock().running.values() {
         *running.entry(name.clone()).or_default() += 1;
     }
     if let Some((name, copies)) = running.iter().find(|(_, copies)| **copies > 1) {
@@ -143,7 +143,7 @@ async fn final_reads(world: &Arc<World>) {
     let registers: Vec<String> = jobs.chain((0..2).map(|number| format!("v/{number}"))).collect();
     for server in 0..SERVERS {
         let Some(up) = world.up(server) else { continue };
-        let called = lock(&world.history).tick();
+        let called = world.history.lock().tick();
         let Some(state) = world.read_at(server, &up).await else {
             return world.break_promise(
                 Promise::Durability,
@@ -152,7 +152,7 @@ async fn final_reads(world: &Arc<World>) {
         };
         for register in &registers {
             let (modified, value) = register_value(&state, register);
-            let mut history = lock(&world.history);
+            let mut history = world.history.lock();
             let returned = history.tick();
             let what = OperationKind::Read { modified, value };
             history.push(Operation { client: CLIENTS, key: register.clone(), called, returned, what });

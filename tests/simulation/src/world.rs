@@ -1,12 +1,13 @@
 //! The shared state of a simulation: server slots, network, clock, events, and the checks on every published state.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::NodeId;
 use model::id::Seed;
+use parking_lot::Mutex;
 use raft::Raft;
 use raft::simulation::{Draws, PowerLoss, Process, SimulatedDisk};
 use state::{Command, Envelope, State};
@@ -117,11 +118,6 @@ struct Seen {
     first: BTreeMap<(usize, u64), u64>,
 }
 
-/// Locks a mutex, ignoring poisoning.
-pub(crate) fn lock<T: ?Sized>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl World {
     pub(crate) fn new(seed: u64, keep: bool) -> Arc<World> {
         let mut draws = Draws::new(seed);
@@ -163,7 +159,7 @@ impl World {
 
     /// Draws a random number. Each component seeds its own generator with one.
     pub(crate) fn draw(&self) -> u64 {
-        lock(&self.draws).next_number()
+        self.draws.lock().next_number()
     }
 
     pub(crate) fn mint(&self) -> Uuid {
@@ -193,7 +189,7 @@ impl World {
     }
 
     pub(crate) fn up(&self, server: usize) -> Option<Up> {
-        lock(&self.slots[server].up).clone().filter(|up| up.process.is_alive())
+        self.slots[server].up.lock().clone().filter(|up| up.process.is_alive())
     }
 
     /// The server that considers itself leader, if any.
@@ -219,7 +215,7 @@ impl World {
     /// Adds an event to the trace hash and, if events are kept, to the list.
     pub(crate) fn note(&self, event: impl FnOnce() -> String) {
         let text = format!("{:>7} {}", self.now_ms(), event());
-        let mut log = lock(&self.log);
+        let mut log = self.log.lock();
         log.hash = fnv(log.hash, text.as_bytes());
         if self.keep {
             log.events.push(text);
@@ -228,18 +224,18 @@ impl World {
 
     /// Counts successful checks of a promise.
     pub(crate) fn checked(&self, promise: Promise, times: u64) {
-        lock(&self.log).checked[promise as usize] += times;
+        self.log.lock().checked[promise as usize] += times;
     }
 
     /// Records a violation. Only the first is kept.
     pub(crate) fn break_promise(&self, promise: Promise, how: String) {
         self.note(|| format!("BROKEN {promise}: {how}"));
         let at_ms = self.now_ms();
-        lock(&self.log).broken.get_or_insert(Broken { promise, how, at_ms });
+        self.log.lock().broken.get_or_insert(Broken { promise, how, at_ms });
     }
 
     pub(crate) fn is_broken(&self) -> bool {
-        lock(&self.log).broken.is_some()
+        self.log.lock().broken.is_some()
     }
 
     /// Checks a state that a server has just published.
@@ -252,7 +248,7 @@ impl World {
         }
         self.checked(Promise::MonotonicIndex, 1);
         let now_ms = self.now_ms();
-        let mut seen = lock(&self.seen);
+        let mut seen = self.seen.lock();
         seen.first.entry((server, index)).or_insert(now_ms);
         let fresh = index > seen.newest;
         seen.newest = seen.newest.max(index);
@@ -286,7 +282,7 @@ impl World {
             hash = fnv(fnv(hash, key.as_bytes()), &value);
         }
         let index = state.index();
-        let known = *lock(&self.seen).rows.entry(index).or_insert(hash);
+        let known = *self.seen.lock().rows.entry(index).or_insert(hash);
         self.checked(Promise::ReplicaEquality, 1);
         if known != hash {
             self.break_promise(
@@ -301,17 +297,17 @@ impl World {
         self.slots[server].shown.store(0, Ordering::Release);
         self.slots[server].served.store(0, Ordering::Release);
         // Forget publication times too, because a wiped server starts from index 0 again.
-        lock(&self.seen).first.retain(|(other, _), _| *other != server);
+        self.seen.lock().first.retain(|(other, _), _| *other != server);
     }
 
     /// The time in ms at which a server first published an index above `index`.
     pub(crate) fn shown_above(&self, server: usize, index: u64) -> Option<u64> {
-        let seen = lock(&self.seen);
+        let seen = self.seen.lock();
         seen.first.range((server, index + 1)..=(server, u64::MAX)).map(|(_, at)| *at).min()
     }
 
     pub(crate) fn fault(&self, count: impl FnOnce(&mut FaultCounts)) {
-        count(&mut lock(&self.faults));
+        count(&mut self.faults.lock());
     }
 
     /// Drops all servers at the end of a run.
@@ -323,20 +319,20 @@ impl World {
 
     /// Drops a server's running instance.
     pub(crate) fn drop_server(&self, number: usize) {
-        if let Some(up) = lock(&self.slots[number].up).take() {
+        if let Some(up) = self.slots[number].up.lock().take() {
             self.fault(|faults| faults.snapshots += up.raft.stats().installed_snapshots);
         }
     }
 
     pub(crate) fn report(&self) -> Report {
-        let mut faults = *lock(&self.faults);
+        let mut faults = *self.faults.lock();
         let network = self.network.counts();
         (faults.lost, faults.twice, faults.messages) =
             (network.lost + network.cut, network.twice, network.sent);
         for server_slot in &self.slots {
             faults.disk(&server_slot.disk.counts());
         }
-        let log = lock(&self.log);
+        let log = self.log.lock();
         Report {
             seed: self.seed,
             broken: log.broken.clone(),
@@ -344,7 +340,7 @@ impl World {
             faults,
             trace: log.hash,
             events: log.events.clone(),
-            acknowledged: lock(&self.history).acknowledged(),
+            acknowledged: self.history.lock().acknowledged(),
         }
     }
 }

@@ -3,9 +3,10 @@
 //! The workload cannot tell that: its workers all end up waiting for the one server that a fault has silenced. The pulse
 //! sends its writes at a fixed pace to each server in turn, whether or not the earlier ones were answered.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use reqwest::Method;
 use serde_json::json;
 use tokio::task::JoinSet;
@@ -37,7 +38,7 @@ impl Pulse {
 
     /// The longest time without an acknowledgement between `from` and now.
     pub(super) fn longest_pause(&self, from: Instant) -> Duration {
-        longest_pause(&self.acknowledged.lock().unwrap_or_else(PoisonError::into_inner), from, Instant::now())
+        longest_pause(&self.acknowledged.lock(), from, Instant::now())
     }
 }
 
@@ -54,7 +55,7 @@ async fn write(http: Http, addresses: Vec<String>, pace: Duration, acknowledged:
             let body = json!({ "Items": { "value": "pulse" } });
             if http.ask(Method::PUT, url, Some(&body)).await.is_ok_and(|answer| answer.ok()) {
                 // The clock is read under the lock, so that the list is in order.
-                acknowledged.lock().unwrap_or_else(PoisonError::into_inner).push(Instant::now());
+                acknowledged.lock().push(Instant::now());
             }
         });
     }

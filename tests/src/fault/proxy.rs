@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -97,7 +98,7 @@ impl Links {
 
     /// Assigns a process to an endpoint, replacing a server's previous process. Unassigned processes cannot connect.
     pub fn assign(&self, process: u32, end: End) {
-        let mut processes = self.processes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut processes = self.processes.lock();
         processes.retain(|_, known| end == End::Clients || *known != end);
         processes.insert(process, end);
     }
@@ -120,7 +121,7 @@ impl Links {
 
     /// Closes all current connections.
     pub fn reset(&self) {
-        let mut resets = self.resets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut resets = self.resets.lock();
         std::mem::take(&mut *resets).cancel();
     }
 }
@@ -136,7 +137,7 @@ struct Parts {
 
 impl Parts {
     async fn carry(self, caller: TcpStream, address: SocketAddr, server: usize, to: SocketAddr) {
-        let reset = self.resets.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let reset = self.resets.lock().clone();
         let work = async {
             let Some(from) = self.caller(&caller, address).await else { return };
             let to_end = End::Server(server);
@@ -171,7 +172,7 @@ impl Parts {
         let here = stream.local_addr().ok()?;
         let deadline = Instant::now() + CALLER_LIMIT;
         loop {
-            let processes = self.processes.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let processes = self.processes.lock().clone();
             let candidates: Vec<u32> = processes.keys().copied().collect();
             match owner::of(address, here, &candidates) {
                 Owner::Process(process) => return processes.get(&process).copied(),

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use model::{AllocId, NodeId};
+use parking_lot::{Mutex, MutexGuard};
 
 /// Totals over all agents.
 #[derive(Debug, Default)]
@@ -50,7 +50,7 @@ pub struct Observations {
 
 impl Observations {
     fn allocs(&self) -> MutexGuard<'_, HashMap<AllocId, ObservedAlloc>> {
-        self.allocs.lock().unwrap_or_else(PoisonError::into_inner)
+        self.allocs.lock()
     }
 
     /// Records that a node learned of an allocation. Only the first time counts.

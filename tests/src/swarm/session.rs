@@ -1,11 +1,12 @@
 //! The session loop of one simulated agent.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::codec::{decode, encode};
 use model::{AllocId, AllocUpdate, Allocation, Job};
+use parking_lot::Mutex;
 use proto::v1;
 use proto::v1::agent_message::Body as FromAgent;
 use proto::v1::node_agent_client::NodeAgentClient;
@@ -39,7 +40,7 @@ pub(super) async fn run(shared: Arc<Shared>, memory: Arc<Mutex<Memory>>, number:
     let mut known: BTreeSet<String> = shared.options.servers.iter().cloned().collect();
     loop {
         let choice = shared.mint.below(known.len() as u64);
-        let silent = lock(&memory).silent;
+        let silent = memory.lock().silent;
         if !silent
             && let Some(server) = known.iter().nth(usize::try_from(choice).unwrap_or(0)).cloned()
             && let Some(session) = Session::open(&shared, &memory, &server, number).await
@@ -63,15 +64,11 @@ struct Session<'a> {
     batches: u64,
 }
 
-fn lock(memory: &Mutex<Memory>) -> MutexGuard<'_, Memory> {
-    memory.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// A dedicated connection, or the shared one of the agent's group.
 async fn channel(shared: &Shared, server: &str, number: usize) -> Option<Channel> {
     let group = number / shared.options.per_connection.max(1);
     let alone = shared.options.per_connection <= 1;
-    let made = || shared.channels.lock().unwrap_or_else(PoisonError::into_inner);
+    let made = || shared.channels.lock();
     if !alone && let Some(channel) = made().get(&(group, server.to_owned())) {
         return Some(channel.clone());
     }
@@ -99,7 +96,7 @@ impl<'a> Session<'a> {
     ) -> Option<Session<'a>> {
         let channel = channel(shared, server, number).await?;
         let hello = {
-            let memory = lock(memory);
+            let memory = memory.lock();
             v1::Hello {
                 node_id: memory.node.id.to_string(),
                 secret: memory.secret.clone(),
@@ -122,7 +119,7 @@ impl<'a> Session<'a> {
         });
         let (welcome, incoming) = welcomed.await.ok()??;
         Counters::count(&shared.observations.counters.sessions, 1);
-        lock(memory).cluster_id = welcome.cluster_id;
+        memory.lock().cluster_id = welcome.cluster_id;
         Some(Session {
             shared,
             memory,
@@ -162,7 +159,7 @@ impl<'a> Session<'a> {
     }
 
     async fn say(&self, body: FromAgent) -> bool {
-        if lock(self.memory).silent {
+        if self.memory.lock().silent {
             return true;
         }
         matches!(timeout(HELLO_LIMIT, self.outgoing.send(message(body))).await, Ok(Ok(())))
@@ -172,7 +169,7 @@ impl<'a> Session<'a> {
         let now_ns = self.shared.clock.now_ns();
         match body {
             FromServer::Desired(set) => {
-                let wanted = lock(self.memory).desired(&set, &self.shared.observations, now_ns);
+                let wanted = self.memory.lock().desired(&set, &self.shared.observations, now_ns);
                 for ids in wanted.chunks(BATCH_MAX) {
                     let want = v1::Want { alloc_ids: ids.to_vec(), jobs: Vec::new() };
                     if !self.say(FromAgent::Want(want)).await {
@@ -184,7 +181,7 @@ impl<'a> Session<'a> {
             FromServer::StatusAck(ack) if ack.error.is_empty() => {
                 if let Some((_, updates, _)) = self.under_way.take_if(|(batch, ..)| *batch == ack.batch) {
                     Counters::count(&self.shared.observations.counters.acknowledged, updates.len());
-                    lock(self.memory).acknowledged(&updates);
+                    self.memory.lock().acknowledged(&updates);
                 }
             }
             FromServer::StatusAck(_) => {
@@ -204,9 +201,9 @@ impl<'a> Session<'a> {
     }
 
     fn bodies(&self, bodies: &v1::Bodies, now_ns: i64) {
-        let mut memory = lock(self.memory);
+        let mut memory = self.memory.lock();
         for bytes in &bodies.jobs {
-            let mut jobs = self.shared.jobs.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut jobs = self.shared.jobs.lock();
             if !jobs.contains_key(&bytes[..]) {
                 jobs.extend(decode::<Job>(bytes).ok().map(|job| (bytes.to_vec(), Arc::new(job))));
             }
@@ -223,11 +220,11 @@ impl<'a> Session<'a> {
 
     fn something_to_report(&self) -> bool {
         let waiting = self.under_way.as_ref().is_some_and(|(.., again)| Instant::now() < *again);
-        !waiting && !lock(self.memory).outbox.is_empty()
+        !waiting && !self.memory.lock().outbox.is_empty()
     }
 
     async fn report(&mut self) -> bool {
-        let updates: Vec<AllocUpdate> = lock(self.memory).outbox.values().take(BATCH_MAX).cloned().collect();
+        let updates: Vec<AllocUpdate> = self.memory.lock().outbox.values().take(BATCH_MAX).cloned().collect();
         self.batches += 1;
         let batch = v1::StatusBatch {
             batch: self.batches,
@@ -240,7 +237,7 @@ impl<'a> Session<'a> {
 
 async fn end_later(shared: Arc<Shared>, memory: Arc<Mutex<Memory>>, id: AllocId) {
     sleep(Duration::from_millis(shared.options.batch_ms)).await;
-    lock(&memory).end(id, &shared.observations, shared.clock.now_ns());
+    memory.lock().end(id, &shared.observations, shared.clock.now_ns());
 }
 
 fn message(body: FromAgent) -> v1::AgentMessage {

@@ -2,8 +2,10 @@
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::thread;
+
+use parking_lot::Mutex;
 
 /// Maximum bytes recorded in each direction of a connection.
 const RECORDED_BYTES_MAX: usize = 8 << 20;
@@ -39,7 +41,7 @@ impl Tap {
                 thread::spawn(move || {
                     // An exchange is not recorded if the client disconnects early.
                     let Some(exchange) = pass_on(client, agent) else { return };
-                    recorder.lock().unwrap_or_else(PoisonError::into_inner).push(exchange);
+                    recorder.lock().push(exchange);
                 });
             }
         });
@@ -52,7 +54,7 @@ impl Tap {
 
     /// Returns and clears the recorded exchanges.
     pub(crate) fn take(&self) -> Vec<Exchange> {
-        std::mem::take(&mut *self.recorded.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.recorded.lock())
     }
 }
 

@@ -9,8 +9,10 @@ use std::fs;
 use std::os::unix::fs::FileExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// Default total time for all targets.
 const SECONDS: u64 = 60;
@@ -79,7 +81,7 @@ fn run(target: &Target) {
 type Now = Arc<Mutex<(u64, Vec<u8>)>>;
 
 fn attempt(target: &Target, seed: u64, input: &[u8], now: &Now) {
-    *now.lock().unwrap_or_else(PoisonError::into_inner) = (seed, input.to_vec());
+    *now.lock() = (seed, input.to_vec());
     let begin = Instant::now();
     let done = catch_unwind(AssertUnwindSafe(|| (target.run)(input)));
     let took = begin.elapsed();
@@ -126,9 +128,9 @@ impl Watch {
         let stop = over.clone();
         std::thread::spawn(move || {
             let (mut last, mut since) = ((0, Vec::new()), Instant::now());
-            while !*stop.lock().unwrap_or_else(PoisonError::into_inner) {
+            while !*stop.lock() {
                 std::thread::sleep(Duration::from_millis(200));
-                let at = now.lock().unwrap_or_else(PoisonError::into_inner).clone();
+                let at = now.lock().clone();
                 if at != last {
                     (last, since) = (at, Instant::now());
                 }
@@ -144,7 +146,7 @@ impl Watch {
 
 impl Drop for Watch {
     fn drop(&mut self) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = true;
+        *self.0.lock() = true;
     }
 }
 

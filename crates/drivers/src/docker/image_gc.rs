@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use bollard::errors::Error;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use workdir::{Dir, Owner};
 
 use super::engine::{Engine, explain, status};
@@ -56,14 +56,11 @@ impl ImageGc {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Downloaded>> {
-        self.images.lock()
-    }
-
     /// Marks an image as used before a task starts, waiting for any removal in progress.
     pub(super) async fn need(&self, name: &str) {
         let now = now_ns();
-        self.lock()
+        self.images
+            .lock()
             .values_mut()
             .filter(|image| image.name == name)
             .for_each(|image| image.needed_at_ns = now);
@@ -72,20 +69,20 @@ impl ImageGc {
 
     /// True if this agent pulled the image. Other images are never removed.
     pub(super) fn has(&self, id: &str) -> bool {
-        self.lock().contains_key(id)
+        self.images.lock().contains_key(id)
     }
 
     /// Records a pulled image.
     pub(super) fn add(&self, id: String, name: &str) {
         let image = Downloaded { name: name.to_owned(), needed_at_ns: now_ns() };
-        if self.lock().insert(id, image).is_none() {
+        if self.images.lock().insert(id, image).is_none() {
             self.keep();
         }
     }
 
     fn keep(&self) {
         // The lock is held to the end, so that an older list cannot replace a newer one.
-        let images = self.lock();
+        let images = self.images.lock();
         let names: BTreeMap<&String, &String> = images.iter().map(|(id, image)| (id, &image.name)).collect();
         let written = Dir::open_trusted(&self.state_dir)
             .and_then(|dir| dir.write(FILE, &serde_json::to_vec(&names)?, Owner::agent(0o644)));
@@ -99,7 +96,7 @@ impl ImageGc {
         let pause = (nanos(delay_ns) / 3).clamp(*PAUSE.start(), *PAUSE.end());
         loop {
             tokio::time::sleep(pause).await;
-            if self.lock().is_empty() {
+            if self.images.lock().is_empty() {
                 continue;
             }
             if let Err(error) = self.collect(engine, delay_ns).await {
@@ -113,7 +110,7 @@ impl ImageGc {
         let containers = engine.client()?.list_containers(Some(options)).await?;
         let now = now_ns();
         let unused: Vec<String> = {
-            let mut images = self.lock();
+            let mut images = self.images.lock();
             for id in containers.into_iter().filter_map(|container| container.image_id) {
                 if let Some(image) = images.get_mut(&id) {
                     image.needed_at_ns = now;
@@ -126,12 +123,13 @@ impl ImageGc {
             let _held = self.removing.lock().await;
             // A task may have requested the image meanwhile.
             let unchanged = |image: &&Downloaded| now.saturating_sub(image.needed_at_ns) >= delay_ns;
-            let Some(name) = self.lock().get(&id).filter(unchanged).map(|image| image.name.clone()) else {
+            let Some(name) = self.images.lock().get(&id).filter(unchanged).map(|image| image.name.clone())
+            else {
                 continue;
             };
             if remove(engine, &id, &name).await? {
                 tracing::info!(image = name, id, "removed unused image");
-                self.lock().remove(&id);
+                self.images.lock().remove(&id);
                 self.keep();
             }
         }
