@@ -19,7 +19,7 @@ pub(crate) mod tests;
 
 pub use general::{Connection, General};
 pub(crate) use go_flags::is_bool;
-pub use go_value::{GoBool, GoDuration, GoUint};
+pub use go_value::{GoBool, GoDuration, GoError, GoUint};
 pub(crate) use names::{Found, resolve};
 pub use refusal::Refusal;
 pub use shared::{
@@ -116,10 +116,14 @@ fn parse_flags(found: &Found<'_>) -> Result<ArgMatches, Refusal> {
     }
     let parser = found.command.parser();
     let line = go_flags::read(found, &parser)?;
+    let order = go_flags::check_order(found, &parser, &line);
     for rule in &found.command.arity {
-        rule.check(&found.path.join(" "), line.arguments.len())?;
+        // Nomad counts a late flag as an argument, and scripts get what Nomad prints.
+        let for_terminal = order.as_ref().err().map(|late| late.stderr.clone()).unwrap_or_default();
+        rule.check(&found.path.join(" "), line.arguments.len())
+            .map_err(|refusal| Refusal { for_terminal, ..refusal })?;
     }
-    go_flags::check_order(found, &parser, &line)?;
+    order?;
     let normalized = line.flags.into_iter().chain(["--".to_owned()]).chain(line.arguments);
     parser.try_get_matches_from(normalized).map_err(|error| go_flags::refuse(found, &error))
 }

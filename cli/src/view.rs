@@ -21,6 +21,7 @@ pub mod scaling;
 pub mod server;
 pub mod service;
 pub mod size;
+pub mod usage;
 pub mod var;
 
 pub use size::bytes;

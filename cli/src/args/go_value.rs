@@ -7,7 +7,7 @@ use std::str::FromStr;
 /// The error text of the Go function.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct GoError(String);
+pub struct GoError(pub String);
 
 /// A boolean that is written as a value: `-flag true`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -81,6 +81,10 @@ fn a_mistyped_command_gets_an_error_and_a_suggestion() {
         assert_eq!((refusal.stderr, refusal.exit), (error, exit));
         assert!(refusal.stdout.starts_with("Usage: drover"), "{line}");
     }
+    assert_eq!(
+        refused("job status two -verbose").for_terminal,
+        "Options come before the arguments: put \"-verbose\" before \"two\"\n"
+    );
     assert_eq!(refused("job frobnicate").for_terminal, "Unknown command \"drover job frobnicate\".\n");
     assert_eq!(
         refused("job run -detatch x").stderr,

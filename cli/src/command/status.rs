@@ -55,7 +55,7 @@ async fn run(args: &StatusArgs, console: Console) -> Result<u8, Failure> {
                 .await
                 .map_err(|e| Failure::because("Error querying allocation", &e))?;
             let client = client.in_namespace(alloc["Namespace"].as_str().unwrap_or_default());
-            alloc::status::print_one(&client, console, &id, false, verbose, raw).await
+            alloc::status::print_one(&client, console, &id, alloc::status::Detail::Usual, verbose, raw).await
         }
         "nodes" => node::status::print_found(&client, console, &id, verbose, raw).await,
         "evals" => {

@@ -1,6 +1,6 @@
 //! What users type by mistake or from habit: a node's name for its ID, and a job for an allocation.
 
-use crate::agent::{Agent, job};
+use crate::agent::{Agent, eventually, job};
 
 #[test]
 fn a_node_is_found_by_its_name() {
@@ -18,6 +18,8 @@ fn a_node_is_found_by_its_name() {
     run("node eligibility -enable worker").ok();
     run("volume create volume.hcl").ok();
     assert!(run("volume status -type=host -node=worker").ok().contains("uploads"));
+    assert!(run("volume status -plugin-id=mkdir").ok().contains("uploads"));
+    assert!(!run("volume status -plugin-id=other").ok().contains("uploads"));
     for flag in ["drain", "lost-node", "like"] {
         run(&format!("operator whatif -{flag}=worker")).ok();
     }
@@ -66,4 +68,28 @@ fn the_command_that_a_plan_prints_can_be_pasted() {
     agent.file("my job.json", &job("web", "batch", "true", ""));
     let printed = agent.run(&["job", "plan", "-namespace=dev", "-json", "my job.json"]).text();
     assert!(printed.contains("job run -check-index 0 -namespace=dev -json 'my job.json'\n"), "{printed}");
+}
+
+#[test]
+fn habits_from_other_commands_work_or_get_a_true_answer() {
+    let agent = Agent::with_node(&["-dev"], "");
+    let run = |line: &str| agent.run(&line.split(' ').collect::<Vec<_>>());
+    for path in ["/v1/vars", "/v1/scaling/policies"] {
+        let answer = ureq::get(format!("{}{path}", agent.address)).call().unwrap();
+        assert_eq!(answer.headers()["x-nomad-index"], "1", "{path}");
+    }
+    agent.submit(&job("web", "batch", "sleep 600", ""));
+    run("job wait -timeout=2m web").ok();
+    assert!(run("job wait -timeout=-1s web").failed(1).contains("the time is negative"));
+    assert_eq!(
+        run("job revert web 0").failed(1),
+        "Job \"web\" is at version 0 already. 'drover job history web' lists its versions.\n"
+    );
+    let node = run("node status -self -stats").ok();
+    assert!(node.contains("\nCPU Stats\nCPU ") && node.contains("\nMemory Stats\nTotal "), "{node}");
+    let id = agent.get("/v1/allocations")[0]["ID"].as_str().unwrap().to_owned();
+    let detailed =
+        |flag: &str| run(&format!("alloc status {flag} {id}")).ok().contains("\nCPU Stats\nPercent ");
+    eventually("the figures of the task", || detailed("-stats").then_some(()));
+    assert!(!detailed("-verbose"));
 }

@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::eval::named;
 
+/// The default of `job_tracked_versions`: how many untagged versions of a job the servers keep.
+pub const DEFAULT_TRACKED_VERSIONS: u32 = 6;
+
 named!(
     /// How nodes are chosen among those that fit.
     SchedulerAlgorithm {

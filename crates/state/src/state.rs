@@ -24,7 +24,7 @@ use crate::table::allocs::Allocs;
 use crate::table::by_creation::ByCreation;
 use crate::table::capacity::Capacity;
 use crate::table::cluster::Cluster;
-use crate::table::jobs::{JobEntry, JobSummary, Jobs, TRACKED_VERSIONS};
+use crate::table::jobs::{JobEntry, JobSummary, Jobs};
 use crate::table::nodes::Nodes;
 use crate::table::root_keys::RootKeys;
 use crate::table::services::Services;
@@ -178,7 +178,7 @@ impl State {
     /// How many untagged versions are kept of a job.
     pub(crate) fn tracked_versions(&self) -> usize {
         let set = self.cluster.scheduler.as_ref().map_or(0, |config| config.tracked_versions);
-        if set == 0 { TRACKED_VERSIONS } else { set as usize }
+        (if set == 0 { model::operator::DEFAULT_TRACKED_VERSIONS } else { set }) as usize
     }
 
     /// The job version that a placement uses.

@@ -8,6 +8,7 @@ use crate::http::{ApiClient, path_segment};
 use crate::view::alloc::Usage;
 use crate::{find, view};
 use api::allocations::Allocation;
+use api::client::AllocUsage;
 use clap::Args;
 use serde_json::Value;
 
@@ -18,7 +19,7 @@ struct AllocStatus {
     /// Display short output: the newest event of each task only
     #[arg(long)]
     short: bool,
-    /// Accepted for compatibility; the usage of running tasks is always displayed
+    /// Display the details of each running task's use of memory and processors
     #[arg(long)]
     stats: bool,
     /// Display full information
@@ -57,7 +58,20 @@ async fn run(args: &AllocStatus, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::alloc(&client, prefix, args.verbose, now_ns()).await?;
     let client = client.in_namespace(&stub.namespace);
-    print_one(&client, console, &stub.id, args.short, args.verbose, raw.as_ref()).await
+    let detail = match (args.short, args.stats) {
+        (true, _) => Detail::Short,
+        (false, false) => Detail::Usual,
+        (false, true) => Detail::WithStats,
+    };
+    print_one(&client, console, &stub.id, detail, args.verbose, raw.as_ref()).await
+}
+
+/// How much is shown of each task.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Detail {
+    Short,
+    Usual,
+    WithStats,
 }
 
 /// Prints the allocation with this full ID.
@@ -65,7 +79,7 @@ pub(crate) async fn print_one(
     client: &ApiClient,
     console: Console,
     id: &str,
-    short: bool,
+    detail: Detail,
     verbose: bool,
     raw: Option<&Raw>,
 ) -> Result<u8, Failure> {
@@ -80,7 +94,7 @@ pub(crate) async fn print_one(
     let alloc: Allocation = api::json::from_value(&answer)
         .map_err(|e| Failure::new(format!("Error querying allocation: {e}")))?;
     let now_ns = now_ns();
-    if short {
+    if detail == Detail::Short {
         console.line(view::alloc::short(&alloc, verbose, now_ns));
         return Ok(0);
     }
@@ -93,8 +107,13 @@ pub(crate) async fn print_one(
         _ => None,
     };
     for (name, state) in alloc.task_states.iter().flatten() {
-        let usage = stats.as_ref().and_then(|stats| usage(stats, name));
-        console.line(format!("\n{}", view::alloc::section(&alloc, name, state, usage)));
+        let used = stats.as_ref().and_then(|stats| stats.tasks.get(name)).map(|task| &task.resource_usage);
+        console.line(format!("\n{}", view::alloc::section(&alloc, name, state, used.map(summary))));
+        for (heading, text) in
+            used.filter(|_| detail == Detail::WithStats).into_iter().flat_map(view::usage::task)
+        {
+            console.line(format!("\n{}\n{text}", console.heading(heading)));
+        }
     }
     if let Some(metric) = alloc.metrics.as_ref().filter(|_| verbose) {
         console.line(format!(
@@ -107,17 +126,14 @@ pub(crate) async fn print_one(
 }
 
 /// Fetches resource usage from the node. If that fails, the output only lacks CPU and memory usage.
-async fn stats(client: &ApiClient, id: &str) -> Option<Value> {
+async fn stats(client: &ApiClient, id: &str) -> Option<AllocUsage> {
     let path = format!("/v1/client/allocation/{}/stats", path_segment(id));
-    client.get::<Value>(&path, &[]).await.ok().map(|(stats, _)| stats)
+    client.get_typed(&path, &[]).await.ok().map(|(stats, _)| stats)
 }
 
-fn usage(stats: &Value, task: &str) -> Option<Usage> {
-    let usage = &stats["Tasks"][task]["ResourceUsage"];
-    let memory = &usage["MemoryStats"];
-    let memory_bytes =
-        memory["RSS"].as_u64().filter(|bytes| *bytes > 0).or_else(|| memory["Usage"].as_u64())?;
-    Some(Usage { cpu_mhz: usage["CpuStats"]["TotalTicks"].as_f64().unwrap_or(0.0), memory_bytes })
+fn summary(used: &api::client::Usage) -> Usage {
+    let memory_bytes = if used.memory.rss > 0 { used.memory.rss } else { used.memory.usage };
+    Usage { cpu_mhz: used.cpu.total_ticks, memory_bytes }
 }
 
 async fn ui_hint(args: &AllocStatus, client: &ApiClient) -> Option<Hint> {

@@ -42,11 +42,20 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
         Err(_) => tagged(&client, &path, version, &stub.id).await?,
     };
     let body = RevertRequest { job_id: stub.id.clone(), job_version: number, ..RevertRequest::default() };
-    let (answer, _) = client
-        .put::<_, Value>(&format!("{path}/revert"), &[], &body)
-        .await
-        .map_err(|e| Failure::because(error_prefix, &e))?;
-    monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await
+    match client.put::<_, Value>(&format!("{path}/revert"), &[], &body).await {
+        Ok((answer, _)) => monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await,
+        Err(_) if is_current(&client, &path, number).await => Err(Failure::new(format!(
+            "Job {:?} is at version {number} already. 'drover job history {}' lists its versions.",
+            stub.id,
+            crate::output::visible(&stub.id)
+        ))),
+        Err(error) => Err(Failure::because(error_prefix, &error)),
+    }
+}
+
+/// False also if the job cannot be read.
+async fn is_current(client: &ApiClient, path: &str, version: u64) -> bool {
+    client.get::<Value>(path, &[]).await.is_ok_and(|(job, _)| job["Version"] == version)
 }
 
 async fn tagged(client: &ApiClient, path: &str, tag: &str, id: &str) -> Result<u64, Failure> {

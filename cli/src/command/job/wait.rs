@@ -1,6 +1,6 @@
 //! `job wait`: wait until all desired allocations of a job's present version are running or complete, or the job fails.
 
-use crate::args::General;
+use crate::args::{General, GoDuration, GoError};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::http::{ApiClient, path_segment};
@@ -19,9 +19,9 @@ struct JobWait {
     /// Display full information
     #[arg(long)]
     verbose: bool,
-    /// Fail after this many seconds. Default: no timeout
-    #[arg(long, value_name = "seconds")]
-    timeout: Option<u64>,
+    /// Fail after this time, such as 2m, or after this many seconds. Default: no timeout
+    #[arg(long, value_name = "duration", value_parser = seconds_or_duration)]
+    timeout: Option<Duration>,
     /// ID or prefix.
     #[arg(hide = true)]
     job: String,
@@ -34,8 +34,16 @@ pub(super) fn command() -> Command {
             "The exit status is 0 once they are. It is 1 if the job will not get there, its update fails, or \
              the timeout passes.",
         )
-        .example("-timeout=120 web")
+        .example("-timeout=2m web")
         .arity(Arity::one("<job>"))
+}
+
+fn seconds_or_duration(text: &str) -> Result<Duration, GoError> {
+    if let Ok(seconds) = text.parse() {
+        return Ok(Duration::from_secs(seconds));
+    }
+    let ns = u64::try_from(text.parse::<GoDuration>()?.0);
+    ns.map(Duration::from_nanos).map_err(|_| GoError("the time is negative".to_owned()))
 }
 
 async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
@@ -45,10 +53,11 @@ async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {
     let work = until_reached(&client, console, &stub.id, args.verbose);
     match args.timeout {
         None => work.await?,
-        Some(seconds) => tokio::time::timeout(Duration::from_secs(seconds), work).await.map_err(|_| {
+        Some(limit) => tokio::time::timeout(limit, work).await.map_err(|_| {
             Failure::new(format!(
-                "Job {:?} did not reach its desired allocations within {seconds} s; try: drover job explain {}",
+                "Job {:?} did not reach its desired allocations within {} s; try: drover job explain {}",
                 stub.id,
+                limit.as_secs_f64(),
                 crate::output::visible(&stub.id)
             ))
         })??,

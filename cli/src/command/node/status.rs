@@ -7,6 +7,7 @@ use crate::definition::{Arity, Command, Hint};
 use crate::http::{ApiClient, path_segment};
 use crate::{find, output, view};
 use api::allocations::{AllocStub, Allocation};
+use api::client::HostStats;
 use api::nodes::{Node, NodeStub};
 use clap::Args;
 use serde_json::Value;
@@ -19,7 +20,7 @@ struct NodeStatus {
     /// Display the node of the queried agent
     #[arg(long = "self")]
     own: bool,
-    /// Accepted for compatibility; has no effect
+    /// Display the use of one node's processors, memory and disks
     #[arg(long)]
     stats: bool,
     /// Display the number of running allocations of each node
@@ -185,6 +186,9 @@ async fn print_one(
             view::node::allocated(&node, &allocs)
         ));
     }
+    if args.stats {
+        print_stats(client, console, id).await;
+    }
     let stubs: Vec<AllocStub> = allocs.iter().map(stub).collect();
     console.line(format!(
         "\n{}\n{}",
@@ -192,6 +196,18 @@ async fn print_one(
         view::alloc::list(&stubs, args.verbose, now_ns())
     ));
     Ok(0)
+}
+
+/// A node that is down has no figures, and the rest of its status is still of use.
+async fn print_stats(client: &ApiClient, console: Console, id: &str) {
+    match client.get_typed::<HostStats>("/v1/client/stats", &[("node_id", id)]).await {
+        Ok((stats, _)) => {
+            for (heading, text) in view::usage::host(&stats) {
+                console.line(format!("\n{}\n{text}", console.heading(heading)));
+            }
+        }
+        Err(error) => console.error(format!("Error fetching node stats: {error}")),
+    }
 }
 
 async fn allocations(client: &ApiClient, id: &str) -> Result<Vec<Allocation>, Failure> {

@@ -22,7 +22,7 @@ struct VolumeStatus {
     /// csi or host. Default both
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
-    /// Accepted for compatibility; has no effect
+    /// Only volumes of this plugin
     #[arg(long, value_name = "id")]
     plugin_id: Option<String>,
     /// Only volumes of the node with this ID or name
@@ -68,7 +68,9 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
         query.extend(node.clone().map(|node| ("node_id", node)));
         query.extend(args.node_pool.clone().map(|pool| ("node_pool", pool)));
         let found = volumes(&client, kind, id, &query).await;
-        let found = found.map_err(|error| Failure::new(format!("Error listing {name} volumes: {error}")))?;
+        let mut found =
+            found.map_err(|error| Failure::new(format!("Error listing {name} volumes: {error}")))?;
+        found.retain(|volume| args.plugin_id.as_deref().is_none_or(|plugin| volume["PluginID"] == plugin));
         match (&raw, id) {
             (Some(raw), "") => {
                 print_raw(console, raw, &found)?;

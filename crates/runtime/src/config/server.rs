@@ -186,7 +186,7 @@ impl Default for Server {
             acl_token_gc_threshold: Duration::ZERO,
             node_gc_threshold: 24 * HOUR,
             deployment_gc_threshold: HOUR,
-            job_tracked_versions: 6,
+            job_tracked_versions: model::operator::DEFAULT_TRACKED_VERSIONS,
             job_max_priority: 100,
             job_default_priority: 50,
             job_max_count: 0,

@@ -15,9 +15,6 @@ use serde::{Deserialize, Serialize};
 
 use super::by_creation::Created;
 
-/// Default for `job_tracked_versions`: the number of untagged versions kept per job.
-pub const TRACKED_VERSIONS: usize = 6;
-
 /// A job's current version and its summary.
 #[derive(Debug, Clone)]
 pub(crate) struct JobEntry {

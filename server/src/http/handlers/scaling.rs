@@ -65,7 +65,7 @@ pub(crate) async fn policies(app: &Arc<App>, request: &Request) -> Result<Respon
             found.extend(wanted.map(|policy| ScalingPolicyStub::new(of, policy)));
         }
         found.sort_by(|a, b| a.id.cmp(&b.id));
-        Found::new(found, state.table_index(Table::Jobs))
+        Found::new(found, state.table_index(Table::Jobs).max(1))
     })
     .await
 }

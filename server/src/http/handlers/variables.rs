@@ -41,7 +41,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
         let filter_view = FilterView::new("*VariableEncrypted", |variable: &&Arc<Variable>| json(variable));
         let page = page::take(found.into_iter(), options, token, filter_view);
         let show = |variable: &Arc<Variable>| VariableDecrypted::new(variable, None);
-        Page::found(page, state.table_index(Table::Variables), show)
+        Page::found(page, state.table_index(Table::Variables).max(1), show)
     })
     .await
 }
