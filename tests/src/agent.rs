@@ -2,27 +2,23 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 use std::fs;
-use std::net::{TcpListener, TcpStream};
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::thread::sleep;
-use std::time::{Duration, Instant};
-
 use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::Command;
 
+use eventually::TIMEOUT;
+use eventually::blocking::eventually;
 use tempfile::TempDir;
 
-/// Startup timeout.
-const TIMEOUT: Duration = Duration::from_secs(60);
-const PAUSE: Duration = Duration::from_millis(100);
-/// Lines of its log that a failed test shows.
-const LOG_TAIL: usize = 40;
+use crate::agent_process::{AgentProcess, tail};
+use crate::cluster::free_ports;
 
 /// The process and its directory, both cleaned up on drop.
 pub struct Agent {
     dir: TempDir,
     http: u16,
-    child: Child,
+    process: AgentProcess,
 }
 
 impl Agent {
@@ -51,27 +47,22 @@ impl Agent {
 
     fn start(program: &Path, block: &str, flags: &[&str], probe: &str, ready: &str) -> Self {
         let dir = tempfile::Builder::new().prefix("drover-contract-").tempdir().unwrap();
-        let listeners: Vec<_> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-        let ports: Vec<u16> = listeners.iter().map(|own| own.local_addr().unwrap().port()).collect();
-        drop(listeners);
+        let ports = free_ports(3).unwrap();
         let config = dir.path().join("agent.hcl");
-        let [http, rpc, serf] = ports[..] else { panic!("three listeners have three ports") };
+        let [http, rpc, serf] = ports[..] else { panic!("three ports were asked for") };
         let ports = format!("ports {{\n  http = {http}\n  rpc = {rpc}\n  serf = {serf}\n}}\n");
         let data = dir.path().join("data");
         fs::write(&config, format!("data_dir = \"{}\"\n{ports}{block}", data.display())).unwrap();
-        let log = fs::File::create(dir.path().join("log")).unwrap();
         let mut command = Command::new(program);
-        command.arg("agent").args(flags).arg("-config").arg(&config).current_dir(dir.path());
-        let errors = log.try_clone().unwrap();
-        let child = command.stdin(Stdio::null()).stdout(log).stderr(errors).spawn().unwrap();
-        let agent = Agent { dir, http, child };
-        let deadline = Instant::now() + TIMEOUT;
+        command.current_dir(dir.path());
+        let process = AgentProcess::start(&mut command, flags, &config, dir.path().join("log")).unwrap();
+        let mut agent = Agent { dir, http, process };
         // Generating the first root key takes a moment. Until then, allocations have no signing key.
         for (probe, ready) in [(probe, ready), ("/.well-known/jwks.json", "kid")] {
-            while !agent.get(probe).is_some_and(|answer| answer.contains(ready)) {
-                assert!(Instant::now() < deadline, "the agent is not ready in time\n{}", agent.log());
-                sleep(PAUSE);
-            }
+            eventually("the start of the agent", || {
+                assert!(agent.process.ended().is_none(), "the agent ended: {}", agent.log());
+                agent.get(probe).filter(|answer| answer.contains(ready)).ok_or_else(|| agent.log())
+            });
         }
         agent
     }
@@ -93,17 +84,14 @@ impl Agent {
 
     /// The tail of the log.
     pub fn log(&self) -> String {
-        let log = fs::read_to_string(self.dir.path().join("log")).unwrap_or_default();
-        let lines: Vec<_> = log.lines().collect();
-        lines[lines.len().saturating_sub(LOG_TAIL)..].join("\n")
+        tail(&self.process.log())
     }
 }
 
 impl Drop for Agent {
     fn drop(&mut self) {
-        // The process may have exited already.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        // A test that is ending can do nothing about a failure.
+        let _ = self.process.kill();
         drover::detach_below(self.dir.path());
     }
 }

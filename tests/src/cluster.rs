@@ -7,13 +7,14 @@ mod setup;
 use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail, ensure};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::agent_process::{AgentProcess, tail};
 use crate::fault::process::{self, Signal};
 pub use machine::free_ports;
 use machine::kill_below;
@@ -26,8 +27,6 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(40);
 /// Timeout of a graceful shutdown.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
-/// Lines of each log that a failed test shows.
-const LOG_TAIL: usize = 40;
 
 /// Processes of one cluster.
 pub struct Cluster {
@@ -46,7 +45,7 @@ struct Agent {
     reached_at: SocketAddr,
     host: Host,
     server: bool,
-    child: Option<Child>,
+    child: Option<AgentProcess>,
     /// Overrides the cluster's binary.
     bin: Option<PathBuf>,
 }
@@ -235,19 +234,9 @@ impl Cluster {
     /// When the program cannot be started.
     pub fn spawn_with(&mut self, number: usize, env: &[(&str, &str)]) -> anyhow::Result<()> {
         let name = self.agents[number].name.clone();
-        let log = fs::File::options()
-            .create(true)
-            .append(true)
-            .open(self.dir.path().join(format!("{name}.log")))?;
+        let log = self.dir.path().join(format!("{name}.log"));
         let mut program = self.program(number);
-        let child = program
-            .args(["agent", "-config"])
-            .arg(self.config(&name))
-            .envs(env.iter().copied())
-            .stdin(Stdio::null())
-            .stdout(log.try_clone()?)
-            .stderr(log)
-            .spawn()
+        let child = AgentProcess::start(program.envs(env.iter().copied()), &[], &self.config(&name), log)
             .with_context(|| format!("starting {program:?}"))?;
         self.agents[number].child = Some(child);
         Ok(())
@@ -271,7 +260,6 @@ impl Cluster {
     pub fn kill(&mut self, number: usize) -> anyhow::Result<()> {
         if let Some(mut child) = self.agents[number].child.take() {
             child.kill()?;
-            child.wait()?;
         }
         Ok(())
     }
@@ -282,9 +270,9 @@ impl Cluster {
     /// When it cannot be signalled, or does not end in time: it is killed then.
     pub async fn stop(&mut self, number: usize) -> anyhow::Result<()> {
         let Some(child) = &mut self.agents[number].child else { return Ok(()) };
-        process::send(child.id(), Signal::Terminate)?;
+        process::send(child.pid(), Signal::Terminate)?;
         let deadline = Instant::now() + STOP_TIMEOUT;
-        while child.try_wait()?.is_none() {
+        while child.ended().is_none() {
             if Instant::now() >= deadline {
                 self.kill(number)?;
                 bail!("agent {number} did not end within {STOP_TIMEOUT:?}");
@@ -297,14 +285,14 @@ impl Cluster {
 
     /// The exit status of an agent that exited on its own. Marks the agent as not running.
     pub fn ended(&mut self, number: usize) -> Option<ExitStatus> {
-        let status = self.agents[number].child.as_mut()?.try_wait().ok()??;
+        let status = self.agents[number].child.as_mut()?.ended()?;
         self.agents[number].child = None;
         Some(status)
     }
 
     /// The process of an agent that runs.
     pub fn pid(&self, number: usize) -> Option<u32> {
-        self.agents[number].child.as_ref().map(Child::id)
+        self.agents[number].child.as_ref().map(AgentProcess::pid)
     }
 
     /// The servers' advertised RPC addresses.
@@ -443,8 +431,8 @@ impl Cluster {
 
     /// Resident memory of the largest server, MiB.
     pub fn largest_memory_mib(&self) -> f64 {
-        let resident = |child: &Child| {
-            let statm = fs::read_to_string(format!("/proc/{}/statm", child.id())).unwrap_or_default();
+        let resident = |child: &AgentProcess| {
+            let statm = fs::read_to_string(format!("/proc/{}/statm", child.pid())).unwrap_or_default();
             statm.split(' ').nth(1).and_then(|pages| pages.parse::<f64>().ok()).unwrap_or(0.0) * 4096.0
         };
         let servers =
@@ -457,20 +445,15 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         if std::thread::panicking() {
             for number in 0..self.agents.len() {
-                let log = self.log(number);
-                let tail: Vec<_> = log.lines().rev().take(LOG_TAIL).collect();
-                let tail: Vec<_> = tail.into_iter().rev().collect();
-                eprintln!("--- the end of what {} logged\n{}", self.agents[number].name, tail.join("\n"));
+                eprintln!(
+                    "--- the end of what {} logged\n{}",
+                    self.agents[number].name,
+                    tail(&self.log(number))
+                );
             }
         }
         // Client agents leave their tasks running, so kill every process under the cluster's directory too.
-        for agent in &mut self.agents {
-            if let Some(mut child) = agent.child.take() {
-                // The process may have exited already.
-                let _ = child.kill();
-                let _ = child.wait();
-            }
-        }
+        self.agents.clear();
         kill_below(self.dir.path());
         drover::detach_below(self.dir.path());
     }

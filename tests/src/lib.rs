@@ -2,10 +2,10 @@
 //! client agents, histories and promise checks.
 
 pub mod agent;
+pub mod agent_process;
 pub mod browser;
 pub mod chaos;
 pub mod cluster;
-pub mod eventually;
 pub mod fault;
 pub mod history;
 pub mod image;
@@ -14,3 +14,5 @@ pub mod job;
 pub mod region;
 pub mod swarm;
 pub mod workload;
+
+pub use eventually;

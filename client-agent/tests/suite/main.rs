@@ -29,32 +29,13 @@ mod unused_keys;
 mod users;
 mod vault;
 
-use std::time::{Duration, Instant};
-
-/// How long a test waits for anything.
-const TIMEOUT: Duration = Duration::from_secs(120);
+use ::eventually::TIMEOUT;
+use ::eventually::in_memory::eventually;
 
 /// Waits until `list` is empty. On timeout, the panic shows what remains.
 async fn until_none(what: &str, mut list: impl FnMut() -> Vec<String>) {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        let left = list();
-        if left.is_empty() {
-            return;
-        }
-        assert!(Instant::now() < deadline, "{what} after {TIMEOUT:?}: {left:#?}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-}
-
-/// Waits until a condition holds; the text names it in the panic.
-async fn eventually<T>(what: &str, mut holds: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        if let Some(value) = holds() {
-            return value;
-        }
-        assert!(Instant::now() < deadline, "not within {TIMEOUT:?}: {what}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    eventually(&format!("an empty list ({what})"), || {
+        Some(list()).filter(|left| !left.is_empty()).map_or(Ok(()), Err)
+    })
+    .await;
 }

@@ -9,6 +9,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("acl", &["gotext", "hcl1", "model"]),
     ("hcl1", &[]),
     ("memory", &[]),
+    ("eventually", &[]),
     ("require", &[]),
     ("artifact", &["transport"]),
     ("gotext", &[]),

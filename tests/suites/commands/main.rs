@@ -1,8 +1,27 @@
-//! Compares recorded output of Nomad's CLI, step by step, with Drover's against a fresh agent.
+//! The command line, as a user runs it. This file compares recorded output of Nomad's CLI, step by step, with Drover's
+//! against a fresh agent. The modules test what the recordings lack.
 //!
 //! `open.txt` lists known mismatches with reasons. An unlisted mismatch fails the suite. So does a listed step that
 //! matches, unless its reason starts with `timing`.
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+
+mod addresses;
+mod agent;
+mod boot;
+mod configuration;
+mod demo;
+mod discovery;
+mod golden;
+mod guards;
+mod hosts;
+mod inside;
+mod jobs;
+mod metrics;
+mod mistakes;
+mod operators;
+mod quotas;
+mod reload;
+mod task_start;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -5,7 +5,6 @@ use std::io::Write;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use artifact::{Isolation, Limits, Mode, Order, Request};
 use tempfile::TempDir;
@@ -117,15 +116,6 @@ pub(crate) fn finish(child: Child) -> Result<(), String> {
 #[track_caller]
 pub(crate) fn assert_fails(outcome: Result<(), String>, words: &str) {
     assert!(outcome.as_ref().is_err_and(|why| why.contains(words)), "expected {words:?}, got {outcome:?}");
-}
-
-#[track_caller]
-pub(crate) fn eventually(what: &str, holds: impl Fn() -> bool) {
-    let until = Instant::now() + Duration::from_secs(60);
-    while !holds() {
-        assert!(Instant::now() < until, "never: {what}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
 }
 
 pub(crate) fn names(dir: &Path) -> Vec<String> {

@@ -7,6 +7,7 @@ use std::sync::{Mutex, mpsc};
 use crate::node::*;
 use crate::repository::Repository;
 use crate::server::{Server, ok};
+use eventually::blocking::eventually;
 
 /// A fetch whose first request has arrived and is not answered before the sender is dropped.
 fn waiting(node: &Node, kind: &str) -> (Child, mpsc::Sender<()>) {

@@ -4,7 +4,7 @@ use model::FeatureLevel;
 use raft::{LevelError, Options};
 use state::{Command, Envelope};
 
-use crate::server::{Server, eventually, eventually_async, leader, noop, settle, stop_all, three, write};
+use crate::server::{Server, eventually, leader, noop, settle, stop_all, three, write};
 
 const LEVEL: FeatureLevel = FeatureLevel::KNOWN;
 
@@ -20,8 +20,8 @@ async fn restart(server: &mut Server, edit: fn(&mut Options)) {
 
 /// Asks the leader until its answer is `wanted`.
 async fn agreement_becomes(servers: &[Server], wanted: Result<(), LevelError>) {
-    let agrees = async || servers[leader(servers).await].raft().agree_on_level(LEVEL).await == wanted;
-    eventually_async(&format!("{wanted:?}"), agrees).await;
+    let agrees = || async { servers[leader(servers).await].raft().agree_on_level(LEVEL).await == wanted };
+    ::eventually::eventually(&format!("{wanted:?}"), agrees).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

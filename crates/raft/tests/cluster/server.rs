@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+pub(crate) use ::eventually::{TIMEOUT, in_memory::eventually};
 use model::{Evaluation, RootKey};
 use proto::peer_connection::{self, Handler};
 use raft::{Committed, Options, ProposeError, Raft, StartError};
@@ -13,9 +14,6 @@ use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tonic::transport::Server as Grpc;
-
-/// A busy machine needs several elections to pass the largest rows on.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A server that can be stopped and started again.
 pub(crate) struct Server {
@@ -151,19 +149,6 @@ impl Server {
 
     pub(crate) fn index(&self) -> u64 {
         self.raft().state().index()
-    }
-}
-
-/// Polls until `condition` holds.
-pub(crate) async fn eventually(what: &str, mut condition: impl FnMut() -> bool) {
-    eventually_async(what, async || condition()).await;
-}
-
-pub(crate) async fn eventually_async(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition().await {
-        assert!(Instant::now() < deadline, "not in time: {what}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 

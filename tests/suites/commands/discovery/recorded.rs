@@ -19,7 +19,7 @@ const OF_CONSUL: [(&str, &[&str]); 4] = [
 ];
 
 pub(super) fn steps(file: &str) -> Vec<Value> {
-    let path = format!("{}/../tests/consul/{file}.json", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/consul/{file}.json", env!("CARGO_MANIFEST_DIR"));
     serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap()
 }
 

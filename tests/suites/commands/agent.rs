@@ -1,17 +1,15 @@
 //! An agent under test, and commands against it.
 
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
-use std::sync::{Arc, Mutex};
+use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
-
-/// Timeout of every wait.
-const TIMEOUT: Duration = Duration::from_secs(120);
+use tests::agent_process::{AgentProcess, tail};
+use tests::eventually::TIMEOUT;
+pub(crate) use tests::eventually::blocking::eventually;
 
 /// A command for the binary, isolated from the developer's environment.
 pub(crate) fn drover(temporary: &Path) -> Command {
@@ -19,7 +17,7 @@ pub(crate) fn drover(temporary: &Path) -> Command {
 }
 
 pub(crate) fn drover_under(wrapper: &[&str], temporary: &Path) -> Command {
-    let words = [wrapper, &[env!("CARGO_BIN_EXE_drover")]].concat();
+    let words = [wrapper, &[crate::PROGRAM]].concat();
     let mut command = Command::new(words[0]);
     command.args(&words[1..]);
     for (name, _) in std::env::vars_os() {
@@ -36,37 +34,13 @@ pub(crate) fn drover_under(wrapper: &[&str], temporary: &Path) -> Command {
     command
 }
 
-/// Polls until `found` gives something.
-pub(crate) fn eventually<T>(what: &str, mut found: impl FnMut() -> Option<T>) -> T {
-    let end = Instant::now() + TIMEOUT;
-    loop {
-        if let Some(value) = found() {
-            return value;
-        }
-        assert!(Instant::now() < end, "{what} did not come within {TIMEOUT:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
 /// A running agent. Dropping it ends it.
 pub(crate) struct Agent {
-    child: Child,
+    process: AgentProcess,
     /// Holds the agent's temporary directories and the test's configuration files.
     pub(crate) dir: TempDir,
     /// `http://ip:port`.
     pub(crate) address: String,
-    log: Arc<Mutex<String>>,
-}
-
-/// Collects one output stream of the process.
-fn gather(from: impl std::io::Read + Send + 'static, into: Arc<Mutex<String>>) {
-    std::thread::spawn(move || {
-        for line in BufReader::new(from).lines().map_while(Result::ok) {
-            let mut text = into.lock().unwrap();
-            text.push_str(&line);
-            text.push('\n');
-        }
-    });
 }
 
 /// A configuration block that lets the OS choose all ports.
@@ -83,27 +57,18 @@ impl Agent {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("agent.hcl");
         std::fs::write(&file, format!("{FREE_PORTS}{config}")).unwrap();
-        let mut child = drover_under(wrapper, dir.path())
-            .arg("agent")
-            .args(flags)
-            .arg("-config")
-            .arg(&file)
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let (banner, log) = (Arc::new(Mutex::new(String::new())), Arc::new(Mutex::new(String::new())));
-        gather(child.stdout.take().unwrap(), Arc::clone(&banner));
-        gather(child.stderr.take().unwrap(), Arc::clone(&log));
+        let mut program = drover_under(wrapper, dir.path());
+        let mut process =
+            AgentProcess::start(&mut program, flags, &file, dir.path().join("agent.out")).unwrap();
         let address = eventually("the banner", || {
-            let text = banner.lock().unwrap();
-            assert!(child.try_wait().unwrap().is_none(), "the agent ended: {text}{}", log.lock().unwrap());
+            assert!(process.ended().is_none(), "the agent ended: {}", process.log());
+            let text = process.log();
             text.contains("Drover agent started!").then_some(())?;
             let line = text.lines().find(|line| line.contains("Advertise Addrs"))?;
             let address = line.split("HTTP: ").nth(1)?.split(';').next()?;
             Some(format!("http://{}", address.trim()))
         });
-        Agent { child, dir, address, log }
+        Agent { process, dir, address }
     }
 
     /// Like `start`, and waits until a node is ready.
@@ -146,13 +111,12 @@ impl Agent {
     }
 
     pub(crate) fn pid(&self) -> u32 {
-        self.child.id()
+        self.process.pid()
     }
 
     /// Kills it as `kill -9` does.
     pub(crate) fn kill(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
+        self.process.kill().unwrap();
     }
 
     /// Writes a file that commands can name.
@@ -163,41 +127,39 @@ impl Agent {
     }
 
     pub(crate) fn signal(&self, signal: Signal) {
-        kill(Pid::from_raw(i32::try_from(self.child.id()).unwrap()), signal).unwrap();
+        kill(Pid::from_raw(i32::try_from(self.process.pid()).unwrap()), signal).unwrap();
     }
 
     /// What it has logged so far.
     pub(crate) fn log(&self) -> String {
-        self.log.lock().unwrap().clone()
+        self.process.log()
     }
 
     /// Waits for a line of its log.
     pub(crate) fn wait_for_log(&self, part: &str) {
-        eventually(part, || self.log.lock().unwrap().contains(part).then_some(()));
+        eventually(part, || self.log().contains(part));
     }
 
     /// Stops the agent gracefully and returns its exit status.
     pub(crate) fn end(&mut self) -> Option<i32> {
         self.signal(Signal::SIGTERM);
-        eventually("the end of the agent", || self.child.try_wait().unwrap()).code()
+        eventually("the end of the agent", || self.process.ended()).code()
     }
 }
 
 impl Drop for Agent {
     fn drop(&mut self) {
-        if !matches!(self.child.try_wait(), Ok(None)) {
+        if self.process.ended().is_some() {
             return;
         }
         // Try SIGTERM first, so that a development agent stops its tasks.
         self.signal(Signal::SIGTERM);
         let end = Instant::now() + TIMEOUT;
-        while Instant::now() < end && matches!(self.child.try_wait(), Ok(None)) {
+        while Instant::now() < end && self.process.ended().is_none() {
             std::thread::sleep(Duration::from_millis(50));
         }
-        let _gone = self.child.kill();
-        let _reaped = self.child.wait();
         if std::thread::panicking() {
-            eprintln!("--- the agent's log\n{}", self.log.lock().unwrap());
+            eprintln!("--- the agent's log\n{}", tail(&self.log()));
         }
     }
 }
