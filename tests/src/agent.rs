@@ -45,6 +45,11 @@ impl Agent {
         )
     }
 
+    /// An agent in development mode on loopback, with this configuration. It does not wait for its node.
+    pub fn dev_with(program: &Path, config: &str) -> Self {
+        Agent::start(program, config, &["-dev", "-bind=127.0.0.1"], "/v1/agent/health", "ok")
+    }
+
     fn start(program: &Path, block: &str, flags: &[&str], probe: &str, ready: &str) -> Self {
         let dir = tempfile::Builder::new().prefix("drover-contract-").tempdir().unwrap();
         let ports = free_ports(3).unwrap();

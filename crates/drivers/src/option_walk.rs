@@ -1,4 +1,5 @@
-//! Checks that every option which a driver accepts is in force, or is warned about by name.
+//! Checks that every option which a driver accepts is in force, or is warned about by name, and that the
+//! reference lists just those options.
 //!
 //! The lists of options are those that the drivers hand to `ConfigReader`, so a new option fails a test here until it
 //! has a case.
@@ -39,7 +40,7 @@ pub(crate) fn cases(table: &str) -> Vec<Case> {
 }
 
 /// `describe` returns all that a task with this configuration gets, or the error. `base` has the required options.
-pub(crate) fn walk(base: &Value, cases: &[Case], describe: impl Fn(&TaskConfig) -> String) {
+pub(crate) fn walk(driver: &str, base: &Value, cases: &[Case], describe: impl Fn(&TaskConfig) -> String) {
     ACCEPTED.take();
     let of = |config: &Value| {
         let port = AllocatedPort { label: "http".into(), value: 20_001, ..AllocatedPort::default() };
@@ -63,11 +64,22 @@ pub(crate) fn walk(base: &Value, cases: &[Case], describe: impl Fn(&TaskConfig) 
     };
     let (known, untried): (Vec<_>, Vec<_>) = ACCEPTED.take().into_iter().partition(tried);
     assert!(!known.is_empty() && untried.is_empty(), "no case shows that these are in force: {untried:?}");
+    let is_block = |option: &str| known.iter().any(|other| other.starts_with(&format!("{option}.")));
+    // The reference says in one sentence that `mounts` is the older name of `mount`.
+    let keys =
+        known.iter().map(String::as_str).filter(|option| !is_block(option) && !option.starts_with("mounts."));
+    assert_eq!(in_reference(driver), keys.collect(), "the options of {driver} in docs/reference/drivers.md");
+}
+
+fn in_reference(driver: &str) -> BTreeSet<&'static str> {
+    let mut sections = include_str!("../../../docs/reference/drivers.md").split("\n## ");
+    let section = sections.find(|section| section.lines().next() == Some(driver)).unwrap_or_default();
+    section.lines().filter_map(|row| row.strip_prefix("| `")?.split('`').next()).collect()
 }
 
 fn walk_program(program: &dyn Program, base: &Value, tables: &[&str]) {
     let cases: Vec<Case> = tables.iter().copied().flat_map(cases).collect();
-    walk(base, &cases, |task| format!("{:?}", program.plan(task)));
+    walk(program.name(), base, &cases, |task| format!("{:?}", program.plan(task)));
 }
 
 fn open_isolation() -> exec::plugin_config::Settings {

@@ -33,6 +33,12 @@ impl Agent {
         Agent::with_tap(agent::Agent::with_acls(Path::new(PROGRAM), dev))
     }
 
+    /// Has ACLs and a log file, which examples of the reference need.
+    pub(crate) fn for_examples() -> Self {
+        let config = "log_file = \"drover.log\"\nacl { enabled = true }\n";
+        Agent::with_tap(agent::Agent::dev_with(Path::new(PROGRAM), config))
+    }
+
     fn with_tap(agent: agent::Agent) -> Self {
         Agent { tap: Tap::before(agent.port()), agent }
     }

@@ -7,6 +7,8 @@
 mod acl;
 mod agent;
 mod described;
+#[path = "../operations/acl/provider.rs"]
+mod provider;
 mod reference;
 mod tap;
 mod walk;

@@ -20,13 +20,10 @@ use super::described::Described;
 
 /// The endpoints that work and have no example, with what the reference says instead.
 const WITHOUT_EXAMPLE: &[(&str, &str)] = &[
-    ("put /v1/acl/oidc/auth-url", "It needs an OIDC provider. `drover login` sends this request."),
-    ("put /v1/acl/oidc/complete-auth", "It needs an OIDC provider. `drover login` sends this request."),
     (
         "delete /v1/operator/raft/peer",
         "It needs a second server. `drover operator raft remove-peer` sends it.",
     ),
-    ("get /v1/agent/monitor/export", "It needs a server with a `log_file`."),
     ("put /v1/client/volume", "Only servers send it."),
     ("delete /v1/client/volume/{volume}", "Only servers send it."),
     ("put /ui/{rest}", "Only browsers send it."),
@@ -60,7 +57,7 @@ fn keep_rest(path: &str, rest: &str) {
 
 #[test]
 fn the_reference_is_current_and_its_examples_work() {
-    let agent = Agent::with_acls(true);
+    let agent = Agent::for_examples();
     let served = agent.get("/v1/openapi.json").unwrap();
     let document: Value = serde_json::from_str(&served).unwrap();
     keep("docs/reference/openapi.json", &(layout::json(&document, 400) + "\n"));

@@ -129,7 +129,7 @@ fn every_option_of_docker_is_in_force_or_warned_about() {
     let shared = TaskNetwork::Shared(SharedNetwork { hostname: "group".into(), ..SharedNetwork::default() });
     for (network, table) in [(TaskNetwork::Host, IN_OWN_NETWORK), (shared, IN_NETWORK_OF_GROUP)] {
         let cases: Vec<Case> = [IN_FORCE, MOUNT, &older, WARNED, table].into_iter().flat_map(cases).collect();
-        walk(&json!({"image": "box:1"}), &cases, |task| {
+        walk("docker", &json!({"image": "box:1"}), &cases, |task| {
             let task = TaskConfig { network: network.clone(), ..task.clone() };
             description(&task).unwrap_or_else(|error| error.to_string())
         });

@@ -14,6 +14,7 @@ use tests::eventually::TIMEOUT;
 use super::repository;
 use crate::agent::Agent;
 use crate::described::Described;
+use crate::provider;
 use crate::tap::Exchange;
 
 const PAUSE: Duration = Duration::from_millis(200);
@@ -40,6 +41,7 @@ struct Step<'a> {
     arguments: &'a str,
     until: Option<Regex>,
     saves: Vec<(&'a str, &'a str)>,
+    signs_in: bool,
 }
 
 type Variables = BTreeMap<String, String>;
@@ -61,6 +63,9 @@ pub(super) fn run(agent: &Agent, described: &mut Described) -> Vec<Example> {
             variables
                 .insert((*name).to_owned(), value.as_str().map_or_else(|| value.to_string(), str::to_owned));
         }
+        if step.signs_in {
+            variables.extend(sign_in(&exchange));
+        }
         if step.shown {
             let (method, template) = described.find(&exchange).unwrap();
             let operation = format!("{} {template}", method.replace("post", "put"));
@@ -70,15 +75,35 @@ pub(super) fn run(agent: &Agent, described: &mut Described) -> Vec<Example> {
     examples
 }
 
-/// The agent's address, and a provider's key and token for the example of a login.
+/// The agent's address, and what the examples of logins need from their providers.
 fn first_variables(agent: &Agent) -> Variables {
-    let provider: Value = serde_json::from_str(include_str!("../../../contract/acl_jwts.json")).unwrap();
+    let jwts: Value = serde_json::from_str(include_str!("../../../contract/acl_jwts.json")).unwrap();
     let variables = [
         ("NOMAD_ADDR", agent.address()),
-        ("PUBLIC_KEY", provider["pub"].as_str().unwrap().replace('\n', "\\n")),
-        ("JWT", provider["jwts"]["good"].as_str().unwrap().to_owned()),
+        ("PUBLIC_KEY", jwts["pub"].as_str().unwrap().replace('\n', "\\n")),
+        ("ISSUER", provider::start(provider::Habits::Usual)),
+        ("CLIENT_SECRET", provider::CLIENT_SECRET.to_owned()),
+        ("JWT", jwts["jwts"]["good"].as_str().unwrap().to_owned()),
     ];
     variables.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
+}
+
+/// Opens the `AuthURL` of an answer as a browser would, and returns `CODE` and `STATE` from the provider's redirect.
+fn sign_in(exchange: &Exchange) -> [(String, String); 2] {
+    let answer: Value = serde_json::from_slice(&exchange.body).unwrap();
+    let mut curl = Command::new("curl");
+    curl.args([
+        "--noproxy",
+        "*",
+        "-o",
+        "/dev/null",
+        "-w",
+        "%{redirect_url}",
+        answer["AuthURL"].as_str().unwrap(),
+    ]);
+    let redirect = String::from_utf8(curl.output().unwrap().stdout).unwrap();
+    let params = api::query::Params::parse(redirect.split_once('?').unwrap().1);
+    ["code", "state"].map(|name| (name.to_uppercase(), params.get(name).unwrap().to_owned()))
 }
 
 fn steps(text: &str) -> Vec<Step<'_>> {
@@ -94,6 +119,8 @@ fn steps(text: &str) -> Vec<Step<'_>> {
         let step = steps.last_mut().unwrap();
         if let Some(pattern) = line.strip_prefix("> until ") {
             step.until = Some(Regex::new(pattern).unwrap());
+        } else if line == "> sign in" {
+            step.signs_in = true;
         } else if let Some(arguments) = line.strip_prefix("> with ") {
             step.arguments = arguments;
         } else if let Some((name, pointer)) = line.strip_prefix("> ").and_then(|rest| rest.split_once(" =")) {
