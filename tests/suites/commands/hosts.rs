@@ -51,13 +51,14 @@ fn the_agents_umask_keeps_no_file_from_a_task() {
     for (umask, config) in [("077", ""), ("027", stored.as_str())] {
         let wrapper = format!("umask {umask}; exec \"$@\"");
         let agent = Agent::start_under(&["sh", "-c", &wrapper, "sh"], &["-dev"], config);
-        let script = "stat -c %a $NOMAD_ALLOC_DIR/logs/t.stdout.0; umask";
+        // The supervisor creates the log after it has started the task.
+        let script = "umask; log=$NOMAD_ALLOC_DIR/logs/t.stdout.0; until [ -s $log ]; do sleep 0.1; done; stat -c %a $log";
         let of_user =
             |id| job(id, "batch", script, "").replace(r#""Driver""#, r#""User": "daemon", "Driver""#);
         agent.submit(&of_user("raw"));
         agent.submit(&of_user("isolated").replace("raw_exec", "exec"));
-        assert_eq!(agent.output("raw", 2), format!("644\n0{umask}\n"));
-        assert_eq!(agent.output("isolated", 2), "644\n0022\n");
+        assert_eq!(agent.output("raw", 2), format!("0{umask}\n644\n"));
+        assert_eq!(agent.output("isolated", 2), "0022\n644\n");
     }
 }
 
