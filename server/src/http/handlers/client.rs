@@ -241,11 +241,11 @@ pub(crate) async fn without_socket(app: &Arc<App>, request: &Request) -> Result<
 
 /// Opens an exec stream to the allocation in the path.
 pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
-    if let Some(region) = destination::asked_for(app, request) {
-        return app.open_stream_in_region(region, request).await;
-    }
     if request.path.starts_with(super::ui::sockets::PREFIX) {
         return super::ui::sockets::open(app, request).await;
+    }
+    if let Some(region) = destination::asked_for(app, request) {
+        return app.open_stream_in_region(region, request).await;
     }
     let path = api::query::percent_decode(&request.path, false);
     let id = exec_alloc(&path).ok_or_else(|| ApiError::NotFound("resource not found".into()))?;

@@ -14,8 +14,10 @@ use crate::message::Request;
 const CROSSINGS_MAX: u32 = 2;
 /// The routes whose body may name the region.
 const JOB_ROUTES: [&str; 3] = ["/v1/jobs", "/v1/job/*job", "/v1/job/*job/plan"];
-/// The routes that are about the agent that is asked, whatever region a client adds to all its requests.
-const OF_THIS_AGENT: [&str; 10] = [
+/// The routes that are about the agent that is asked, whatever region a client adds to all its requests. The web
+/// interface passes its pages on by itself, because only this region can open the visitor's cookie.
+const OF_THIS_AGENT: [&str; 11] = [
+    "/ui/*rest",
     "/v1/agent/force-leave",
     "/v1/agent/health",
     "/v1/agent/join",
