@@ -1,5 +1,5 @@
 // Keyboard shortcuts, and the suggestions of the search field.
-import { fetchElement } from "./patch.js";
+import { fetchElement, inRegion } from "./patch.js";
 
 const search = document.querySelector("#find input");
 const suggestions = document.getElementById("suggestions");
@@ -16,6 +16,7 @@ const ACTIONS = {
   "/": () => { search.focus(); search.select(); },
   "?": () => document.getElementById("keys").togglePopover(),
   g: () => (prefix = "g "),
+  r: () => (prefix = "r "),
   j: () => step(ROWS, 1),
   k: () => step(ROWS, -1),
 };
@@ -46,7 +47,7 @@ search.oninput = () => {
   clearTimeout(typing);
   typing = setTimeout(async () => {
     const text = search.value;
-    const results = text && await fetchElement(`/ui/search?suggest=true&search=${encodeURIComponent(text)}`, ".results");
+    const results = text && await fetchElement(`/ui/search?${inRegion({ suggest: true, search: text })}`, ".results");
     if (text === search.value) suggestions.replaceChildren(...(results ? [results] : []));
   }, 100);
 };

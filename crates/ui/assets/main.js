@@ -21,6 +21,12 @@ startScripts();
 const label = document.getElementById("label");
 if (label) Object.assign(label.style, { backgroundColor: label.dataset.background, color: label.dataset.colour });
 
+const regions = document.querySelector("details#region");
+if (regions) {
+  addEventListener("click", ({ target }) => regions.contains(target) || (regions.open = false));
+  addEventListener("keydown", ({ key }) => key === "Escape" && (regions.open = false));
+}
+
 const dialog = document.querySelector("dialog");
 if (dialog) {
   dialog.open = false;

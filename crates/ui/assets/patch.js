@@ -5,6 +5,12 @@ const policy = window.trustedTypes?.createPolicy("drover", { createHTML: (markup
 // The server sends a message at least every 10 s.
 const SILENCE_MAX_MS = 25000;
 
+// The query of a request to the region that this tab shows.
+export function inRegion(parameters) {
+  const region = new URLSearchParams(location.search).get("region");
+  return new URLSearchParams(region ? { ...parameters, region } : parameters);
+}
+
 export function parse(markup) {
   const template = document.createElement("template");
   template.innerHTML = policy?.createHTML(markup) ?? markup;
@@ -24,7 +30,7 @@ export async function fetchElement(url, selector) {
 // Opens a socket. `closed` gets the reason, unless the caller closed it.
 export function connect(name, parameters, received, closed) {
   const origin = location.origin.replace(/^http/, "ws");
-  const socket = new WebSocket(`${origin}/ui/socket/${name}?${new URLSearchParams(parameters)}`);
+  const socket = new WebSocket(`${origin}/ui/socket/${name}?${inRegion(parameters)}`);
   let silence;
   const close = () => {
     clearTimeout(silence);

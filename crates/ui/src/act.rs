@@ -13,10 +13,11 @@ use std::str::FromStr;
 use crate::{Call, Context, Interrupt};
 
 /// What the next page says after each action.
-const NOTICES: [(&str, &str); 25] = [
+const NOTICES: &[(&str, &str)] = &[
     ("job-run", "The job was submitted."),
     ("job-start", "The job was started."),
     ("job-stop", "The job was stopped."),
+    ("job-stop-everywhere", "The job was stopped in all its regions."),
     ("job-purge", "The job was purged."),
     ("job-scale", "The task group was scaled."),
     ("job-revert", "The job was reverted."),
@@ -27,6 +28,7 @@ const NOTICES: [(&str, &str); 25] = [
     ("deployment-pause", "The deployment was paused."),
     ("deployment-resume", "The deployment was resumed."),
     ("deployment-fail", "The deployment was marked as failed."),
+    ("deployment-unblock", "The deployment was unblocked."),
     ("alloc-restart", "The restart was requested."),
     ("alloc-signal", "The signal was sent."),
     ("alloc-stop", "The allocation was stopped."),

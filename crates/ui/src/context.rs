@@ -11,7 +11,7 @@ use state::{Seek, State};
 use uuid::Uuid;
 
 use crate::overview::{JobAllocs, JobRow, NodeRow};
-use crate::{Answers, Call, Need, Overview, Rights, Session, Url, shell::Preferences};
+use crate::{Answers, Call, Need, Overview, Regions, Rights, Session, Url, shell::Preferences};
 
 /// Evaluates the URL's `filter` expression for a job, or says why it cannot.
 pub type JobFilter<'a> = &'a dyn Fn(&Arc<Job>) -> Result<bool, String>;
@@ -27,6 +27,7 @@ pub struct Context<'a> {
     pub now_ns: i64,
     /// False while this server knows no leader with a majority, and its snapshot may be old.
     pub has_leader: bool,
+    pub regions: &'a Regions,
     pub preferences: Preferences,
     pub answers: &'a Answers,
     /// Returns the overview of `state`. Pages that do not call it, such as the sign-in, do not pay for it.

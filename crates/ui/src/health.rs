@@ -16,6 +16,8 @@ pub(crate) enum Health {
     Restarting,
     Unplaced,
     DeploymentFailed,
+    /// Another region has failed. The snapshot does not tell, so only the list of jobs finds that out.
+    Blocked,
     Paused,
     NeedsPromotion,
     Deploying,
@@ -94,6 +96,7 @@ impl Health {
             Health::Restarting => "restarting",
             Health::Unplaced => "not placed",
             Health::DeploymentFailed => "deployment failed",
+            Health::Blocked => "blocked",
             Health::Paused => "paused",
             Health::NeedsPromotion => "needs promotion",
             Health::Deploying => "deploying",

@@ -7,6 +7,7 @@ pub(crate) mod client;
 pub(crate) mod clients;
 pub(crate) mod dispatch;
 pub(crate) mod editor;
+pub(crate) mod elsewhere;
 pub(crate) mod evaluations;
 pub(crate) mod exec;
 pub(crate) mod files;
@@ -29,7 +30,7 @@ pub(crate) mod whatif;
 
 use maud::{Markup, html};
 
-use crate::{Context, Session};
+use crate::{Context, Session, regions};
 
 /// A rendered page, without the shell around it.
 #[derive(Default)]
@@ -80,8 +81,13 @@ impl Page {
         Page { live: false, ..self }
     }
 
+    /// The markup of a live update.
+    pub fn update(&self, cx: &Context) -> String {
+        cx.url.keep_region_in(self.content(cx))
+    }
+
     /// The part of the document that live updates replace.
-    pub fn content(&self, cx: &Context) -> Markup {
+    pub(crate) fn content(&self, cx: &Context) -> Markup {
         // The object's own segment is left out, because its name has several spellings.
         let below_object = |url: &str| url.split('/').skip(4).collect::<Vec<_>>().join("/");
         let path = cx.url.path();
@@ -113,6 +119,7 @@ impl Page {
                     }
                 }
             }
+            @if !self.tabs.is_empty() && path.starts_with("/ui/administration") { (regions::shared_objects(cx)) }
             (self.body)
         }
     }

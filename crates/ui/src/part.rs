@@ -8,6 +8,8 @@ pub(crate) mod deployment;
 pub(crate) mod diff;
 pub(crate) mod form;
 pub(crate) mod mark;
+pub(crate) mod multiregion;
+pub(crate) mod replication;
 pub(crate) mod table;
 pub(crate) mod text;
 pub(crate) mod usage;

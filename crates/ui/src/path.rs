@@ -21,6 +21,9 @@ pub fn render(cx: &Context) -> Result<Page, Interrupt> {
 }
 
 fn choose(cx: &Context) -> Result<Page, Interrupt> {
+    if cx.region() != cx.regions.own {
+        return Ok(crate::page::elsewhere::page(cx));
+    }
     if let Some(ours) = crate::bookmarks::redirect(cx.url) {
         return Err(Interrupt::Redirect(ours));
     }

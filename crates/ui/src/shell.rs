@@ -2,8 +2,9 @@
 
 use maud::{DOCTYPE, Markup, html};
 
+use crate::part::form;
 use crate::part::text::external_link;
-use crate::{Context, Need, Page, Session, act, assets};
+use crate::{Context, Need, Page, Session, act, assets, regions};
 
 /// The navigation: name, path, keys, and the right without which the entry is hidden.
 const MENU: [(&str, &str, &str, Option<Need>); 10] = [
@@ -18,8 +19,9 @@ const MENU: [(&str, &str, &str, Option<Need>); 10] = [
     ("Storage", "storage", "g r", None),
     ("Administration", "administration", "g a", Some(Need::Management)),
 ];
-const KEYS: [(&str, &str); 6] = [
+const KEYS: [(&str, &str); 7] = [
     ("g p", "Profile"),
+    ("r 1", "The first region, and so on"),
     ("/", "Search the cluster"),
     ("j k", "Next and previous row; Enter opens it"),
     ("l", "Logs"),
@@ -66,7 +68,12 @@ pub fn document(cx: &Context, site: &Site, page: &Page, error: Option<&str>) -> 
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (page.title) " · " @if !label.is_empty() { (label) " · " } "Drover" }
+                title {
+                    (page.title) " · "
+                    @if let Some(region) = cx.region_among_several() { (region) " · " }
+                    @if !label.is_empty() { (label) " · " }
+                    "Drover"
+                }
                 link rel="icon" href=(asset("icon.svg"));
                 link rel="stylesheet" href=(asset("style.css"));
                 script type="module" src=(asset("main.js")) {}
@@ -79,8 +86,10 @@ pub fn document(cx: &Context, site: &Site, page: &Page, error: Option<&str>) -> 
                         input type="search" name="search" aria-label="Search the cluster" autocomplete="off"
                             placeholder="Search the cluster";
                         kbd aria-hidden="true" { "/" }
+                        (form::region(cx))
                         div #suggestions {}
                     }
+                    (regions::switch(cx, &format!("/ui/{}", section(cx).unwrap_or("jobs"))))
                     button.menu popovertarget="menu" { "Menu" }
                     @if !label.is_empty() {
                         span #label data-background=(background) data-colour=(colour) { (label) }
@@ -102,14 +111,19 @@ pub fn document(cx: &Context, site: &Site, page: &Page, error: Option<&str>) -> 
             }
         }
     };
-    document.into_string()
+    cx.url.keep_region_in(document)
+}
+
+/// The path of the menu's entry that the page belongs to.
+fn section(cx: &Context) -> Option<&'static str> {
+    match cx.url.segments().first().copied() {
+        None | Some("allocations" | "exec") => Some("jobs"),
+        Some(first) => MENU.iter().map(|(_, path, ..)| *path).find(|path| *path == first),
+    }
 }
 
 fn menu(cx: &Context, site: &Site) -> Markup {
-    let section = match cx.url.segments().first().copied() {
-        None | Some("allocations" | "exec") => "jobs",
-        Some(section) => section,
-    };
+    let section = section(cx).unwrap_or_default();
     let signed_out = matches!(cx.rights.session, Session::Anonymous | Session::Expired);
     html! {
         nav #menu popover aria-label="Main" {

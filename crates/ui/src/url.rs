@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::query::percent_decode;
+use maud::Markup;
 use model::id::{DEFAULT_NAMESPACE, JobKey};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
@@ -50,6 +51,41 @@ impl Url {
         let set = params.iter().filter(|(_, value)| !value.is_empty());
         let query: Vec<_> = set.map(|(name, value)| format!("{}={}", encode(name), encode(value))).collect();
         if query.is_empty() { self.path() } else { format!("{}?{}", self.path(), query.join("&")) }
+    }
+
+    /// `link` in this URL's region, unless it names one or leads out of the interface.
+    pub fn keep_region(&self, link: &str) -> String {
+        self.with_region(link, "&")
+    }
+
+    fn with_region(&self, link: &str, ampersand: &str) -> String {
+        let (target, fragment) = link.split_at(link.find('#').unwrap_or(link.len()));
+        let is_page = target.starts_with("/ui/") && !target.starts_with("/ui/assets/");
+        // Markup writes `&` as `&amp;`.
+        let names_one = target.split(['?', '&', ';']).skip(1).any(|pair| pair.starts_with("region="));
+        if !self.has("region") || !is_page || names_one {
+            return link.to_owned();
+        }
+        let separator = if target.contains('?') { ampersand } else { "?" };
+        format!("{target}{separator}region={}{fragment}", encode(self.param("region")))
+    }
+
+    /// [`Url::keep_region`] for every link in the markup, so that no page can forget one. Text cannot look like a link, because
+    /// its `"` is escaped.
+    pub(crate) fn keep_region_in(&self, markup: Markup) -> String {
+        const LINK: &str = " href=\"";
+        let markup = markup.into_string();
+        if !self.has("region") {
+            return markup;
+        }
+        let (mut kept, mut rest) = (String::with_capacity(markup.len()), markup.as_str());
+        while let Some((before, (link, after))) =
+            rest.split_once(LINK).and_then(|(before, from)| Some((before, from.split_once('"')?)))
+        {
+            kept.extend([before, LINK, &self.with_region(link, "&amp;"), "\""]);
+            rest = after;
+        }
+        kept + rest
     }
 
     pub(crate) fn lasting_params(&self) -> impl Iterator<Item = (&str, &str)> {
@@ -148,4 +184,27 @@ pub(crate) fn exec(alloc: &model::Allocation, task: &str) -> String {
 
 pub(crate) fn variable(namespace: &str, path: &str) -> String {
     format!("/ui/variables/var/{}@{}", encode_path(path), encode(namespace))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_links_to_pages_without_a_region_get_the_chosen_one() {
+        let url = Url::parse("/ui/jobs?region=a%22b");
+        for (link, kept) in [
+            ("/ui/jobs", "/ui/jobs?region=a%22b"),
+            ("/ui/jobs?subregion=x#top", "/ui/jobs?subregion=x&region=a%22b#top"),
+            ("/ui/jobs?page=2&region=east", "/ui/jobs?page=2&region=east"),
+            ("/ui/assets/1/main.js", "/ui/assets/1/main.js"),
+            ("https://example.com/ui/jobs", "https://example.com/ui/jobs"),
+            ("#main", "#main"),
+        ] {
+            let markup = |link| maud::html! { a href=(link) { " href=\"/ui/text\"" } };
+            assert_eq!(url.keep_region(link), kept);
+            assert_eq!(url.keep_region_in(markup(link)), markup(kept).into_string());
+            assert_eq!(Url::parse("/ui/jobs").keep_region(link), link);
+        }
+    }
 }

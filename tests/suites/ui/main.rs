@@ -9,9 +9,11 @@ mod access;
 mod contrast;
 mod every_field;
 mod many_nodes;
+mod multiregion;
 mod pages;
 #[path = "../operations/acl/provider.rs"]
 mod provider;
+mod regions;
 mod site;
 mod story;
 mod visitor;

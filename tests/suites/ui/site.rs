@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use tests::cluster::{Cluster, Setup, Times};
 use tests::eventually::eventually;
 use tests::job::raw_exec;
+use tests::region::Region;
 
 use super::visitor::Visitor;
 
@@ -17,6 +18,14 @@ pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
     let setup = Setup { times: Times { silent_ms: 60_000, away_ms: 60_000 }, ..Setup::default() };
     let program = env!("CARGO_BIN_EXE_drover-under-test").as_ref();
     Cluster::start_with(program, &std::env::temp_dir(), servers, clients, &setup).await.unwrap()
+}
+
+/// A region of one server, with further lines in its configuration.
+pub(crate) async fn region(name: &str, clients: usize, lines: &str) -> Cluster {
+    // A browser beside the cluster may starve an agent for seconds.
+    let lines = &format!("server {{ heartbeat_grace = \"60s\" failover_heartbeat_ttl = \"60s\" }}\n{lines}");
+    let region = Region { name, servers: 1, clients, lines, behind: None };
+    region.start(env!("CARGO_BIN_EXE_drover-under-test").as_ref(), &std::env::temp_dir()).await.unwrap()
 }
 
 /// A job that runs a script, with some fields replaced. Their paths are relative to the job, its group or its task.

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::{number, require_typed_name, send, unknown};
 use crate::call::job_target;
 use crate::page::editor::Draft;
+use crate::regions::link_in;
 use crate::url::{self, encode};
 use crate::{Call, Context, Interrupt};
 
@@ -28,6 +29,7 @@ fn register(cx: &Context, draft: &Draft, index: u64) -> Result<String, Interrupt
             409,
             "The job was changed in the meantime, so nothing was submitted.".to_owned(),
         )),
+        Ok(_) if draft.region(cx) != cx.region() => Ok(link_in(draft.region(cx), &url::job(&draft.key))),
         sent => sent.map(|_| url::job(&draft.key)),
     }
 }
@@ -37,9 +39,20 @@ pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Inte
     let put = |suffix: &str, body: Value| send(cx, Call::put(job_target(&key, suffix), &body));
     match verb {
         "stop" => send(cx, Call::delete(job_target(&key, ""))),
+        "stop-everywhere" => send(cx, Call::delete(job_target(&key, "") + "&global=true")),
         "purge" => {
             require_typed_name(cx, &job.id)?;
             send(cx, Call::delete(job_target(&key, "") + "&purge=true")).map(|_| "/ui/jobs".to_owned())
+        }
+        // A registration would give this region's counts to all other regions.
+        "start" if job.multiregion.is_some() => {
+            let running = cx.state.job_versions(&key).into_iter().filter(|old| !old.stop);
+            let version = running.map(|old| old.version).max();
+            let version = version.ok_or_else(|| Interrupt::invalid("The job has no version to start."))?;
+            put(
+                "/revert",
+                json!({ "JobID": job.id, "JobVersion": version, "EnforcePriorVersion": job.version }),
+            )
         }
         "start" => {
             // Stopping made a version without a job file, so the file is that of the version before.
@@ -105,7 +118,7 @@ pub(super) fn deployment(cx: &Context, job: &Job, verb: &str) -> Result<String, 
     let id = cx.field("deployment");
     let (route, body) = match verb {
         "promote" => (verb, json!({ "DeploymentID": id, "All": true })),
-        "fail" => (verb, json!({ "DeploymentID": id })),
+        "fail" | "unblock" => (verb, json!({ "DeploymentID": id })),
         "pause" | "resume" => ("pause", json!({ "DeploymentID": id, "Pause": verb == "pause" })),
         _ => return Err(unknown(cx)),
     };

@@ -21,7 +21,9 @@ pub(crate) fn page(cx: &Context, job: &Job) -> Result<Page, Interrupt> {
             }
         }
         @if parameters.payload != "forbidden" { (form::text_area(cx, "Payload", "payload", "", 6)) }
-        div.actions { button.primary title=(command_in(&job.namespace, "job dispatch", &[&job.id])) { "Dispatch" } }
+        div.actions {
+            button.primary title=(command_in(&job.namespace, "job dispatch", &[&job.id]).line(cx)) { "Dispatch" }
+        }
     };
     let body = html! { section.card.narrow { (form::post(cx, "job-dispatch", &[], fields)) } };
     Ok(super::job::page_below(&job.key(), &format!("Dispatch {}", job.id)).body(body).without_updates())

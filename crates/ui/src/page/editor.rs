@@ -2,14 +2,15 @@
 
 use api::plan::PlanResponse;
 use maud::{Markup, html};
+use model::job::defaults::DEFAULT_REGION;
 use model::{Job, JobKey};
 use serde_json::{Value, json};
 
 use super::{templates, versions, whatif};
 use crate::call::job_target;
 use crate::health::reason;
-use crate::part::text::card;
-use crate::part::{diff, form};
+use crate::part::text::{card, command};
+use crate::part::{diff, form, multiregion};
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Page};
 
@@ -46,6 +47,20 @@ impl Draft {
             submission: json!({ "Source": source, "Format": format, "Variables": variables }),
         })
     }
+
+    /// The region that plans and registers the job: the one that it names, or else the chosen one. A multiregion job
+    /// goes to its first region if it does not list that one.
+    pub(crate) fn region<'a>(&'a self, cx: &'a Context) -> &'a str {
+        let named = self.job["Region"].as_str().filter(|name| !["", DEFAULT_REGION].contains(name));
+        let (wanted, listed) = (named.unwrap_or(cx.region()), self.regions());
+        listed.first().copied().filter(|_| !listed.contains(&wanted)).unwrap_or(wanted)
+    }
+
+    /// The regions of the job's `multiregion` block.
+    fn regions(&self) -> Vec<&str> {
+        let listed = self.job["Multiregion"]["Regions"].as_array().into_iter().flatten();
+        listed.filter_map(|region| region["Name"].as_str()).collect()
+    }
 }
 
 /// Has the API parse the posted HCL with these variables.
@@ -71,7 +86,15 @@ pub(crate) fn edit(cx: &Context, job: &Job) -> Page {
         None => (versions::json(job), String::new()),
     };
     let page = super::job::page_below(&job.key(), &format!("Edit {}", job.id)).without_updates();
-    page.body(editor(cx, &source, &variables, &job.namespace))
+    page.body(html! {
+        @if multiregion::block(job).is_some() && versions::submission(cx, job).is_none() {
+            p.notice.unplaced {
+                "This is the copy of region " (job.region) ", with that region's counts, datacenters and metadata "
+                "filled in. Set a group's count back to 0 if each region is to keep its own."
+            }
+        }
+        (editor(cx, &source, &variables, &job.namespace))
+    })
 }
 
 /// The values that a job was submitted with, as a variables file.
@@ -100,7 +123,7 @@ fn editor(cx: &Context, source: &str, variables: &str, namespace: &str) -> Marku
             (code("Values, as in a variables file", "variables", variables, 4))
         }
         div.tools {
-            button.primary[!matches!(planned, Some(Ok(_)))] title="drover job plan" { "Plan" }
+            button.primary[!matches!(planned, Some(Ok(_)))] title=(command("job plan", &[]).line(cx)) { "Plan" }
             (form::select(cx, "Namespace, unless the job names one", "namespace", &namespaces, namespace))
             label { "Upload file" input type="file" data-fills="field-source"; }
         }
@@ -159,10 +182,13 @@ fn fault(cx: &Context, message: &str, place: Option<&Place>) -> Markup {
 }
 
 fn plan(cx: &Context) -> Result<Markup, Interrupt> {
-    let Draft { key, job, .. } = Draft::posted(cx)?;
+    let draft = Draft::posted(cx)?;
+    let (Draft { key, job, .. }, region, regions) = (&draft, draft.region(cx), draft.regions());
     let plan: PlanResponse =
-        cx.ask(Call::put(job_target(&key, "/plan"), &json!({ "Job": job, "Diff": true })))?;
-    let mut outcome = whatif::simulate(cx, &json!({ "Job": job })).unwrap_or_default();
+        cx.ask(Call::put(job_target(key, "/plan"), &json!({ "Job": job, "Diff": true })))?;
+    // The simulation knows only this region's nodes.
+    let simulated = (region == cx.region()).then(|| whatif::simulate(cx, &json!({ "Job": job })));
+    let mut outcome = simulated.and_then(Result::ok).unwrap_or_default();
     // A link to a second page of moves would lose the form.
     outcome.moves.truncate(crate::part::table::PAGE_ROWS);
     let failed = plan.failed_tg_allocs.unwrap_or_default();
@@ -171,9 +197,16 @@ fn plan(cx: &Context) -> Result<Markup, Interrupt> {
     let index = plan.job_modify_index.to_string();
     let hidden =
         [("source", &*source), ("variables", &variables), ("namespace", &namespace), ("index", &index)];
-    let run =
-        html! { div.actions { button.primary title={ "drover job run -check-index " (index) } { "Run" } } };
+    let command = command("job run", &["-check-index", &index]).line(cx);
+    let run = html! { div.actions { button.primary title=(command) { "Run" } } };
     let body = html! {
+        @if cx.regions.are_several {
+            p #destination .notice {
+                "This is the plan for region " b { (region) } "."
+                @if !regions.is_empty() { " Run submits the job to all its regions: " (regions.join(", ")) "." }
+                @else if region != cx.region() { " The job names that region, so Run submits it there." }
+            }
+        }
         @if failed.is_empty() { p.notice.running { "All tasks can be placed." } }
         @for (group, metric) in &failed {
             p.notice.unplaced { "Group " (group) " cannot be placed: " (reason::of_metric(metric)) "." }

@@ -29,7 +29,7 @@ pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Int
     let page = super::job::page_below(&key, "Exec").without_updates();
     if let Some((alloc, task)) = running.first().filter(|_| chosen.len() == 2 || running.len() == 1) {
         let place = html! { "Task " (task) " of " (alloc_link(alloc.id)) " on " (alloc.node_name) };
-        return Ok(page.state(place).body(terminal(alloc, task)));
+        return Ok(page.state(place).body(terminal(cx, alloc, task)));
     }
     let table = Table::new("running tasks", &running, |(alloc, task)| format!("{}{task}", alloc.id))
         .column("Task", |(alloc, task)| link(task, &url::exec(alloc, task)))
@@ -42,8 +42,9 @@ pub(crate) fn page(cx: &Context, job: &Job, chosen: &[&str]) -> Result<Page, Int
     }))
 }
 
-fn terminal(alloc: &Allocation, task: &str) -> Markup {
-    let command = command_in(&alloc.namespace, "alloc exec", &["-task", task, &alloc.id.short(), "/bin/sh"]);
+fn terminal(cx: &Context, alloc: &Allocation, task: &str) -> Markup {
+    let command =
+        command_in(&alloc.namespace, "alloc exec", &["-task", task, &alloc.id.short(), "/bin/sh"]).line(cx);
     html! {
         section.card data-script="terminal" data-allocation=(alloc.id) data-task=(task) {
             form.tools {

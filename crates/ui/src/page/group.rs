@@ -83,7 +83,9 @@ fn count(cx: &Context, job: &Job, group: &TaskGroup) -> Markup {
             div.inline {
                 input type="number" name="count" value=(group.count) min=(min.unwrap_or(0)) max=[max] required
                     aria-label={ "Count of " (group.name) };
-                button title=(command_in(&job.namespace, "job scale", &[&job.id, &group.name, "COUNT"])) { "Scale" }
+                button title=(command_in(&job.namespace, "job scale", &[&job.id, &group.name, "COUNT"]).line(cx)) {
+                    "Scale"
+                }
             }
         },
     )

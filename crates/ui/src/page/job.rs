@@ -14,7 +14,7 @@ use crate::overview::{JobAllocs, kind};
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
 use crate::part::text::{card, command_in, counted, external_link, facts, pairs, time};
-use crate::part::{allocations, deployment, why};
+use crate::part::{allocations, deployment, multiregion, why};
 use crate::{Context, Page, url};
 
 const TABS: [(&str, &str); 10] = [
@@ -83,7 +83,15 @@ fn actions(cx: &Context, job: &Job) -> Markup {
                         "This stops " (counted(running, "running allocation")) " of " b {
                             (job.id)
                         } ". You can start the job again."
+                        @if multiregion::block(job).is_some() { " It goes on in its other regions." }
                     }
+                }))
+            }
+        }
+        @if let Some(block) = multiregion::block(job).filter(|_| may(&[SubmitJob, DeregisterJob])) {
+            @if !job.stop || multiregion::may_run_somewhere(cx, job) {
+                (confirm("Stop in all regions", "job-stop-everywhere", "job stop -global").render(cx, || html! {
+                    p { "This stops " b { (job.id) } " in " (block.names().collect::<Vec<_>>().join(", ")) "." }
                 }))
             }
         }
@@ -95,7 +103,9 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
     let allocs = cx.allocs_of(job);
     let rollout = cx.state.latest_deployment(&key);
     html! {
-        @if let Some(reason) = reason::of_job(cx.state, job, health, allocs.worst.as_deref()) {
+        @if let Some(region) = multiregion::failed_region(cx, job) {
+            p #reason .notice.unplaced { (multiregion::blocked_by(job, region)) }
+        } @else if let Some(reason) = reason::of_job(cx.state, job, health, allocs.worst.as_deref()) {
             p #reason class={ "notice " (tone(health.word())) } {
                 (reason)
                 @if let Some(alloc) = &allocs.worst {
@@ -108,6 +118,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
         @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::DeploymentFailed) {
             (deployment::progress(cx, rollout))
         }
+        (multiregion::regions(cx, job))
         section #details .card {
             @if allocs.counts.total() > 0 { (current_allocations(allocs)) }
             (details(cx, job))

@@ -7,7 +7,7 @@ use model::{ClientStatus, Job};
 
 use crate::part::table::{Key, Table};
 use crate::part::text::{alloc_link, card, link, node_link};
-use crate::part::{self, deployment};
+use crate::part::{self, deployment, multiregion};
 use crate::{Context, Interrupt, Need, selection, url};
 
 pub(crate) fn deployments(cx: &Context, job: &Job) -> Markup {
@@ -23,6 +23,7 @@ pub(crate) fn deployments(cx: &Context, job: &Job) -> Markup {
         .minor();
     html! {
         @if let Some(newest) = all.first() { (deployment::progress(cx, newest)) }
+        (multiregion::regions(cx, job))
         (card("Deployments", table.render(cx)))
     }
 }

@@ -2,14 +2,18 @@
 
 use acl::Capability::{ListJobs, RegisterJob, SubmitJob};
 use maud::{Markup, html};
+use model::DeploymentStatus;
 
 use crate::health::{Health, reason};
 use crate::overview::JobRow;
-use crate::part::form;
 use crate::part::mark::mark;
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, counted, job_link, node_link};
+use crate::part::{form, multiregion, replication};
 use crate::{Context, Interrupt, Page};
+
+/// The most blocked deployments for which one page asks the other regions.
+const BLOCKED_MAX: usize = 20;
 
 /// A job in a list. Without `read-job` the viewer learns only what `/v1/jobs` tells, and no health.
 pub(crate) struct Listed<'a> {
@@ -42,6 +46,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     };
     let body = html! {
         (unreachable_clients(cx))
+        (replication::warnings(cx))
         (form::filters(cx, "Search jobs", &selections, expression))
         @if let Some(error) = error {
             p.notice.failed role="alert" { "The filter expression is invalid: " (error) }
@@ -84,7 +89,24 @@ fn select<'a>(cx: &Context<'a>) -> Result<Vec<Listed<'a>>, String> {
             }
         }
     }
+    mark_blocked(cx, &mut selected);
     Ok(selected)
+}
+
+/// Finds the jobs whose deployment waits for a region that has failed.
+fn mark_blocked(cx: &Context, jobs: &mut [Listed]) {
+    let waits = |one: &&mut Listed| {
+        one.health == Some(Health::Deploying)
+            && cx
+                .state
+                .latest_deployment(&one.row.key)
+                .is_some_and(|own| own.status == DeploymentStatus::Blocked)
+    };
+    for one in jobs.iter_mut().filter(waits).take(BLOCKED_MAX) {
+        if multiregion::failed_region(cx, &one.row.job).is_some() {
+            one.health = Some(Health::Blocked);
+        }
+    }
 }
 
 fn unreachable_clients(cx: &Context) -> Markup {
@@ -101,10 +123,13 @@ fn unreachable_clients(cx: &Context) -> Markup {
 }
 
 fn attention(cx: &Context, jobs: &[Listed]) -> Markup {
-    let why =
-        |row: &JobRow| reason::of_job(cx.state, &row.job, row.health, row.allocs(cx.state).worst.as_deref());
-    let table =
-        begin("problems", jobs).column("Reason", move |one| html! { (why(one.row).unwrap_or_default()) });
+    let why = |Listed { row, health }: &Listed| match health {
+        Some(Health::Blocked) => {
+            Some(multiregion::blocked_by(&row.job, multiregion::failed_region(cx, &row.job)?))
+        }
+        _ => reason::of_job(cx.state, &row.job, row.health, row.allocs(cx.state).worst.as_deref()),
+    };
+    let table = begin("problems", jobs).column("Reason", move |one| html! { (why(one).unwrap_or_default()) });
     let table = table.column("Allocations", |one| allocations(cx, one)).minor();
     html! { div.attention { (table.ordered_by("Status").short().render(cx)) } }
 }

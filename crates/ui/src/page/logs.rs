@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use model::{Allocation, Job};
 
 use crate::part::form;
-use crate::part::text::command_in;
+use crate::part::text::{command, command_in};
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Need, Page};
 
@@ -98,7 +98,7 @@ pub(crate) fn of_allocation(cx: &Context, alloc: &Allocation) -> Result<Markup, 
 
 pub(crate) fn of_job(cx: &Context, job: &Job) -> Result<Markup, Interrupt> {
     cx.require(Need::In(&job.namespace, &[ReadLogs, ReadFs]))?;
-    let preview = needs_scripts(&command_in(&job.namespace, "alloc logs -f -job", &[&job.id]));
+    let preview = needs_scripts(&command_in(&job.namespace, "alloc logs -f -job", &[&job.id]).line(cx));
     Ok(viewer(cx, true, preview, html! { "The newest " (ALLOCS_MAX) " allocations at most." }))
 }
 
@@ -106,8 +106,10 @@ pub(crate) fn of_job(cx: &Context, job: &Job) -> Result<Markup, Interrupt> {
 pub(crate) fn monitor(cx: &Context, frame: Page) -> Result<Page, Interrupt> {
     cx.require(Need::AgentRead)?;
     let body = html! {
-        form.inline { (form::select(cx, "Level", "level", &LEVELS, level(cx))) button { "Set level" } }
-        (viewer(cx, false, needs_scripts("drover monitor"), html! {}))
+        form.inline {
+            (form::region(cx)) (form::select(cx, "Level", "level", &LEVELS, level(cx))) button { "Set level" }
+        }
+        (viewer(cx, false, needs_scripts(&command("monitor", &[]).line(cx)), html! {}))
     };
     Ok(frame.body(body).without_updates())
 }

@@ -1,4 +1,4 @@
-//! The servers: which one leads, and how far the others lag.
+//! The servers: which one leads, how far the others lag, and which the other regions have.
 
 use api::agent::{Member, Members};
 use api::operator::{AutopilotHealth, ServerHealth};
@@ -6,16 +6,22 @@ use maud::{Markup, html};
 
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, counted, link, pairs};
+use crate::regions::link_in;
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Need, Page};
 
 pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
     let (members, health) = fetch(cx)?;
+    let (members, foreign): (Vec<_>, Vec<_>) = members.into_iter().partition(|member| is_here(cx, member));
     let summary = html! {
         (counted(members.len(), "server"))
         @if let Some(health) = &health { ", of which " (health.failure_tolerance) " may fail without an outage" }
     };
-    Ok(Page::new("Servers").state(summary).body(card("All servers", table(cx, &members, health.as_ref()))))
+    let title = if foreign.is_empty() { "All servers" } else { &format!("Region {}", cx.region()) };
+    Ok(Page::new("Servers").state(summary).body(html! {
+        (card(title, table(cx, &members, health.as_ref())))
+        @if !foreign.is_empty() { (card("Other regions", of_other_regions(cx, &foreign))) }
+    }))
 }
 
 pub(crate) fn one(cx: &Context, name: &str) -> Result<Page, Interrupt> {
@@ -23,7 +29,13 @@ pub(crate) fn one(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     members.retain(|member| {
         member.name == name || member.name.rsplit_once('.').is_some_and(|(own, _)| own == name)
     });
+    // Two regions may each have a server of one name.
+    members.sort_by_key(|member| !is_here(cx, member));
+    members.truncate(1);
     let member = members.first().ok_or_else(|| cx.missing("server", name))?;
+    if !is_here(cx, member) {
+        return Err(Interrupt::Redirect(page_in_its_region(member)));
+    }
     let body = html! { (card("Health", table(cx, &members, health.as_ref()))) (pairs("Tags", &member.tags)) };
     Ok(frame(&member.name).body(body))
 }
@@ -50,7 +62,6 @@ fn table(cx: &Context, members: &[Member], health: Option<&AutopilotHealth>) -> 
         .iter()
         .map(|member| (member, known.iter().find(|server| server.name == member.name)))
         .collect();
-    let address = |member: &Member| format!("{}:{}", member.addr, tag(member, "port"));
     Table::new("servers", &rows, |(member, _)| member.name.clone())
         .column("Name", |(member, health)| html! {
             (link(&member.name, &format!("/ui/servers/{}", encode(&member.name))))
@@ -74,6 +85,33 @@ fn table(cx: &Context, members: &[Member], health: Option<&AutopilotHealth>) -> 
         .minor()
         .ordered_by("Name")
         .render(cx)
+}
+
+fn of_other_regions(cx: &Context, members: &[Member]) -> Markup {
+    Table::new("other servers", members, |member| member.name.clone())
+        .column("Name", |member| link(&member.name, &page_in_its_region(member)))
+        .by(|member| Key::Text(&member.name))
+        .status(|member| &member.status)
+        .text("Region", |member| tag(member, "region"))
+        .column("Address", |member| html! { code { (address(member)) } })
+        .minor()
+        .text("Datacenter", |member| tag(member, "dc"))
+        .minor()
+        .ordered_by("Region")
+        .short()
+        .render(cx)
+}
+
+fn is_here(cx: &Context, member: &Member) -> bool {
+    tag(member, "region") == cx.regions.own
+}
+
+fn page_in_its_region(member: &Member) -> String {
+    link_in(tag(member, "region"), &format!("/ui/servers/{}", encode(&member.name)))
+}
+
+fn address(member: &Member) -> String {
+    format!("{}:{}", member.addr, tag(member, "port"))
 }
 
 fn tag<'a>(member: &'a Member, name: &str) -> &'a str {

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::administration::kinds::text_of;
 use crate::part::form;
-use crate::part::text::{card, facts, timestamp};
+use crate::part::text::{card, command, facts, timestamp};
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Page, Session, shell};
 
@@ -68,12 +68,16 @@ pub(crate) fn sign_in(cx: &Context) -> Page {
                 }
             }
         }
-        p.quiet { code { "drover ui -authenticate" } " signs you in with the token of your shell." }
+        p.quiet { code { (command("ui -authenticate", &[]).line(cx)) } " signs you in with the token of your shell." }
     };
     Page::new("Sign in").without_updates().body(html! {
         @if cx.rights.session == Session::Expired {
             div.notice.unplaced.spread.narrow role="alert" {
-                "Your token has expired or was deleted." (sign_out(cx))
+                @if let Some(region) = cx.region_among_several() {
+                    "Region " (region) " does not know your token. It is a local token of another region, or it "
+                    "has expired or was deleted."
+                } @else { "Your token has expired or was deleted." }
+                (sign_out(cx))
             }
         }
         section.card.narrow { (form::post(cx, "sign-in", &[], fields)) }

@@ -7,7 +7,7 @@ use maud::html;
 use super::variables::page_at;
 use crate::call::variable_target;
 use crate::part::form::{self, Confirm};
-use crate::part::text::{card, command_in, facts, time};
+use crate::part::text::{card, command, command_in, facts, time};
 use crate::{Call, Context, Interrupt, Need, Page, url};
 
 /// Reads `PATH@NAMESPACE` through the API. An empty name stands for a new variable.
@@ -89,7 +89,8 @@ pub(crate) fn form(cx: &Context, name: &str) -> Result<Page, Interrupt> {
         }
         p.quiet { "To remove an item, clear its key and its value." }
         div.actions {
-            button.primary title="drover var put" { "Save variable" } button name="more" value="1" { "Add item" }
+            button.primary title=(command("var put", &[]).line(cx)) { "Save variable" }
+            button name="more" value="1" { "Add item" }
         }
     };
     let index = cx.posted("index").unwrap_or_else(|| variable.modify_index.to_string());

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::health::reason;
 use crate::part::cluster::{Traffic, picture};
+use crate::part::form;
 use crate::part::table::Table;
 use crate::part::text::{card, counted, job_link, node_link};
 use crate::{Call, Context, Interrupt, Need, Page};
@@ -32,6 +33,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     let body = html! {
         section.card {
             form.tools {
+                (form::region(cx))
                 label {
                     "Client" input name="client" list="clients" value=(name) placeholder="Name or ID" required;
                 }

@@ -1,6 +1,6 @@
 //! A deployment's progress by group, and what a person can do about it.
 
-use acl::Capability::{FailDeployment, PauseDeployment, PromoteDeployment, SubmitJob};
+use acl::Capability::{FailDeployment, PauseDeployment, PromoteDeployment, SubmitJob, UnblockDeployment};
 use maud::{Markup, html};
 use model::{Deployment, DeploymentStatus};
 use scheduler::explain::awaits_promotion;
@@ -53,6 +53,14 @@ pub(crate) fn progress(cx: &Context, deployment: &Deployment) -> Markup {
                 }
                 @if deployment.status.active() { div.actions { (actions(cx, deployment)) } }
             }
+            @match deployment.status {
+                DeploymentStatus::Pending => p.quiet { "Nothing is placed here until it is this region's turn." },
+                DeploymentStatus::Blocked => p.quiet {
+                    "This region is done. Its deployment succeeds when all other regions are done too, or when "
+                    "an operator unblocks it."
+                },
+                _ => {},
+            }
             (table.short().render(cx))
         },
     )
@@ -66,13 +74,18 @@ fn actions(cx: &Context, deployment: &Deployment) -> Markup {
     let paused = deployment.status == DeploymentStatus::Paused;
     let (label, verb) = if paused { ("Resume deployment", "resume") } else { ("Pause deployment", "pause") };
     let fail = Confirm { label: "Fail deployment", action: "deployment-fail", command: command("fail") };
+    // The API refuses to pause or promote a deployment that waits for other regions.
+    let waits = matches!(deployment.status, DeploymentStatus::Pending | DeploymentStatus::Blocked);
     html! {
-        @if awaits_promotion(cx.state, deployment) && cx.may(namespace, &[SubmitJob, PromoteDeployment]) {
+        @if deployment.status == DeploymentStatus::Blocked && cx.may(namespace, &[SubmitJob, UnblockDeployment]) {
+            (form::button(cx, "Unblock deployment", "deployment-unblock", &hidden, &command("unblock")))
+        }
+        @if !waits && awaits_promotion(cx.state, deployment) && cx.may(namespace, &[SubmitJob, PromoteDeployment]) {
             (form::post(cx, "deployment-promote", &hidden, html! {
-                button.primary title=(command("promote")) { "Promote canaries" }
+                button.primary title=(command("promote").line(cx)) { "Promote canaries" }
             }))
         }
-        @if cx.may(namespace, &[SubmitJob, PauseDeployment]) {
+        @if !waits && cx.may(namespace, &[SubmitJob, PauseDeployment]) {
             (form::button(cx, label, &format!("deployment-{verb}"), &hidden, &command(verb)))
         }
         @if cx.may(namespace, &[SubmitJob, FailDeployment]) {

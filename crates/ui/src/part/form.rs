@@ -5,7 +5,7 @@
 
 use maud::{Markup, html};
 
-use super::text::shortened;
+use super::text::{Command, shortened};
 use crate::Context;
 
 /// A form for the action `action`, with hidden fields.
@@ -25,9 +25,9 @@ pub(crate) fn button(
     label: &str,
     action: &str,
     hidden: &[(&str, &str)],
-    command: &str,
+    command: &Command,
 ) -> Markup {
-    post(cx, action, hidden, html! { button title=(command) { (label) } })
+    post(cx, action, hidden, html! { button title=(command.line(cx)) { (label) } })
 }
 
 /// A button that opens this page again with one parameter changed.
@@ -42,11 +42,16 @@ pub(crate) fn reopen(cx: &Context, label: &str, name: &str, value: &str) -> Mark
     }
 }
 
+/// The hidden field that keeps a form of the method GET in the chosen region.
+pub(crate) fn region(cx: &Context) -> Markup {
+    html! { @if cx.url.has("region") { input type="hidden" name="region" value=(cx.region()); } }
+}
+
 /// An action that interrupts or destroys something, and therefore asks first.
 pub(crate) struct Confirm<'a> {
     pub(crate) label: &'a str,
     pub(crate) action: &'a str,
-    pub(crate) command: String,
+    pub(crate) command: Command,
 }
 
 impl Confirm<'_> {
@@ -69,15 +74,21 @@ impl Confirm<'_> {
         })
     }
 
+    /// The region that the question names: none if there is only one, or if the action reaches further.
+    fn region<'a>(&self, cx: &Context<'a>) -> Option<&'a str> {
+        let is_shared = self.action.starts_with("object-") && !cx.regions.authoritative.is_empty();
+        cx.region_among_several().filter(|_| !is_shared && !self.action.ends_with("-everywhere"))
+    }
+
     fn with_dialog(&self, cx: &Context, content: Option<Markup>) -> Markup {
         html! {
             (reopen(cx, self.label, "confirm", self.action))
             @if let Some(content) = content {
                 dialog open aria-label=(self.label) {
                     (post(cx, self.action, &[], html! {
-                        h2 { (self.label) "?" }
+                        h2 { (self.label) @if let Some(region) = self.region(cx) { " in region " (region) } "?" }
                         (content)
-                        p.command { code { (self.command) } }
+                        p.command { code { (self.command.line(cx)) } }
                         div.actions {
                             a.button href=(cx.url.with(&[])) data-cancel { "Cancel" }
                             button.danger { "Yes, " (self.label.to_lowercase()) }

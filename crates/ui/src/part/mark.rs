@@ -8,7 +8,9 @@ pub(crate) fn tone(word: &str) -> &'static str {
     match word {
         "running" | "ready" | "alive" | "healthy" | "success" => "running",
         "complete" | "successful" => "complete",
-        "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" => "failed",
+        "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" | "unreachable" => {
+            "failed"
+        }
         "not placed" | "blocked" | "restarting" | "paused" | "needs promotion" | "draining"
         | "ineligible" => "unplaced",
         "lost" | "disconnected" => "lost",

@@ -1,4 +1,4 @@
-//! Cards, lists of facts, links, times and amounts.
+//! Cards, lists of facts, links, times, amounts and command lines.
 
 use std::fmt::Display;
 
@@ -106,19 +106,38 @@ pub(crate) fn megahertz(amount: i64) -> String {
     if amount < 10_000 { format!("{amount} MHz") } else { format!("{:.1} GHz", amount as f64 / 1e3) }
 }
 
-/// A command line that is safe to paste into a shell. `words` are ours, `arguments` may be a user's.
-pub(crate) fn command(words: &str, arguments: &[&str]) -> String {
-    let plain =
-        |word: &str| word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./=".contains(letter));
-    arguments.iter().fold(format!("drover {words}"), |line, word| match plain(word) {
-        true => format!("{line} {word}"),
-        false => format!("{line} '{}'", word.replace('\'', r"'\''")),
-    })
+/// A command line without its region, which only the context knows.
+pub(crate) struct Command {
+    words: String,
+    /// Quoted, each with a space before it.
+    arguments: String,
+}
+
+impl Command {
+    /// The line, safe to paste into a shell. It names the region if there are several.
+    pub(crate) fn line(&self, cx: &Context) -> String {
+        let region = cx.region_among_several().map(|region| quoted(&["-region", region]));
+        format!("drover {}{}{}", self.words, region.unwrap_or_default(), self.arguments)
+    }
+}
+
+/// `words` are ours, `arguments` may be a user's.
+pub(crate) fn command(words: &str, arguments: &[&str]) -> Command {
+    Command { words: words.to_owned(), arguments: quoted(arguments) }
 }
 
 /// The same for an object in a namespace.
-pub(crate) fn command_in(namespace: &str, words: &str, arguments: &[&str]) -> String {
+pub(crate) fn command_in(namespace: &str, words: &str, arguments: &[&str]) -> Command {
     let flag: &[&str] =
         if namespace == model::id::DEFAULT_NAMESPACE { &[] } else { &["-namespace", namespace] };
     command(words, &[flag, arguments].concat())
+}
+
+fn quoted(arguments: &[&str]) -> String {
+    let plain =
+        |word: &str| word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_./=".contains(letter));
+    arguments.iter().fold(String::new(), |line, word| match plain(word) {
+        true => format!("{line} {word}"),
+        false => format!("{line} '{}'", word.replace('\'', r"'\''")),
+    })
 }

@@ -3,6 +3,7 @@
 
 mod cookie;
 mod logs;
+mod regions;
 mod rooms;
 mod session;
 pub(crate) mod sockets;
@@ -31,6 +32,8 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
     require-trusted-types-for 'script'; trusted-types drover";
 /// How long a page waits for this server to apply the action that led to it.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(2);
+/// The tables with the objects that regions share.
+const SHARED: [Table; 4] = [Table::Acl, Table::Configurations, Table::Namespaces, Table::NodePools];
 
 /// True for the paths of the web interface.
 pub(crate) fn owns(path: &str) -> bool {
@@ -74,15 +77,23 @@ fn asset(version: &str, name: &str) -> Result<Response, ApiError> {
 }
 
 async fn respond(app: &Arc<App>, request: &Request, url: Url) -> Response {
-    if let Some(index) = url.param("after").parse::<u64>().ok().filter(|index| *index > app.state().index()) {
+    let viewer = Viewer::of(app, request).await;
+    // The index is one of the chosen region.
+    let after = url.param("after").parse::<u64>().ok().filter(|_| viewer.region.is_none());
+    if let Some(index) = after.filter(|index| *index > app.state().index()) {
         app.tables.changed(&Table::ALL, index - 1, Instant::now() + CATCH_UP_LIMIT).await;
     }
     let form =
         (request.method != Method::GET).then(|| Params::parse(&String::from_utf8_lossy(&request.body)));
-    let visit = Visit { viewer: Viewer::of(app, request).await, url, form };
-    let acted = match session::change(&visit).await {
-        Ok(None) => act(&visit).await,
-        changed => changed,
+    let mut visit = Visit { viewer, url, form, absence: None };
+    let acted = match (session::change(&visit).await, &visit.viewer.region) {
+        (Ok(None), None) => act(&visit).await,
+        (Ok(None), Some(region)) => {
+            let answer = regions::page(&visit.viewer, region).await;
+            visit.absence = answer.as_ref().err().copied();
+            Ok(answer.ok())
+        }
+        (changed, _) => changed,
     };
     match acted {
         Ok(Some(response)) => response,
@@ -96,12 +107,19 @@ async fn act(visit: &Visit) -> Result<Option<Response>, Interrupt> {
     if visit.form.is_none() {
         return Ok(None);
     }
-    let Some(next) = visit.run(&ui::act).await? else { return Ok(None) };
     let app = &visit.viewer.app;
+    let before = app.state().last_index(&SHARED);
+    let Some(next) = visit.run(&ui::act).await? else { return Ok(None) };
+    if app.regions().followed().is_some() && visit.url.segments().first() == Some(&"administration") {
+        // The authoritative region has made the change, and the next page needs this region's copy.
+        app.tables.changed(&SHARED, before, Instant::now() + CATCH_UP_LIMIT).await;
+    }
     // The action has happened even if the barrier fails; the page is then only late to show it.
     let _ = tokio::time::timeout(CATCH_UP_LIMIT, crate::http::blocking::barrier(app)).await;
-    let index = app.state().last_index(&Table::ALL).to_string();
-    Ok(Some(redirect(&Url::parse(&next).with(&[("after", &index), ("done", visit.field("do"))]))))
+    let next = Url::parse(&visit.url.keep_region(&next));
+    let stays = ["", app.regions().own()].contains(&next.param("region"));
+    let index = if stays { app.state().last_index(&Table::ALL).to_string() } else { String::new() };
+    Ok(Some(redirect(&next.with(&[("after", &index), ("done", visit.field("do"))]))))
 }
 
 /// Renders the page, with the status and reason of a refused form.
@@ -121,7 +139,7 @@ async fn page(visit: &Visit, refused: Option<(u16, &str)>) -> Response {
             let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
             Response::typed(status, "text/html; charset=utf-8", text.into())
         }
-        Err(Interrupt::Redirect(to)) => redirect(&to),
+        Err(Interrupt::Redirect(to)) => redirect(&visit.url.keep_region(&to)),
         Err(Interrupt::Download(call, name)) => download(&visit.viewer, &call, &name).await,
         Err(other) => ApiError::Internal(other.reason().to_owned()).into_response(),
     }

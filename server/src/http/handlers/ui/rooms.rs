@@ -102,7 +102,7 @@ async fn update(visit: &Visit, room: &Room) -> Option<()> {
 
 /// Publishes the page if it has changed. Returns whether it depends on answers of the API.
 async fn render(visit: &Visit, room: &Room) -> Option<bool> {
-    let content = |cx: &Context| Ok((ui::render(cx)?.content(cx).into_string(), !cx.answers.is_empty()));
+    let content = |cx: &Context| Ok((ui::render(cx)?.update(cx), !cx.answers.is_empty()));
     let (markup, asks_api) = visit.run(&content).await.ok()?;
     let (parts, old) = (Parts::of(&markup), room.borrow().clone());
     if parts != old.parts {

@@ -1,8 +1,10 @@
 //! The requests that set a cookie: signing in with a token, a one-time token, a JWT or OIDC, signing out, preferences.
 
 use serde_json::{Value, json};
+use tokio::time::{Instant, sleep};
 use ui::{Call, Interrupt, Session, Url, encode};
 
+use super::CATCH_UP_LIMIT;
 use super::cookie::{self, PREFERENCES, SIGN_IN, TOKEN};
 use super::viewer::Viewer;
 use super::visit::Visit;
@@ -24,11 +26,11 @@ pub(super) async fn change(visit: &Visit) -> Result<Option<Response>, Interrupt>
             &here,
         ),
         "sign-out" => TOKEN.set(viewer, "", &here),
-        "sign-in" => sign_in(viewer, &posted_secret(visit).await?, &here).await?,
+        "sign-in" => sign_in_by_form(visit, &here).await?,
         _ if has("ott") => {
             let exchanged =
                 put(viewer, "token/onetime/exchange", json!({ "OneTimeSecretID": url.param("ott") })).await?;
-            sign_in(viewer, &secret_of(&exchanged["Token"]), &here).await?
+            sign_in_with(viewer, &exchanged["Token"], &here).await?
         }
         _ if at_callback && has("method") => begin_oidc(viewer, url).await?,
         _ if at_callback && has("code") => complete_oidc(viewer, url).await?,
@@ -37,20 +39,44 @@ pub(super) async fn change(visit: &Visit) -> Result<Option<Response>, Interrupt>
     }))
 }
 
-async fn posted_secret(visit: &Visit) -> Result<String, Interrupt> {
+async fn sign_in_by_form(visit: &Visit, next: &str) -> Result<Response, Interrupt> {
     let (secret, method) = (visit.field("secret").trim(), visit.field("auth-method"));
     if method.is_empty() || !secret.contains('.') {
-        return Ok(secret.to_owned());
+        return sign_in(&visit.viewer, secret, next).await;
     }
-    Ok(secret_of(
-        &put(&visit.viewer, "login", json!({ "AuthMethodName": method, "LoginToken": secret })).await?,
-    ))
+    let token =
+        put(&visit.viewer, "login", json!({ "AuthMethodName": method, "LoginToken": secret })).await?;
+    sign_in_with(&visit.viewer, &token, next).await
+}
+
+/// Signs in with a token that the API has just given out. A global one may still be on its way to the chosen region.
+async fn sign_in_with(viewer: &Viewer, token: &Value, next: &str) -> Result<Response, Interrupt> {
+    let (secret, deadline) =
+        (token["SecretID"].as_str().unwrap_or_default(), Instant::now() + CATCH_UP_LIMIT);
+    loop {
+        match sign_in(viewer, secret, next).await {
+            Err(_) if token["Global"] == true && Instant::now() < deadline => {
+                sleep(CATCH_UP_LIMIT / 10).await
+            }
+            decided => return decided,
+        }
+    }
 }
 
 async fn sign_in(viewer: &Viewer, secret: &str, next: &str) -> Result<Response, Interrupt> {
     let viewer = Viewer { secret: secret.to_owned(), ..viewer.clone() };
     // The request also leaves the attempt in the audit log.
     let answer = viewer.ask(&Call::get("/v1/acl/token/self")).await;
+    if let Some(region) = &viewer.region {
+        // As in Nomad, a text that is no token gets the status 500, like a region that does not answer.
+        return match (answer.status, secret.parse::<uuid::Uuid>().is_ok()) {
+            (200, _) if !secret.is_empty() => TOKEN.seal(&viewer, secret, next).await,
+            (403 | 404, _) | (_, false) => Err(refused(&format!(
+                "this token does not exist in region {region}, or has expired. A local token works only in its own region"
+            ))),
+            _ => Err(refused(&answer.body)),
+        };
+    }
     match viewer.rights().await.session {
         _ if answer.status == 429 => Err(refused(&answer.body)),
         Session::SignedIn => TOKEN.seal(&viewer, secret, next).await,
@@ -69,7 +95,7 @@ async fn begin_oidc(viewer: &Viewer, url: &Url) -> Result<Response, Interrupt> {
         "RedirectURI": format!("{scheme}://{}{CALLBACK}", host.unwrap_or_default()),
         "ClientNonce": viewer.app.mint.uuid(),
     });
-    let pending = json!([request, Url::parse(url.param("next")).with(&[])]).to_string();
+    let pending = json!([request, url.keep_region(&Url::parse(url.param("next")).with(&[]))]).to_string();
     let answer = put(viewer, "oidc/auth-url", request).await?;
     SIGN_IN.seal(viewer, &pending, answer["AuthURL"].as_str().unwrap_or(CALLBACK)).await
 }
@@ -82,7 +108,11 @@ async fn complete_oidc(viewer: &Viewer, url: &Url) -> Result<Response, Interrupt
     for (field, parameter) in [("Code", "code"), ("State", "state"), ("Iss", "iss")] {
         request[field] = url.param(parameter).into();
     }
-    sign_in(viewer, &secret_of(&put(viewer, "oidc/complete-auth", request).await?), &next).await
+    // The provider's redirect names no region.
+    let region = Url::parse(&next).param("region").to_owned();
+    let region = Some(region).filter(|region| !["", viewer.app.regions().own()].contains(&region.as_str()));
+    let viewer = Viewer { region, ..viewer.clone() };
+    sign_in_with(&viewer, &put(&viewer, "oidc/complete-auth", request).await?, &next).await
 }
 
 /// A request below `/v1/acl`, without the viewer's old token, which may have expired.
@@ -93,10 +123,6 @@ async fn put(viewer: &Viewer, route: &str, body: Value) -> Result<Value, Interru
         .ok()
         .filter(|_| answer.status == 200)
         .ok_or_else(|| refused(&answer.body))
-}
-
-fn secret_of(token: &Value) -> String {
-    token["SecretID"].as_str().unwrap_or_default().to_owned()
 }
 
 fn refused(reason: &str) -> Interrupt {

@@ -12,7 +12,7 @@ use ui::Url;
 
 use super::viewer::Viewer;
 use super::visit::Visit;
-use super::{logs, rooms, terminal};
+use super::{logs, regions, rooms, terminal};
 use crate::app::App;
 use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
@@ -34,11 +34,11 @@ pub(in crate::http) fn open<'a>(
 ) -> BoxFuture<'a, Result<ExecStream, ApiError>> {
     Box::pin(async move {
         super::require_enabled(app.options.ui.enabled)?;
-        let visit = Visit {
-            viewer: Viewer::of(app, request).await,
-            url: Url::parse(request.param("page")),
-            form: None,
-        };
+        let viewer = Viewer::of(app, request).await;
+        if let Some(region) = &viewer.region {
+            return regions::socket(&viewer, region).await;
+        }
+        let visit = Visit { viewer, url: Url::parse(request.param("page")), form: None, absence: None };
         let (input, from_browser) = mpsc::channel(MESSAGES_MAX);
         let (to_browser, output) = mpsc::channel(MESSAGES_MAX);
         let work = match request.path.strip_prefix(PREFIX) {

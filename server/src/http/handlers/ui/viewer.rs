@@ -14,7 +14,7 @@ use crate::app::exec_stream::ExecStream;
 use crate::error::ApiError;
 use crate::http::handlers::client;
 use crate::http::pipeline::entry::Entry;
-use crate::http::pipeline::router;
+use crate::http::pipeline::{destination, router};
 use crate::message::{Body, Request, Response};
 
 /// How long a page waits for what it can do without, such as the usage that a silent client would report.
@@ -30,12 +30,15 @@ pub(super) struct Viewer {
     pub(super) request: Request,
     /// The token's secret; empty without one.
     pub(super) secret: String,
+    /// The region that the viewer has chosen, if it is another one. Their calls go there.
+    pub(super) region: Option<String>,
 }
 
 impl Viewer {
     pub(super) async fn of(app: &Arc<App>, request: &Request) -> Viewer {
         let secret = super::secret(app, request).await;
-        Viewer { app: app.clone(), request: request.clone(), secret }
+        let region = destination::asked_for(app, request).map(str::to_owned);
+        Viewer { app: app.clone(), request: request.clone(), secret, region }
     }
 
     /// What the viewer may do now. A token that is not valid has no rights, not even the anonymous ones.
@@ -84,9 +87,11 @@ impl Viewer {
         if let Some(secret) = HeaderValue::from_str(&self.secret).ok().filter(|secret| !secret.is_empty()) {
             headers.insert("x-nomad-token", secret);
         }
+        let separator = if call.target.contains('?') { '&' } else { '?' };
+        let region = self.region.as_ref().map(|region| format!("{separator}region={}", ui::encode(region)));
         Request::new(
             call.method.parse().unwrap_or_default(),
-            &call.target,
+            &format!("{}{}", call.target, region.unwrap_or_default()),
             headers,
             call.body.clone().into(),
             0,

@@ -5,10 +5,10 @@ use std::sync::{Arc, OnceLock};
 use api::query::Params;
 use futures::StreamExt;
 use ui::shell::Preferences;
-use ui::{Answers, Context, Interrupt, Url};
+use ui::{Absence, Answers, Context, Interrupt, Url};
 
-use super::cookie;
 use super::viewer::Viewer;
+use super::{cookie, regions};
 use crate::http::handlers::statuses;
 use crate::http::page;
 
@@ -21,6 +21,8 @@ pub(super) struct Visit {
     pub(super) viewer: Viewer,
     pub(super) url: Url,
     pub(super) form: Option<Params>,
+    /// Why the region that the viewer has chosen gave no page.
+    pub(super) absence: Option<Absence>,
 }
 
 impl Visit {
@@ -38,6 +40,7 @@ impl Visit {
         let rights = self.viewer.rights().await;
         let (state, now_ns) = (app.state(), app.clock.now_ns());
         let has_leader = app.working_leader().is_some();
+        let regions = regions::view(app, self.absence);
         let filter = page::parse_filter(self.url.param("filter"));
         let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
         let job_filter = |job: &Arc<model::Job>| match &filter {
@@ -55,6 +58,7 @@ impl Visit {
                 rights: &rights,
                 now_ns,
                 has_leader,
+                regions: &regions,
                 preferences: Preferences::parse(
                     cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
                 ),
