@@ -77,7 +77,9 @@ def checkout_with_docker(page: str, options: Namespace, scratch: Path) -> Place:
     finally:
         terminal.close()
         listed = ["docker", "volume", "ls", "-q", "--filter", f"name={project}_"]
-        if subprocess.run(listed, capture_output=True).stdout:
+        if volumes := subprocess.run(listed, capture_output=True, text=True).stdout:
+            if "server-east" in volumes:
+                variables["COMPOSE_FILE"] = "docker-compose.regions.yml"
             subprocess.run([ROOT / "deploy/cluster", "compose", "logs", "--no-color", "--tail", "5"], env=variables)
             subprocess.run([ROOT / "deploy/cluster", "down"], env=variables)
 

@@ -15,7 +15,7 @@ from page import Block, blocks
 from places import ROOT, checkout_with_docker, empty_directory
 from terminal import Stuck, Terminal
 
-# .ci/run names these pages too, except the last, which only .ci/soak runs.
+# .ci/run names these pages too, except the last two, which only .ci/soak runs.
 PAGES = {
     "docs/install.md": empty_directory,
     "docs/tutorial.md": empty_directory,
@@ -26,6 +26,7 @@ PAGES = {
     "docs/multiregion.md": empty_directory,
     "README.md": checkout_with_docker,
     "docs/failover.md": checkout_with_docker,
+    "docs/compose.md": checkout_with_docker,
 }
 # Limits in seconds. They only end a run that has failed already.
 BLOCK_LIMIT, REPEAT_LIMIT = 900, 120

@@ -1,0 +1,13 @@
+# The only server of a region. Its region and its name come from the command line.
+data_dir  = "/var/lib/drover"
+bind_addr = "0.0.0.0"
+
+server {
+  enabled          = true
+  bootstrap_expect = 1
+
+  # Joining a server of another region federates the two.
+  server_join {
+    retry_join = ["server-east", "server-west"]
+  }
+}
