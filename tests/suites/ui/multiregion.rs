@@ -50,6 +50,14 @@ async fn a_rollout_is_followed_unblocked_and_stopped_in_all_regions() {
         assert_eq!((&copy["Stop"], &copy["TaskGroups"][0]["Count"]), (&json!(stopped), &json!(count)));
     }
 
+    let copy = east.get(0, "/v1/job/shop").await.unwrap();
+    for (source, reach) in
+        [(copy, "submits it there alone"), (job(["east", "west"]), "its regions: east, west")]
+    {
+        let plan = [("do", "plan"), ("source", &source.to_string()), ("namespace", "default")];
+        visitor.post("jobs/run", &plan).await.is(200, reach);
+    }
+
     process::send(west.pid(0).unwrap(), Signal::Stop).unwrap();
     let began = Instant::now();
     visitor.get("jobs/shop").await.is(200, ">unreachable<");

@@ -44,16 +44,6 @@ pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Inte
             require_typed_name(cx, &job.id)?;
             send(cx, Call::delete(job_target(&key, "") + "&purge=true")).map(|_| "/ui/jobs".to_owned())
         }
-        // A registration would give this region's counts to all other regions.
-        "start" if job.multiregion.is_some() => {
-            let running = cx.state.job_versions(&key).into_iter().filter(|old| !old.stop);
-            let version = running.map(|old| old.version).max();
-            let version = version.ok_or_else(|| Interrupt::invalid("The job has no version to start."))?;
-            put(
-                "/revert",
-                json!({ "JobID": job.id, "JobVersion": version, "EnforcePriorVersion": job.version }),
-            )
-        }
         "start" => {
             // Stopping made a version without a job file, so the file is that of the version before.
             let file = |version| cx.state.job_submission(&key, version);

@@ -10,7 +10,7 @@ use super::{templates, versions, whatif};
 use crate::call::job_target;
 use crate::health::reason;
 use crate::part::text::{card, command};
-use crate::part::{diff, form, multiregion};
+use crate::part::{diff, form};
 use crate::url::encode;
 use crate::{Call, Context, Interrupt, Page};
 
@@ -86,15 +86,7 @@ pub(crate) fn edit(cx: &Context, job: &Job) -> Page {
         None => (versions::json(job), String::new()),
     };
     let page = super::job::page_below(&job.key(), &format!("Edit {}", job.id)).without_updates();
-    page.body(html! {
-        @if multiregion::block(job).is_some() && versions::submission(cx, job).is_none() {
-            p.notice.unplaced {
-                "This is the copy of region " (job.region) ", with that region's counts, datacenters and metadata "
-                "filled in. Set a group's count back to 0 if each region is to keep its own."
-            }
-        }
-        (editor(cx, &source, &variables, &job.namespace))
-    })
+    page.body(editor(cx, &source, &variables, &job.namespace))
 }
 
 /// The values that a job was submitted with, as a variables file.
@@ -203,7 +195,10 @@ fn plan(cx: &Context) -> Result<Markup, Interrupt> {
         @if cx.regions.are_several {
             p #destination .notice {
                 "This is the plan for region " b { (region) } "."
-                @if !regions.is_empty() { " Run submits the job to all its regions: " (regions.join(", ")) "." }
+                @if !regions.is_empty() && job["CreateIndex"].as_u64() > Some(0) {
+                    " The job has a CreateIndex, so it is that region's copy, and Run submits it there alone."
+                }
+                @else if !regions.is_empty() { " Run submits the job to all its regions: " (regions.join(", ")) "." }
                 @else if region != cx.region() { " The job names that region, so Run submits it there." }
             }
         }
