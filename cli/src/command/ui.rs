@@ -57,6 +57,7 @@ async fn run(args: &Ui, console: Console) -> Result<u8, Failure> {
             format!("{base}/ui/{path}")
         }
     };
+    url = super::shared::hint::with_region(url, &client);
     if args.authenticate {
         // Unlike the token itself, a one-time token is worthless once it stands in the browser's history.
         let (answer, _) = client

@@ -41,6 +41,9 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
     job["Stop"] = json!(false);
     let (answer, _) =
         client.put::<_, Value>("/v1/jobs", &[], &json!({ "Job": job })).await.map_err(|e| failed(&e))?;
+    if let Some(warnings) = answer["Warnings"].as_str().filter(|_| stub.multiregion.is_some()) {
+        console.line(format!("Job Warnings:\n{}\n", crate::output::listed(warnings)));
+    }
     console.error(
         "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
     );

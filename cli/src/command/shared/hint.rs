@@ -6,6 +6,7 @@ use crate::args::Invocation;
 use crate::console::{Console, client, environment};
 use crate::definition::Hint;
 use crate::http::{ApiClient, path_segment};
+use api::query::percent_encode;
 use serde_json::Value;
 
 /// Prints the hint of a command that succeeded, if it has one.
@@ -21,7 +22,18 @@ pub(crate) async fn print(invocation: &Invocation<'_>) {
     {
         let base = client.url("/ui", &[("region", ""), ("namespace", "")]);
         let base = base.split('?').next().unwrap_or_default();
-        Console::plain().error(format!("\n\n==> {} in the Web UI: {base}{}", hint.sentence, hint.path));
+        let url = with_region(format!("{base}{}", hint.path), &client);
+        Console::plain().error(format!("\n\n==> {} in the Web UI: {url}", hint.sentence));
+    }
+}
+
+/// Adds the region that the command has asked, unless that is the default one, to the address of a page.
+pub(crate) fn with_region(url: String, client: &ApiClient) -> String {
+    match client.connection().region.as_str() {
+        "" | model::job::defaults::DEFAULT_REGION => url,
+        region => {
+            format!("{url}{}region={}", if url.contains('?') { '&' } else { '?' }, percent_encode(region))
+        }
     }
 }
 

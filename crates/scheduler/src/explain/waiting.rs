@@ -29,8 +29,9 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
              answers, and the regions before this one are done."
         )),
         DeploymentStatus::Blocked => Some(format!(
-            "Version {version} is deployed here and waits for the job's other regions. `drover deployment unblock {}` \
+            "Version {version} is deployed here and waits for the job's other regions. `drover deployment unblock -region={} {}` \
              ends the wait.",
+            job.region,
             deployment.id.short()
         )),
         DeploymentStatus::Running if awaits_promotion(state, deployment) => {

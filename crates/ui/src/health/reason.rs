@@ -2,7 +2,7 @@
 
 use api::evaluations::Metric;
 use maud::{Markup, html};
-use model::{Allocation, DeploymentStatus, Job};
+use model::{Allocation, Job};
 use scheduler::explain::{self, Failure};
 use state::State;
 
@@ -23,7 +23,7 @@ pub(crate) fn of_job(state: &State, job: &Job, health: Health, worst: Option<&Al
         Health::DeploymentFailed | Health::Paused | Health::NeedsPromotion | Health::Deploying => {
             let failure = explain::failures(state, job).next();
             Some(html! {
-                (deployment_wait(state, job)?)
+                (explain::deployment_wait(state, job)?)
                 @if let Some(failure) = failure { " " (of_failure(&failure)) }
             })
         }
@@ -33,16 +33,9 @@ pub(crate) fn of_job(state: &State, job: &Job, health: Health, worst: Option<&Al
 
 /// What the job's deployment and the drains of its nodes wait for, unless [`of_job`] says it already.
 pub(crate) fn waits(state: &State, job: &Job, health: Health) -> Vec<String> {
-    let deployment = deployment_wait(state, job).filter(|_| health <= Health::Unplaced);
+    let deployment = explain::deployment_wait(state, job).filter(|_| health <= Health::Unplaced);
     let drains = explain::drain_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc));
     deployment.into_iter().chain(drains).collect()
-}
-
-/// The sentence for a blocked deployment has a command without a region. The deployment's card says the same.
-fn deployment_wait(state: &State, job: &Job) -> Option<String> {
-    let is_blocked =
-        state.latest_deployment(&job.key()).is_some_and(|own| own.status == DeploymentStatus::Blocked);
-    explain::deployment_wait(state, job).filter(|_| !is_blocked)
 }
 
 pub(crate) fn of_alloc(state: &State, alloc: &Allocation) -> Option<Markup> {

@@ -85,7 +85,7 @@ pub(crate) async fn update(app: &Arc<App>, request: &Request, path_id: &str) -> 
         Some(_) if body.job.as_ref().is_some_and(Job::was_read_back) => {
             let mut written =
                 app.jobs().register_job(&request.caller, body, path_id, request.namespace()).await?;
-            written.warn("This is one region's copy of a multiregion job, because it has a CreateIndex. Only this region has got it.");
+            written.warn("Only this region has got the job, because it is one region's copy of a multiregion job: it has a CreateIndex. Run the job's file to change all regions.");
             written
         }
         Some(block) => {
