@@ -66,7 +66,6 @@ def checkout_with_docker(page: str, options: Namespace, scratch: Path) -> Place:
     def adapt(text: str) -> str:
         for name, default in PORTS.items():
             text = text.replace(f":{default}", f":{ports[name]}")
-        text = text.replace("drover_default", f"{project}_default")
         return re.sub(r"^deploy/chaos(?!.*--help)[^#\n]*", lambda found: f"{found[0]} {chaos} ", text, flags=re.M)
 
     variables = environment(options) | {f"DROVER_{name}": str(port) for name, port in ports.items()}

@@ -10,7 +10,7 @@ const WIDTH: usize = 80;
 
 pub(crate) fn text(found: &Found<'_>) -> String {
     let Found { command, path, .. } = found;
-    let mut out = format!("Usage: {}\n", usage(found));
+    let mut out = format!("Usage: {}\n", usage(found).replace('\n', "\n       "));
     for paragraph in [command.about, &notes(found)].into_iter().filter(|text| !text.is_empty()) {
         out.push('\n');
         wrap(&mut out, paragraph, 2);
@@ -40,7 +40,8 @@ pub(super) fn usage(found: &Found<'_>) -> String {
 
 /// The command's notes and its alias as one paragraph, which may be empty.
 pub(super) fn notes(found: &Found<'_>) -> String {
-    let alias = found.command.alias.map(|alias| format!("\"{PROGRAM} {alias}\" does the same."));
+    let alias =
+        found.command.alias.map(|alias| format!("The command's short form is \"{PROGRAM} {alias}\"."));
     found.command.notes.iter().copied().chain(alias.as_deref()).collect::<Vec<_>>().join(" ")
 }
 

@@ -12,7 +12,7 @@ pub(crate) struct AgentArgs {
     /// Start in development mode: a server and a client on 127.0.0.1 without persistent state
     #[arg(long)]
     pub(crate) dev: bool,
-    /// Development mode with Consul Connect (not supported yet)
+    /// Development mode with Consul Connect (not supported)
     #[arg(long)]
     pub(crate) dev_connect: bool,
     /// A configuration file, or a directory whose *.hcl and *.json files are read in order. May be repeated; later

@@ -20,11 +20,15 @@ impl Address {
             address: text.to_owned(),
             reason: format!("parse {text:?}: {problem}"),
         };
+        if text.contains(|c: char| c.is_ascii_control()) {
+            let (address, reason) = (text.to_owned(), "invalid control character in URL".to_owned());
+            return Err(HttpError::InvalidAddress { address, reason });
+        }
         let (scheme, rest) = split_scheme(text).map_err(invalid)?;
         if scheme.is_empty() && rest.split('/').next().is_some_and(|segment| segment.contains(':')) {
             return Err(invalid("first path segment in URL cannot contain colon"));
         }
-        if text.contains(|c: char| c.is_ascii_control() || c == ' ') {
+        if text.contains(' ') {
             return Err(invalid("invalid character in host name"));
         }
         if scheme == "unix" {
@@ -39,7 +43,7 @@ impl Address {
             host.rsplit_once(':').is_some_and(|(_, port)| port.bytes().all(|b| b.is_ascii_digit()));
         let port = if scheme == "https" { 443 } else { 80 };
         let host = if named_port { host.to_owned() } else { format!("{host}:{port}") };
-        let base = text.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/').to_owned();
+        let base = without_own_paths(text.split(['?', '#']).next().unwrap_or_default());
         Ok(Address { scheme, host, base, socket: None })
     }
 
@@ -68,6 +72,14 @@ impl Address {
     }
 }
 
+/// A path stays, because a proxy may serve the agent below one. What people copy from a link to the API or to the web
+/// interface goes.
+fn without_own_paths(url: &str) -> String {
+    // The first three parts are the scheme, nothing and the host.
+    let kept = url.split('/').enumerate().take_while(|(at, part)| *at < 3 || !matches!(*part, "v1" | "ui"));
+    kept.map(|(_, part)| part).collect::<Vec<_>>().join("/").trim_end_matches('/').to_owned()
+}
+
 /// Scheme (empty for none, lower case) and what follows its colon.
 fn split_scheme(text: &str) -> Result<(String, &str), &'static str> {
     for (at, c) in text.char_indices() {
@@ -80,4 +92,21 @@ fn split_scheme(text: &str) -> Result<(String, &str), &'static str> {
         }
     }
     Ok((String::new(), text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Address;
+
+    #[test]
+    fn a_link_to_the_api_or_to_a_page_is_an_address() {
+        for (given, base) in [
+            ("http://ui/v1/", "http://ui"),
+            ("http://a:1/ui/jobs/web?region=b", "http://a:1"),
+            ("https://a/drover/ui", "https://a/drover"),
+            ("https://a/v10/", "https://a/v10"),
+        ] {
+            assert_eq!(Address::parse(given).unwrap().base(), base);
+        }
+    }
 }

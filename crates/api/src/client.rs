@@ -7,7 +7,7 @@ use crate::shape::shape;
 shape! {
     /// Sends a signal to the tasks of an allocation.
     AllocSignalRequest {
-        /// The name of the signal, such as `SIGHUP`.
+        /// The name of the signal, such as `SIGHUP`. As in Nomad, an unknown name sends `SIGINT`.
         "Signal" signal: String,
         /// The task that gets it. Without one, all running tasks do.
         "Task" task: String,

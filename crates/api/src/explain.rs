@@ -185,6 +185,10 @@ impl GroupExplanation {
                     self.missing_drivers.join("; ")
                 )
             }
+            // A `vault` block implies this constraint, so its user has never seen it.
+            Some(rule) if rule.rule.contains("${attr.vault.version}") => {
+                format!("{placed}; no node is left after: {} (none of them has reached Vault)", rule.rule)
+            }
             Some(rule) => format!("{placed}; no node is left after: {}", rule.rule),
             None => placed,
         }

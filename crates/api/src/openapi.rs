@@ -21,6 +21,7 @@ const COMMON_ERRORS: &[(u16, &str)] = &[
     (400, "A parameter or the body is malformed."),
     (403, "The token is unknown or has expired, or it lacks a right."),
     (404, "The path or the object is unknown."),
+    (405, "The path does not take this method."),
     (413, "The body is larger than a limit allows."),
     (
         429,

@@ -22,6 +22,9 @@ fn with_input(agent: &Agent, words: &[&str], input: &str) -> (Option<i32>, Strin
 #[test]
 fn pools_namespaces_and_metadata_are_described_in_files() {
     let agent = Agent::with_node(&["-dev"], "");
+    for line in ["job init long.hcl", "job init -short short.hcl", "fmt -check long.hcl short.hcl"] {
+        agent.run(&line.split(' ').collect::<Vec<_>>()).ok();
+    }
     agent.run(&["node", "pool", "init", "p.hcl"]).ok();
     assert!(agent.run(&["node", "pool", "init", "p.hcl"]).failed(1).contains("already exists"));
     let applied = agent.run(&["node", "pool", "apply", "p.hcl"]).ok();

@@ -73,7 +73,7 @@ async fn a_deployment_says_what_it_waits_for() {
     site.run(&service("slow").with(update(r#"min_healthy_time = "2m""#))).await;
     waits_for(&site, "slow", "slow.g[0] on client1, which has not been found healthy yet").await;
     site.run(&service("homeless").with(only_on(9))).await;
-    waits_for(&site, "homeless", "room for 1 allocation of group g").await;
+    waits_for(&site, "homeless", "a node for 1 allocation of group g").await;
     site.run(&service("bad").with(NO_RESTART).with(NEVER).runs("exit 1")).await;
     waits_for(&site, "bad", "No more allocations are updated until a new version is submitted.").await;
 }

@@ -12,7 +12,7 @@ use serde_json::Value;
 struct AllocSignal {
     #[command(flatten)]
     general: General,
-    /// The signal to send. Default SIGKILL
+    /// The signal to send. Default SIGKILL. As in Nomad, an unknown name sends SIGINT
     #[arg(long, value_name = "signal")]
     s: Option<String>,
     #[command(flatten)]

@@ -28,10 +28,10 @@ job "example" {
       driver = "docker"
 
       config {
+        # The first process of a container ignores signals that it does not handle, so this one traps them.
         image   = "busybox:1"
         command = "/bin/sh"
-        # The first process of a container ignores signals that it does not handle.
-        args = ["-c", "trap exit INT TERM; while true; do echo \"$GREETING from $NOMAD_ALLOC_NAME\"; sleep 5 & wait; done"]
+        args    = ["-c", "trap exit INT TERM; while true; do echo \"$GREETING from $NOMAD_ALLOC_NAME\"; sleep 5 & wait; done"]
       }
 
       env {

@@ -43,7 +43,10 @@ impl Failure {
         let cause = match blamed {
             None if out_of_reach => format!("Client {node} stopped answering while it ran {name}."),
             None => format!("{name} failed on {node}: {message}."),
-            Some((task, ended)) => format!("Task {task} {} on {node}. {message}.", what_befell(ended)),
+            Some((task, ended)) => {
+                let stop = if message.ends_with(['.', '?', '!']) { "" } else { "." };
+                format!("Task {task} {} on {node}. {message}{stop}", what_befell(ended))
+            }
         };
         Some(Failure {
             alloc_id: alloc.id,
