@@ -1,0 +1,252 @@
+//! The strings, lists and maps of a subject and of the evaluation that runs on it.
+//!
+//! Nothing is freed before the evaluation ends, and then everything at once. With reference counts, a list that holds
+//! itself would leak and a deep one would overflow the stack when it is dropped.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+
+use gotext::budget::{self, Amount};
+
+use crate::error::{Result, fail};
+use crate::value::{ListId, MapId, Text, Value};
+
+/// A key and its value.
+pub(crate) type Entry = (Value, Value);
+
+#[derive(Debug, Default)]
+pub(crate) struct Heap {
+    bytes: Vec<u8>,
+    /// How many of the bytes are the subject's.
+    kept_bytes: usize,
+    lists: Collections<Value>,
+    /// Each is sorted by key.
+    maps: Collections<Entry>,
+}
+
+#[derive(Debug)]
+struct Collections<T> {
+    all: Vec<Vec<T>>,
+    /// How many of them are the subject's.
+    kept: usize,
+    /// What those of the subject held before the policy changed them.
+    originals: BTreeMap<usize, Vec<T>>,
+}
+
+impl Heap {
+    /// A heap with room for a small job, which spares its conversion most reallocations.
+    pub(crate) fn new() -> Heap {
+        let mut heap = Heap { bytes: Vec::with_capacity(4096), ..Heap::default() };
+        heap.lists.all.reserve(64);
+        heap.maps.all.reserve(64);
+        heap
+    }
+
+    /// Marks the present contents as those to which [`Heap::undo`] returns.
+    pub(crate) fn keep(&mut self) {
+        self.kept_bytes = self.bytes.len();
+        self.lists.kept = self.lists.all.len();
+        self.maps.kept = self.maps.all.len();
+    }
+
+    /// Takes back all that an evaluation has made or changed, so that no policy sees the work of another.
+    pub(crate) fn undo(&mut self) {
+        self.bytes.truncate(self.kept_bytes);
+        self.lists.undo();
+        self.maps.undo();
+    }
+
+    pub(crate) fn text(&self, text: Text) -> &[u8] {
+        &self.bytes[text.range()]
+    }
+
+    pub(crate) fn list(&self, id: ListId) -> &[Value] {
+        &self.lists.all[id.0]
+    }
+
+    pub(crate) fn map(&self, id: MapId) -> &[Entry] {
+        &self.maps.all[id.0]
+    }
+
+    /// The bytes of a string, or the items of a collection.
+    pub(crate) fn length(&self, value: Value) -> Option<usize> {
+        match value {
+            Value::Text(text) => Some(text.len()),
+            Value::List(id) => Some(self.list(id).len()),
+            Value::Map(id) => Some(self.map(id).len()),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn new_text(&mut self, bytes: &[u8]) -> Result<Value> {
+        spend(bytes.len())?;
+        Ok(Value::Text(self.write(|all| all.extend_from_slice(bytes))))
+    }
+
+    /// Makes a string of the bytes that `append` adds. The budget is the caller's concern.
+    pub(crate) fn write(&mut self, append: impl FnOnce(&mut Vec<u8>)) -> Text {
+        let start = self.bytes.len();
+        append(&mut self.bytes);
+        Text::new(start, self.bytes.len() - start)
+    }
+
+    pub(crate) fn concatenate(&mut self, left: Text, right: Text) -> Result<Value> {
+        // A string that is built piece by piece is often the last, and then need not be copied.
+        let copied = if left.range().end == self.bytes.len() { 0..0 } else { left.range() };
+        spend(copied.len() + right.len())?;
+        self.bytes.extend_from_within(copied);
+        self.bytes.extend_from_within(right.range());
+        let length = left.len() + right.len();
+        Ok(Value::Text(Text::new(self.bytes.len() - length, length)))
+    }
+
+    pub(crate) fn new_list(&mut self, items: Vec<Value>) -> Result<Value> {
+        self.lists.add(items).map(|index| Value::List(ListId(index)))
+    }
+
+    /// Of entries with equal keys, the last one counts.
+    pub(crate) fn new_map(&mut self, mut entries: Vec<Entry>) -> Result<Value> {
+        if !entries.is_sorted_by(|a, b| self.order(a.0, b.0).is_lt()) {
+            entries.sort_by(|a, b| self.order(a.0, b.0));
+            entries.dedup_by(|later, earlier| {
+                let is_same = self.order(later.0, earlier.0).is_eq();
+                if is_same {
+                    *earlier = *later;
+                }
+                is_same
+            });
+        }
+        self.new_sorted_map(entries)
+    }
+
+    /// Like [`Heap::new_map`], for entries that come from one map in its order.
+    pub(crate) fn new_sorted_map(&mut self, entries: Vec<Entry>) -> Result<Value> {
+        self.maps.add(entries).map(|index| Value::Map(MapId(index)))
+    }
+
+    pub(crate) fn append(&mut self, list: ListId, item: Value) -> Result<()> {
+        spend(2 * size_of::<Value>())?;
+        self.lists.change(list.0)?.push(item);
+        Ok(())
+    }
+
+    pub(crate) fn replace(&mut self, list: ListId, index: usize, item: Value) -> Result<()> {
+        self.lists.change(list.0)?[index] = item;
+        Ok(())
+    }
+
+    /// The value of a key. A value that cannot be a key has none.
+    pub(crate) fn get(&self, map: MapId, key: Value) -> Result<Option<Value>> {
+        let Some(key) = normal_key(key) else { return Ok(None) };
+        Ok(self.find(map, key)?.ok().map(|index| self.map(map)[index].1))
+    }
+
+    /// The value of a key that the interpreter itself names.
+    pub(crate) fn field(&self, map: MapId, name: &str) -> Option<Value> {
+        let entries = self.map(map);
+        let found = entries.binary_search_by(|(key, _)| match key {
+            Value::Text(key) => self.text(*key).cmp(name.as_bytes()),
+            _ => Ordering::Less,
+        });
+        found.ok().map(|index| entries[index].1)
+    }
+
+    pub(crate) fn insert(&mut self, map: MapId, key: Value, value: Value) -> Result<()> {
+        let key = as_key(key)?;
+        match self.find(map, key)? {
+            Ok(index) => self.maps.change(map.0)?[index].1 = value,
+            Err(index) => {
+                let moved = self.map(map).len() - index;
+                budget::spend(Amount { bytes: 2 * size_of::<Entry>(), steps: moved / 32 })?;
+                self.maps.change(map.0)?.insert(index, (key, value));
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn remove(&mut self, map: MapId, key: Value) -> Result<()> {
+        if let Ok(index) = self.find(map, as_key(key)?)? {
+            budget::steps((self.map(map).len() - index) / 32)?;
+            self.maps.change(map.0)?.remove(index);
+        }
+        Ok(())
+    }
+
+    fn find(&self, map: MapId, key: Value) -> Result<Result<usize, usize>> {
+        if let Value::Text(text) = key
+            && text.len() >= 64
+        {
+            budget::steps(text.len() / 64)?;
+        }
+        Ok(self.map(map).binary_search_by(|entry| self.order(entry.0, key)))
+    }
+
+    /// The order of keys: booleans, integers, other numbers, strings.
+    fn order(&self, a: Value, b: Value) -> Ordering {
+        let rank = |key| match key {
+            Value::Bool(truth) => u8::from(truth),
+            Value::Int(_) => 2,
+            Value::Float(_) => 3,
+            _ => 4,
+        };
+        match (a, b) {
+            (Value::Text(a), Value::Text(b)) => {
+                let (a, b) = (self.text(a), self.text(b));
+                // Most names of fields differ in their first letter, which spares the call of `memcmp`.
+                a.first().cmp(&b.first()).then_with(|| a.cmp(b))
+            }
+            (Value::Int(a), Value::Int(b)) => a.cmp(&b),
+            (Value::Float(a), Value::Float(b)) => a.total_cmp(&b),
+            _ => rank(a).cmp(&rank(b)),
+        }
+    }
+}
+
+/// A value in the form in which maps hold it as a key.
+pub(crate) fn as_key(value: Value) -> Result<Value> {
+    let Some(key) = normal_key(value) else { fail!("a value of type {} cannot be a key", value.kind()) };
+    Ok(key)
+}
+
+/// `1.0` and `1` are equal, so they are one key.
+fn normal_key(value: Value) -> Option<Value> {
+    match value {
+        Value::Float(number) if number as i64 as f64 == number => Some(Value::Int(number as i64)),
+        Value::Bool(_) | Value::Int(_) | Value::Float(_) | Value::Text(_) => Some(value),
+        _ => None,
+    }
+}
+
+/// Asks the budget for memory, and for the steps to fill it.
+pub(crate) fn spend(bytes: usize) -> Result<()> {
+    Ok(budget::spend(Amount { bytes, steps: bytes / 256 })?)
+}
+
+impl<T> Default for Collections<T> {
+    fn default() -> Self {
+        Collections { all: Vec::new(), kept: 0, originals: BTreeMap::new() }
+    }
+}
+
+impl<T: Clone> Collections<T> {
+    fn add(&mut self, items: Vec<T>) -> Result<usize> {
+        spend(2 * size_of::<Vec<T>>() + items.capacity() * size_of::<T>())?;
+        self.all.push(items);
+        Ok(self.all.len() - 1)
+    }
+
+    fn change(&mut self, index: usize) -> Result<&mut Vec<T>> {
+        if index < self.kept && !self.originals.contains_key(&index) {
+            spend(size_of_val(self.all[index].as_slice()))?;
+            self.originals.insert(index, self.all[index].clone());
+        }
+        Ok(&mut self.all[index])
+    }
+
+    fn undo(&mut self) {
+        self.all.truncate(self.kept);
+        while let Some((index, original)) = self.originals.pop_first() {
+            self.all[index] = original;
+        }
+    }
+}

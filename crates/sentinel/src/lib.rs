@@ -1,0 +1,27 @@
+//! The core of the Sentinel policy language, with the imports `strings`, `time`, `units`, `types` and `json`.
+//!
+//! A [`Policy`] is parsed once and then judges any number of [`Subject`]s. This crate knows nothing of jobs or of
+//! enforcement levels, and the time is an argument. `docs/design/policies.md` gives the reasons for its design.
+
+mod builtin;
+mod error;
+mod failure;
+mod heap;
+mod import;
+mod lexer;
+pub mod limits;
+mod machine;
+mod number;
+mod operator;
+mod parser;
+mod patterns;
+mod policy;
+mod show;
+mod subject;
+mod syntax;
+mod value;
+
+pub use error::{ConvertError, Position, SyntaxError};
+pub use failure::Failure;
+pub use policy::Policy;
+pub use subject::Subject;

@@ -1,0 +1,17 @@
+//! The bounds on a policy and on one evaluation of it. `docs/limits.md` lists them for users.
+
+use gotext::budget::Amount;
+
+/// The longest text of a policy, in bytes.
+pub const SOURCE_BYTES: usize = 256 << 10;
+/// How deep brackets, blocks and unary operators may nest in the text.
+pub const NESTING: usize = 100;
+/// The memory and the steps of one evaluation. An expression or a statement is one step, and work on long strings and
+/// collections is more.
+pub const BUDGET: Amount = Amount { bytes: 64 << 20, steps: 5_000_000 };
+/// How many expressions and statements may be under evaluation at once, through all calls and rules.
+pub const DEPTH: usize = 800;
+/// How deep a value that is compared, joined or encoded may nest. It is above what JSON requests can hold.
+pub const VALUE_DEPTH: usize = 150;
+/// What one evaluation may print, in bytes.
+pub const PRINTED_BYTES: usize = 64 << 10;

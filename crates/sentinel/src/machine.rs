@@ -1,0 +1,176 @@
+//! The interpreter: the state of one evaluation, which walks the parsed policy.
+
+mod call;
+mod expression;
+mod notes;
+mod repetition;
+mod scope;
+mod statement;
+mod verdict;
+
+use gotext::budget;
+
+use self::notes::{Note, Notes};
+use self::scope::{ScopeId, Scopes};
+use crate::error::{Fault, Result, fail};
+use crate::heap::{self, Heap};
+use crate::limits::DEPTH;
+use crate::patterns::Patterns;
+use crate::subject::Subject;
+use crate::syntax::{Function, NameId, Program, Rule};
+use crate::value::{Text, Value};
+
+pub(crate) struct Machine<'a> {
+    pub(crate) heap: &'a mut Heap,
+    pub(crate) now_ns: i64,
+    pub(crate) printed: String,
+    program: &'a Program,
+    patterns: &'a Patterns,
+    subject: &'a [(&'static str, Value)],
+    /// Where the program's literals are in the heap.
+    literals_start: usize,
+    scopes: Scopes,
+    closures: Vec<(&'a Function, ScopeId)>,
+    rules: Vec<LazyRule<'a>>,
+    notes: Notes,
+    depth: usize,
+}
+
+/// A rule that has been defined. It is evaluated when it is first read.
+struct LazyRule<'a> {
+    syntax: &'a Rule,
+    scope: ScopeId,
+    name: NameId,
+    /// The offset of its assignment.
+    start: u32,
+    progress: Progress,
+    notes: Vec<Note>,
+}
+
+#[derive(Clone, Copy)]
+enum Progress {
+    Waiting,
+    Running,
+    Done(Value),
+}
+
+impl<'a> Machine<'a> {
+    /// With `explains`, the machine notes which conditions and values decide each rule.
+    pub(crate) fn new(
+        program: &'a Program,
+        patterns: &'a Patterns,
+        subject: &'a mut Subject,
+        now_ns: i64,
+        explains: bool,
+    ) -> Machine<'a> {
+        let literals = subject.heap.write(|all| all.extend_from_slice(&program.literals));
+        Machine {
+            heap: &mut subject.heap,
+            now_ns,
+            printed: String::new(),
+            program,
+            patterns,
+            subject: &subject.globals,
+            literals_start: literals.range().start,
+            scopes: Scopes::new(program.names.len()),
+            closures: Vec::new(),
+            rules: Vec::new(),
+            notes: Notes::new(explains),
+            depth: 0,
+        }
+    }
+
+    /// Executes the policy from top to bottom, and returns the value of `main`.
+    pub(crate) fn run(&mut self) -> Result<Value> {
+        let program = self.program;
+        self.block(&program.statements)?;
+        let main = self.read(program.main);
+        // A function that cannot fail gives an empty result when the budget refuses it.
+        main.and_then(|main| Ok(budget::check().map(|()| main)?))
+            .map_err(|fault| fault.at(program.main_start))
+    }
+
+    /// Counts one more expression or statement that is under evaluation.
+    fn descend(&mut self) -> Result<()> {
+        budget::steps(1)?;
+        if self.depth == DEPTH {
+            fail!("calls, rules and expressions nest more than {DEPTH} levels deep");
+        }
+        self.depth += 1;
+        Ok(())
+    }
+
+    fn literal(&self, text: Text) -> Value {
+        Value::Text(text.moved(self.literals_start))
+    }
+
+    /// What a name stands for: a variable, a built-in function or a value of the subject.
+    fn lookup(&self, id: NameId) -> Result<Value> {
+        match self.scopes.get(id)?.or_else(|| self.predeclared(id)) {
+            Some(value) => Ok(value),
+            None => Err(self.about(id, "is not defined")),
+        }
+    }
+
+    fn predeclared(&self, id: NameId) -> Option<Value> {
+        let name = &self.program.names[id];
+        let of_subject =
+            || self.subject.iter().find(|(known, _)| *known == &*name.text).map(|(_, value)| *value);
+        name.builtin.map(Value::Native).or_else(of_subject)
+    }
+
+    /// The value of a name in an expression.
+    fn read(&mut self, id: NameId) -> Result<Value> {
+        match self.lookup(id)? {
+            Value::Rule(index) => self.force(index),
+            Value::Import(_) => Err(self.about(id, "is an import, which is not a value")),
+            value => Ok(value),
+        }
+    }
+
+    fn about(&self, id: NameId, what: &str) -> Fault {
+        Fault::new(format_args!("\"{:.80}\" {what}", self.program.names[id].text))
+    }
+
+    fn new_rule(&mut self, syntax: &'a Rule, name: NameId, start: u32) -> Result<Value> {
+        heap::spend(2 * size_of::<LazyRule<'_>>())?;
+        let scope = self.scopes.capture()?;
+        self.rules.push(LazyRule {
+            syntax,
+            scope,
+            name,
+            start,
+            progress: Progress::Waiting,
+            notes: Vec::new(),
+        });
+        Ok(Value::Rule(self.rules.len() - 1))
+    }
+
+    fn force(&mut self, index: usize) -> Result<Value> {
+        let LazyRule { syntax, scope, name, progress, .. } = self.rules[index];
+        let value = match progress {
+            Progress::Done(value) => value,
+            Progress::Running => return Err(self.about(name, "is a rule that depends on itself")),
+            Progress::Waiting => {
+                self.rules[index].progress = Progress::Running;
+                let (outer, mark) = (self.scopes.switch(scope), self.notes.mark());
+                let value = self.rule(syntax)?;
+                self.scopes.switch(outer);
+                self.rules[index].progress = Progress::Done(value);
+                self.rules[index].notes = self.notes.take(mark)?;
+                value
+            }
+        };
+        self.notes.add(Note::Rule(index));
+        Ok(value)
+    }
+
+    fn rule(&mut self, rule: &Rule) -> Result<Value> {
+        let Some(when) = rule.when else { return self.value(rule.body) };
+        match self.value(when)?.truth() {
+            Some(true) => self.value(rule.body),
+            Some(false) => Ok(Value::Bool(true)),
+            None => Ok(Value::Undefined),
+        }
+    }
+}
