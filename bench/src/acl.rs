@@ -140,7 +140,7 @@ async fn measure(server: &Cluster, secrets: &[String], requests: usize) -> anyho
 }
 
 /// The processor time of each thread. The figure for a whole process counts only hundredths of a second.
-fn thread_times_ns(pid: u32) -> anyhow::Result<BTreeMap<PathBuf, f64>> {
+pub(crate) fn thread_times_ns(pid: u32) -> anyhow::Result<BTreeMap<PathBuf, f64>> {
     let threads = std::fs::read_dir(format!("/proc/{pid}/task"))?
         .flatten()
         .map(|thread| thread.path().join("schedstat"));

@@ -15,6 +15,7 @@ mod pages;
 mod parse;
 mod picture;
 mod placing;
+mod policies;
 mod reading;
 mod regions;
 mod register;
@@ -152,6 +153,8 @@ enum Benchmark {
     Acl(acl::Plan),
     /// Regions: the round trips of a request through another region, and the delay of replication.
     Regions(regions::Plan),
+    /// Sentinel policies: processor time per registration with twenty policies and with none.
+    Policies(policies::Plan),
     /// Soak test: server memory under an hour of constant load.
     Soak(soak::Plan),
     /// The full suite, on servers started on loopback; with --nomad, beside Nomad in alternating turns.
@@ -188,6 +191,7 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Ui(plan) => report.add(swarm::ui::run(&plan).await?),
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
         Benchmark::Regions(plan) => report.add(regions::run(&plan).await?),
+        Benchmark::Policies(plan) => report.add(policies::run(&plan).await?),
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),
         Benchmark::Suite(plan) => suite::run(&plan, &mut report).await?,
     }

@@ -25,6 +25,7 @@ pub(crate) mod operations;
 mod parts;
 pub(crate) mod peers;
 pub(crate) mod plan;
+pub(crate) mod policies;
 pub(crate) mod regions;
 mod restore;
 pub(crate) mod variables;
@@ -38,7 +39,7 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch;
 
-pub(crate) use self::parts::{Access, Acls, Identities, Jobs, Keys, Logins, Regions, Variables};
+pub(crate) use self::parts::{Access, Acls, Identities, Jobs, Keys, Logins, Policies, Regions, Variables};
 use crate::equal_queries::EqualQueries;
 use crate::error::ApiError;
 use crate::events::Events;
@@ -68,6 +69,7 @@ pub struct App {
     federation: regions::Federation,
     callers: access::Cache,
     freshness: access::Freshness,
+    parsed_policies: policies::Cache,
     pub(crate) keystore: Arc<Keystore>,
     pub(crate) events: Events,
     pub(crate) leader: LeaderState,
@@ -149,6 +151,7 @@ impl App {
             federation: regions::Federation::default(),
             callers: access::Cache::default(),
             freshness: access::Freshness::default(),
+            parsed_policies: policies::Cache::default(),
             events: Events::new(options.limits.event_buffer.unwrap_or(0)),
             keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
             leader: LeaderState {

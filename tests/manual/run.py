@@ -24,6 +24,7 @@ PAGES = {
     "docs/securing.md": empty_directory,
     "docs/regions.md": empty_directory,
     "docs/multiregion.md": empty_directory,
+    "docs/policies.md": empty_directory,
     "README.md": checkout_with_docker,
     "docs/failover.md": checkout_with_docker,
     "docs/compose.md": checkout_with_docker,

@@ -1,6 +1,4 @@
 //! `sentinel`: interact with Sentinel policies.
-//!
-//! The servers do not implement this feature. These commands send their request and print the response.
 
 mod apply;
 mod delete;
@@ -8,6 +6,8 @@ mod list;
 mod read;
 
 use crate::definition::Command;
+
+const PATH: &str = "/v1/sentinel/policy";
 
 pub(super) fn command() -> Command {
     let subcommands = vec![list::command(), read::command(), delete::command(), apply::command()];

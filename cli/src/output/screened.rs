@@ -18,8 +18,8 @@ pub fn screened(text: &str, paint: Paint) -> String {
     shown + &visible(rest)
 }
 
-/// A server's list of errors or warnings. A line feed that begins no entry comes from a name in it, and is escaped.
-/// Any other text stays as it is.
+/// A server's list of errors or warnings. A line feed that begins no entry comes from a name in it, and is escaped,
+/// except in the report of a Sentinel policy, which has many lines. Any other text stays as it is.
 pub fn listed(text: &str) -> String {
     let is_list = text
         .lines()
@@ -27,8 +27,12 @@ pub fn listed(text: &str) -> String {
         .is_some_and(|head| ["occurred:", "warning:", "warnings:"].iter().any(|end| head.ends_with(end)));
     let mut lines = text.split('\n');
     let mut shown = lines.next().unwrap_or_default().to_owned();
+    let mut in_report = false;
     for line in lines {
-        let is_layout = !is_list || line.is_empty() || line.trim_start_matches('\t').starts_with("* ");
+        let entry = line.trim_start_matches('\t').strip_prefix("* ");
+        let policy = entry.and_then(|entry| entry.strip_suffix(" : Result: false"));
+        in_report |= policy.is_some_and(|name| model::name_rules::check_name(name, true).is_ok());
+        let is_layout = !is_list || in_report || line.is_empty() || entry.is_some();
         shown.push_str(if is_layout { "\n" } else { "\\n" });
         shown.push_str(line);
     }
@@ -38,6 +42,14 @@ pub fn listed(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_report_of_a_policy_keeps_its_lines() {
+        let report = "1 warning:\n\n* limits : Result: false\n\nlimits:1:1 - Rule \"main\"\n  Value:";
+        assert_eq!(listed(report), report);
+        let named = "1 warning:\n\n* Group \"a : Result: false\nb\"";
+        assert_eq!(listed(named), named.replace("\nb", "\\nb"));
+    }
 
     #[test]
     fn layout_stays_and_colors_stay_where_they_are_wanted() {

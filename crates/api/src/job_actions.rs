@@ -106,7 +106,7 @@ shape! {
         "Message" message: String,
         /// Further data for the event.
         "Meta" meta: Free,
-        /// Has no effect.
+        /// If true, failed `soft-mandatory` policies only warn. Needs the capability `sentinel-override`.
         "PolicyOverride" policy_override: bool,
         /// The name of the group, under the key `Group`. Required.
         "Target" target: Dict,

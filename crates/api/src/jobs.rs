@@ -22,7 +22,7 @@ shape! {
         "JobModifyIndex" job_modify_index: u64,
         /// Overrides the job's namespace. The query parameter overrides both.
         "Namespace" namespace: String,
-        /// Has no effect, but needs the capability `sentinel-override`.
+        /// If true, failed `soft-mandatory` policies only warn. Needs the capability `sentinel-override`.
         "PolicyOverride" policy_override: bool,
         /// If true, groups that exist keep their counts.
         "PreserveCounts" preserve_counts: bool,

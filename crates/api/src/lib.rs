@@ -30,6 +30,7 @@ pub mod query;
 pub mod quotas;
 pub mod replication;
 pub mod search;
+pub mod sentinel;
 pub mod services;
 mod shape;
 pub mod snapshot;

@@ -15,7 +15,7 @@ shape! {
         "Diff" diff: bool,
         /// The job. Its id must be that in the path.
         "Job" job: Option<Job>,
-        /// Has no effect, but needs the capability `sentinel-override`.
+        /// If true, failed `soft-mandatory` policies only warn. Needs the capability `sentinel-override`.
         "PolicyOverride" policy_override: bool,
         /// The region to plan the job in. It overrides the query parameter and the job's own.
         "Region" region: String,

@@ -27,6 +27,8 @@ impl Described for HostVolume {
 shape! {
     /// A host volume to create or register.
     HostVolumeRequest {
+        /// If true, failed `soft-mandatory` policies only warn. Needs the capability `sentinel-override`.
+        "PolicyOverride" policy_override: bool,
         /// The volume. Required.
         "Volume" volume: Option<DynamicVolume>,
     }

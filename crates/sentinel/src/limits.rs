@@ -10,8 +10,10 @@ pub const NESTING: usize = 100;
 /// collections is more.
 pub const BUDGET: Amount = Amount { bytes: 64 << 20, steps: 5_000_000 };
 /// How many expressions and statements may be under evaluation at once, through all calls and rules.
-pub const DEPTH: usize = 800;
+pub const DEPTH: usize = 640;
 /// How deep a value that is compared, joined or encoded may nest. It is above what JSON requests can hold.
 pub const VALUE_DEPTH: usize = 150;
+/// How deep the groups of a regular expression may nest.
+pub const PATTERN_NESTING: usize = 12;
 /// What one evaluation may print, in bytes.
 pub const PRINTED_BYTES: usize = 64 << 10;

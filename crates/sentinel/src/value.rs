@@ -55,7 +55,7 @@ impl Value {
         }
     }
 
-    /// The value as a condition. Whatever is not a boolean counts as undefined.
+    /// The value as a condition. A value that is not a boolean counts as undefined.
     pub(crate) fn truth(self) -> Option<bool> {
         if let Value::Bool(truth) = self { Some(truth) } else { None }
     }

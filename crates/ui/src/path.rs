@@ -68,6 +68,9 @@ fn choose(cx: &Context) -> Result<Page, Interrupt> {
             Err(Interrupt::Redirect(cx.url.with(&[]).replacen("access-control", "administration", 1)))
         }
         ["administration"] => redirect("administration/namespaces"),
+        ["administration", "sentinel-policies", "gallery"] => {
+            redirect("administration/sentinel-policies/new")
+        }
         ["administration", kind, rest @ ..] => administration::page(cx, kind, rest.first().copied()),
         ["settings"] => redirect("settings/tokens"),
         ["settings", "tokens"] => settings::tokens(cx),

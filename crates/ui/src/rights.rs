@@ -15,6 +15,7 @@ pub(crate) enum Need<'a> {
     NodeWrite,
     AgentRead,
     OperatorRead,
+    SentinelRead,
     Management,
 }
 
@@ -48,6 +49,7 @@ impl Rights {
             Need::NodeWrite => granted.cluster(Scope::Node, Capability::Write),
             Need::AgentRead => granted.cluster(Scope::Agent, Capability::Read),
             Need::OperatorRead => granted.cluster(Scope::Operator, Capability::Read),
+            Need::SentinelRead => granted.cluster(Scope::Sentinel, Capability::Read),
             Need::Management => granted.is_management(),
         }
     }

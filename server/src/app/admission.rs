@@ -1,7 +1,7 @@
 //! Admission: every check that a job must pass before it is planned or simulated, or gets a version or a child.
 //!
 //! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
-//! itself are in `model::job::validate` and are called from here.
+//! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
 
 use acl::{Capability, Scope};
 use api::jobs::RegisterRequest;
@@ -15,6 +15,7 @@ use super::Jobs;
 use super::jobs::namespace_or_default;
 use super::regions::no_path;
 use crate::app::access::{Caller, require};
+use crate::app::policies::Preserved;
 use crate::error::ApiError;
 
 /// A registration that has passed every check.
@@ -57,9 +58,12 @@ impl Jobs<'_> {
         caller.may_mount(&job)?;
         self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
+        let preserved = Preserved { counts: request.preserve_counts, resources: request.preserve_resources };
+        let failed =
+            self.app.policies().judge_registration(caller, &job, preserved, request.policy_override)?;
         let (submission, too_large) =
             limit_submission(request.submission, self.app.options.limits.source_max);
-        let mut warnings = job.warnings(self.oversubscribes());
+        let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
         warnings.extend(too_large);
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));

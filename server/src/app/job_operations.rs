@@ -38,10 +38,11 @@ impl Jobs<'_> {
             self.app.access().accepts_jobs_from(caller)?;
             self.admit_stored(&job)?;
             caller.accessor_id().clone_into(&mut job.nomad_token_id);
+            let failed = self.app.policies().judge_revert(caller, &job)?;
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
-            let warnings = warnings_text(&job.warnings(self.oversubscribes()));
+            let warnings = warnings_text(&[job.warnings(self.oversubscribes()), failed].concat());
             let command = Command::RegisterJob {
                 job: Box::new(job),
                 eval: Box::new(eval),
@@ -154,6 +155,7 @@ impl Jobs<'_> {
     /// Changes a group's count, or only records a scaling event if the request has no count.
     pub(crate) async fn scale_job(
         self,
+        caller: &Caller,
         key: JobKey,
         request: ScaleRequest,
     ) -> Result<JobWriteResult, ApiError> {
@@ -178,6 +180,7 @@ impl Jobs<'_> {
         if request.count.is_some() && busy {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
         }
+        let warnings = warnings_text(&self.app.policies().judge_scaling(caller, job, &group, &request)?);
         let enforced = request.enforce_index.0 || request.job_modify_index != 0;
         let event = ScalingEvent {
             error: request.error.0,
@@ -188,7 +191,8 @@ impl Jobs<'_> {
         let eval = Box::new(self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobScaling));
         let enforce_index = enforced.then_some(request.job_modify_index);
         let count = request.count;
-        self.operate_job(JobOperation::Scale { job: key, group, count, event, enforce_index, eval }).await
+        let operation = JobOperation::Scale { job: key, group, count, event, enforce_index, eval };
+        Ok(JobWriteResult { warnings, ..self.operate_job(operation).await? })
     }
 }
 

@@ -33,6 +33,12 @@ pub(crate) struct Keys<'a> {
     pub(super) app: &'a App,
 }
 
+/// Sentinel policies: writing them, and judging jobs and volumes by them.
+#[derive(Clone, Copy)]
+pub(crate) struct Policies<'a> {
+    pub(super) app: &'a App,
+}
+
 /// Signing in through an auth method.
 #[derive(Clone, Copy)]
 pub(crate) struct Logins<'a> {
@@ -70,6 +76,10 @@ impl App {
 
     pub(crate) fn keys(&self) -> Keys<'_> {
         Keys { app: self }
+    }
+
+    pub(crate) fn policies(&self) -> Policies<'_> {
+        Policies { app: self }
     }
 
     pub(crate) fn logins(&self) -> Logins<'_> {

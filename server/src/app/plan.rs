@@ -61,11 +61,13 @@ impl Jobs<'_> {
     ) -> Result<PlanResponse, ApiError> {
         let job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
+        let failed = self.app.policies().judge_plan(caller, &job, request.policy_override)?;
         let snapshot = self.app.state();
         let key: JobKey = job.key();
         let existing = snapshot.job(&key).cloned();
-        let warnings =
-            warnings_text(&[job.warnings(self.oversubscribes()), self.region_warnings(&job)].concat());
+        let warnings = warnings_text(
+            &[job.warnings(self.oversubscribes()), failed, self.region_warnings(&job)].concat(),
+        );
         let next_launch = next_launch(&job, self.app.clock.now_ns());
         let shown = api::job::Job::from(&job);
         let old = existing.as_ref().map(|job| api::job::Job::from(&**job));

@@ -29,6 +29,7 @@ pub(crate) mod parse;
 pub(crate) mod quotas;
 pub(crate) mod scaling;
 pub(crate) mod search;
+pub(crate) mod sentinel;
 pub(crate) mod services;
 pub(crate) mod snapshot;
 pub(crate) mod socket;

@@ -87,6 +87,51 @@ fn policies() {
     fuzz_under_the_cap(&Target { name: "policy", words, more: None, run });
 }
 
+#[test]
+fn sentinel_policies() {
+    let run = |input: &[u8]| {
+        let Ok(policy) = sentinel::Policy::parse(text(input)) else { return };
+        let body = tests::job::unplaceable("web");
+        let job: api::job::Job = api::json::from_value(&body["Job"]).unwrap();
+        let mut subject = sentinel::Subject::default();
+        subject.add("job", &job).unwrap();
+        let first = policy.evaluate(&mut subject, 1_709_074_710_000_000_000);
+        // An error at the limit on steps can move, because the first evaluation also compiles the patterns.
+        if !first.as_ref().is_err_and(|failure| failure.report("fuzz", true).contains("Error message")) {
+            assert_eq!(
+                policy.evaluate(&mut subject, 1_709_074_710_000_000_000),
+                first,
+                "the subject has changed"
+            );
+        }
+    };
+    let words = &[
+        " and ",
+        " or ",
+        " else ",
+        "not ",
+        " in ",
+        " matches ",
+        " is empty",
+        " + ",
+        " * -",
+        ".a",
+        "[0]",
+        "[1:]",
+        "()",
+        "undefined",
+        "null",
+        "job",
+        "999",
+        "\\xff",
+        "\nappend(l, l)\n",
+        "\ns += s\n",
+        "\nf(l)\n",
+        "\nbreak\n",
+    ];
+    fuzz_under_the_cap(&Target { name: "sentinel", words, more: None, run });
+}
+
 /// Answers every question of a template at once.
 struct EmptyCluster;
 

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 /// Default total time for all targets.
 const SECONDS: u64 = 60;
 /// Targets that share the time.
-const TARGETS: u32 = 17;
+const TARGETS: u32 = 18;
 /// Time limit for one input in an unoptimized build.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Unoptimized builds need much more stack than releases.

@@ -21,6 +21,7 @@ mod load;
 mod mixed;
 mod pages;
 mod peers;
+mod policies;
 mod quorum;
 mod regions;
 mod replace;

@@ -76,6 +76,7 @@ async fn tokens_see_and_do_only_what_the_api_allows() {
         live.until("has expired or was deleted").await;
         logs.until("closed: ").await;
     }
+    site.edit_a_sentinel_policy(&admin).await;
     site.sign_in_through_a_provider().await;
     site.audit_log_names_the_token();
     let with_cookie = reqwest::Client::new().get(site.cluster.address(0) + "/v1/jobs");
@@ -110,6 +111,32 @@ impl Secured {
     fn path(&self, path: &str) -> String {
         path.replace("{alloc}", self.alloc["ID"].as_str().unwrap())
             .replace("{node}", self.alloc["NodeID"].as_str().unwrap())
+    }
+
+    async fn edit_a_sentinel_policy(&self, admin: &Visitor) {
+        let (list, page) = ("administration/sentinel-policies", "administration/sentinel-policies/limits");
+        let save = async |visitor: &Visitor, page: &str, level, text| {
+            let named = [("do", "object-save"), ("Name", "limits"), ("Scope", "submit-job")];
+            visitor.post(page, &[&named[..], &[("EnforcementLevel", level), ("Policy", text)]].concat()).await
+        };
+        let new = format!("{list}/new");
+        let refused = save(admin, &new, "advisory", "main = rule { unfinished").await;
+        refused.is(400, "limits:1:25: expected");
+        refused.is(400, "main = rule { unfinished</textarea>");
+        save(admin, &new, "advisory", "main = true").await.is(303, "");
+        save(admin, page, "soft-mandatory", "main = rule { job.priority < 90 }").await.is(303, "");
+
+        let (_, secret) = create_token(admin, "auditor", r#"sentinel { policy = "read" }"#).await;
+        let signed_in = self.visitor(None).post("jobs", &[("do", "sign-in"), ("secret", &secret)]).await;
+        let auditor = self.visitor(Some(&signed_in));
+        auditor.sees(list, "soft-mandatory").await;
+        auditor.get(list).await.is(200, "Enforcement level");
+        auditor.sees(page, "job.priority &lt; 90").await;
+        save(&auditor, page, "advisory", "main = true").await.is(403, "");
+        assert!(!self.visitor(None).get(page).await.text.contains("job.priority"));
+
+        admin.post(page, &[("do", "object-delete"), ("confirmation", "limits")]).await.is(303, "");
+        assert_eq!(self.cluster.get(0, "/v1/sentinel/policies").await.unwrap(), json!([]));
     }
 
     fn visitor(&self, signed_in: Option<&Seen>) -> Visitor {

@@ -24,7 +24,7 @@ struct JobPlan {
     /// Display the diff against the registered job. Default true
     #[arg(long)]
     diff: Option<bool>,
-    /// Accepted for compatibility; Drover has no Sentinel policies to override
+    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
     #[arg(long)]
     policy_override: bool,
     /// Display the full diff

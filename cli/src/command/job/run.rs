@@ -36,7 +36,7 @@ struct JobRun {
     /// Keep the resources of an existing job
     #[arg(long)]
     preserve_resources: bool,
-    /// Accepted for compatibility; Drover has no Sentinel policies to override
+    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
     #[arg(long)]
     policy_override: bool,
     /// Accepted for compatibility; has no effect

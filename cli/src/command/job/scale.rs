@@ -22,6 +22,9 @@ struct JobScale {
     /// Scale only if the job has this JobModifyIndex
     #[arg(long, value_name = "index")]
     check_index: Option<String>,
+    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+    #[arg(long)]
+    policy_override: bool,
     /// The job, its group where there are several, and the count.
     #[arg(hide = true)]
     arguments: Vec<String>,
@@ -69,6 +72,7 @@ async fn run(args: &JobScale, console: Console) -> Result<u8, Failure> {
         count: Some(wanted),
         target: Map([("Group".to_owned(), group)].into()),
         message: "submitted using the Nomad CLI".to_owned(),
+        policy_override: args.policy_override,
         ..ScaleRequest::default()
     };
     if let Some(text) = args.check_index.as_deref().filter(|text| !text.is_empty()) {

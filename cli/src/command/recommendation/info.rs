@@ -1,7 +1,7 @@
 //! `recommendation info`: display a recommendation.
 
 use crate::args::NameFormatArgs;
-use crate::command::shared::passthrough::{Method, path_to, send};
+use crate::command::shared::passthrough::{path_to, print_answer};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -15,5 +15,5 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &NameFormatArgs, _console: Console) -> Result<u8, Failure> {
     let path = path_to("/v1/recommendation", &args.name);
-    send(&args.general, &args.format, Method::Get, &path, "Error reading recommendation").await
+    print_answer(&args.general, &args.format, &path, "Error reading recommendation").await
 }

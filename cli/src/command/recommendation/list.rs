@@ -1,7 +1,7 @@
 //! `recommendation list`: list recommendations.
 
 use crate::args::FormatArgs;
-use crate::command::shared::passthrough::{Method, send};
+use crate::command::shared::passthrough::print_answer;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
@@ -14,5 +14,5 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &FormatArgs, _console: Console) -> Result<u8, Failure> {
     let error_prefix = "Error listing recommendations";
-    send(&args.general, &args.format, Method::Get, "/v1/recommendations", error_prefix).await
+    print_answer(&args.general, &args.format, "/v1/recommendations", error_prefix).await
 }

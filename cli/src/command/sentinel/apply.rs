@@ -1,12 +1,14 @@
 //! `sentinel apply`: create or update a policy.
 
 use crate::args::General;
-use crate::command::shared::passthrough::{Method, path_to, send_plain};
+use crate::command::shared::passthrough::path_to;
 use crate::command::shared::spec;
-use crate::console::{Console, Failure};
+use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::output;
+use api::sentinel::{DryRun, Policy, Violation};
 use clap::Args;
-use serde_json::json;
+use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct SentinelApply {
@@ -15,12 +17,15 @@ struct SentinelApply {
     /// Description of the policy
     #[arg(long, value_name = "text")]
     description: Option<String>,
-    /// Scope in which the policy is enforced
+    /// submit-job, submit-host-volume or submit-csi-volume. Required
     #[arg(long, value_name = "scope")]
     scope: Option<String>,
     /// advisory, soft-mandatory or hard-mandatory. Default advisory
     #[arg(long, value_name = "level")]
     level: Option<String>,
+    /// List the running jobs, or the volumes, that would fail the policy, and write nothing
+    #[arg(long)]
+    dry_run: bool,
     #[arg(hide = true)]
     name: String,
     /// Path of the file; `-` is standard input.
@@ -31,21 +36,57 @@ struct SentinelApply {
 pub(super) fn command() -> Command {
     Command::new("apply", "Create or update a policy", run)
         .usage("[options] <name> <file>")
-        .note("Drover has no Sentinel policies, so this command reports an error.")
         .example("-scope=submit-job limits limits.sentinel")
         .arity(Arity::exactly(2, "This command takes exactly two arguments: <policy name> <policy file>"))
 }
 
-async fn run(args: &SentinelApply, _console: Console) -> Result<u8, Failure> {
-    let Some(scope) = args.scope.as_deref().filter(|scope| !scope.is_empty()) else {
+async fn run(args: &SentinelApply, console: Console) -> Result<u8, Failure> {
+    let Some(scope) = args.scope.clone().filter(|scope| !scope.is_empty()) else {
         return Err(Failure::new("-scope flag is required"));
     };
-    let policy = spec::text(&args.file).map_err(|why| Failure::new(format!("Failed to read file: {why}")))?;
-    let level = args.level.as_deref().filter(|level| !level.is_empty()).unwrap_or("advisory");
-    let body = json!({
-        "Name": args.name, "Description": args.description.as_deref().unwrap_or_default(), "Scope": scope,
-        "EnforcementLevel": level, "Policy": policy,
-    });
-    let path = path_to("/v1/sentinel/policy", &args.name);
-    send_plain(&args.general, Method::Put(body), &path, "Error writing Sentinel policy").await
+    let policy = Policy {
+        name: args.name.clone(),
+        description: args.description.clone().unwrap_or_default(),
+        scope,
+        enforcement_level: args.level.clone().filter(|level| !level.is_empty()).unwrap_or("advisory".into()),
+        policy: spec::text(&args.file).map_err(|why| Failure::new(format!("Failed to read file: {why}")))?,
+        ..Policy::default()
+    };
+    let (client, path) = (client(&args.general)?, path_to(super::PATH, &args.name));
+    if args.dry_run {
+        let tried = client.put(&format!("{path}/dry-run"), &[], &policy).await;
+        let (tried, _) = tried.map_err(|e| Failure::because("Error trying Sentinel policy", &e))?;
+        console.line(dry_run_report(&policy, &tried));
+        return Ok(0);
+    }
+    let written = client.put::<_, Value>(&path, &[], &policy).await;
+    written.map_err(|e| Failure::because("Error writing Sentinel policy", &e))?;
+    console.line(format!("Successfully wrote {:?} Sentinel policy!", args.name));
+    Ok(0)
+}
+
+/// The reasons come first, so that the list and the count are what stays on the screen.
+fn dry_run_report(policy: &Policy, tried: &DryRun) -> String {
+    let noun = if policy.scope == "submit-job" { "job" } else { "volume" };
+    let reason = |one: &Violation| {
+        format!("==> {noun} {:?} in namespace {:?}\n{}", one.id, one.namespace, one.message)
+    };
+    let mut parts: Vec<String> = tried.failed.iter().map(reason).collect();
+    if !tried.failed.is_empty() {
+        let mut rows = vec![["ID", "Namespace"]];
+        rows.extend(tried.failed.iter().map(|one| [&*one.id, &one.namespace]));
+        parts.push(output::list(&rows));
+    }
+    let (failed, checked, name) = (tried.failed.len(), tried.checked, &policy.name);
+    let plural = if checked == 1 { "" } else { "s" };
+    parts.push(format!(
+        "{failed} of {checked} {noun}{plural} would fail {name:?}. The policy was not written."
+    ));
+    if tried.unchecked > 0 {
+        let count = tried.unchecked;
+        parts.push(format!(
+            "{count} more went unchecked: your token cannot read them, or the dry run reached its limit."
+        ));
+    }
+    parts.join("\n\n")
 }

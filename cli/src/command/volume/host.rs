@@ -23,6 +23,9 @@ pub(super) struct VolumeWrite {
     /// Display the volume afterwards
     #[arg(long)]
     pub(super) verbose: bool,
+    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+    #[arg(long)]
+    pub(super) policy_override: bool,
     /// The file, or `-`.
     #[arg(hide = true)]
     pub(super) input: String,
@@ -39,8 +42,13 @@ pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failur
         (true, true) => ("/v1/volume/host/create", "Error creating volume", "Created"),
         (false, _) => ("/v1/volume/host/register", "Error registering volume", "Registered"),
     };
-    let written = client.put(path, &[], &HostVolumeRequest { volume: Some(volume) }).await;
-    let (HostVolumeWritten { volume, .. }, _) = written.map_err(|e| Failure::because(error_prefix, &e))?;
+    let body = HostVolumeRequest { volume: Some(volume), policy_override: args.policy_override };
+    let written = client.put(path, &[], &body).await;
+    let (HostVolumeWritten { volume, warnings, .. }, _) =
+        written.map_err(|e| Failure::because(error_prefix, &e))?;
+    if !warnings.is_empty() {
+        console.line(format!("Volume Warnings:\n{}\n", output::listed(&warnings)));
+    }
     console.line(format!("{done} host volume {} with ID {}", volume.name, volume.id));
     if create && !args.detach {
         console.line(format!("==> Volume {:?} {}", volume.name, volume.state));

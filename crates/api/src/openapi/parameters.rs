@@ -158,7 +158,7 @@ const PATH: &[(&str, &str)] = &[
     ("quota", "The name of a quota."),
     ("path", "A path of Consul's API after its `/v1/`. It may contain slashes."),
     ("pool", "The name of a node pool."),
-    ("policy", "The id of a scaling policy, or the name of an ACL policy."),
+    ("policy", "The id of a scaling policy, or the name of an ACL or Sentinel policy."),
     ("rest", "The rest of the path. It may contain slashes."),
     ("tag", "The name of a tag."),
     ("variable", "The path of a variable. It may contain slashes."),

@@ -1,7 +1,7 @@
 //! Every policy ends soon, within its memory, and without overflowing the stack.
 
 use sentinel::Policy;
-use sentinel::limits::{DEPTH, NESTING, SOURCE_BYTES};
+use sentinel::limits::{DEPTH, NESTING, PATTERN_NESTING, SOURCE_BYTES};
 
 use crate::output;
 
@@ -56,7 +56,7 @@ fn depth_of_evaluation_is_bounded() {
             "f()",
             "a = f()",
             "a = [[[f()]]]",
-            "a[f()] = 1",
+            "job[f()] = 1",
             "a = {f(): 1}",
             "return print(print(print(f())))",
             "return all [1] as x { any [1] as y { map [1] as z { f() } } }",
@@ -70,8 +70,8 @@ fn depth_of_evaluation_is_bounded() {
         }
         assert_eq!(output(&format!("{rules}print(r0)")), too_deep);
         assert_eq!(
-            output("f = func(n) { if n == 0 { return 0 }; return 1 + f(n - 1) }; print(f(200))"),
-            "200"
+            output("f = func(n) { if n == 0 { return 0 }; return 1 + f(n - 1) }; print(f(150))"),
+            "150"
         );
     });
 }
@@ -79,11 +79,19 @@ fn depth_of_evaluation_is_bounded() {
 #[test]
 fn deep_values_fit_on_the_stack_beside_the_deepest_calls() {
     let document = format!("`{}{}`", r#"{"a":"#.repeat(126) + "1", "}".repeat(126));
-    let pattern = format!("\"a\" matches \"{}a{}\"", "(?:b|".repeat(60), ")+".repeat(60));
+    let pattern = |levels| {
+        format!(
+            "\"a\" matches `{}a{}`",
+            r"(b|[])]*[[:alpha:])]*\Q)\E?\)?".repeat(levels),
+            ")+".repeat(levels)
+        )
+    };
     let at_the_bottom = |expression: &str| {
-        let calls = DEPTH / 2 - 8;
+        // Quantifiers take the most stack for one level, and each call has eight levels.
+        let calls = DEPTH / 8 - 1;
+        let deeper = format!("{}f(){}", "all [1] as _ { ".repeat(6), " }".repeat(6));
         output(&format!(
-            "loop = []; append(loop, loop); n = 0\nf = func() {{ n += 1; if n == {calls} {{ print({expression}); return 0 }}; return f() }}; f()"
+            "loop = []; append(loop, loop); n = 0\nf = func() {{ n += 1; if n == {calls} {{ print({expression}); return 0 }}; return {deeper} }}; f()"
         ))
     };
     on_a_small_stack(|| {
@@ -91,7 +99,8 @@ fn deep_values_fit_on_the_stack_beside_the_deepest_calls() {
             assert_eq!(at_the_bottom(expression), "error: a value nests more than 150 levels deep");
         }
         assert_eq!(at_the_bottom(&format!("length(json.unmarshal({document}))")), "1");
-        assert_eq!(at_the_bottom(&pattern), "true");
+        assert_eq!(at_the_bottom(&pattern(PATTERN_NESTING)), "true");
+        assert!(at_the_bottom(&pattern(PATTERN_NESTING + 1)).contains("expression nest more than 12 levels"));
         assert!(at_the_bottom("loop").contains("[...]"));
         assert_eq!(output("l = []; for range(50000) as _ { l = [l] }; print(length(l))"), "1");
     });

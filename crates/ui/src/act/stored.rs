@@ -1,4 +1,4 @@
-//! Saves and deletes variables, namespaces, policies, roles and tokens.
+//! Saves and deletes variables and the objects of the administration pages.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Lists and forms for namespaces, policies, roles and tokens. All their data comes through the API.
+//! Lists and forms for namespaces, policies, roles, tokens and Sentinel policies.
+//! All their data comes through the API.
 
 pub(crate) mod kinds;
 
@@ -12,22 +13,17 @@ use crate::url::encode;
 use crate::{Call, Context, Interrupt, Need, Page, Session};
 use kinds::{Input, Kind, text_of};
 
-const TABS: [(&str, &str); 4] =
-    [("Namespaces", "/namespaces"), ("Policies", "/policies"), ("Roles", "/roles"), ("Tokens", "/tokens")];
+const TABS: [(&str, &str); 5] = [
+    ("Namespaces", "/namespaces"),
+    ("Policies", "/policies"),
+    ("Roles", "/roles"),
+    ("Tokens", "/tokens"),
+    ("Sentinel policies", "/sentinel-policies"),
+];
 
 pub(crate) fn page(cx: &Context, plural: &str, id: Option<&str>) -> Result<Page, Interrupt> {
-    cx.require(Need::Management)?;
+    cx.require(if plural == "sentinel-policies" { Need::SentinelRead } else { Need::Management })?;
     let page = Page::new("Administration").tabs("/ui/administration", &TABS).without_updates();
-    if plural == "sentinel-policies" {
-        let text = html! {
-            p {
-                "Drover runs no Sentinel policies. " code {
-                    "drover acl policy apply"
-                } " limits what a token may do."
-            }
-        };
-        return Ok(page.body(card("Sentinel is not supported", text)));
-    }
     let kind = Kind::named(plural).ok_or_else(|| cx.missing("page", &cx.url.path()))?;
     if cx.rights.session == Session::Open && plural != "namespaces" {
         return Ok(page.body(super::settings::access_control_is_off()));
@@ -42,7 +38,7 @@ pub(crate) fn page(cx: &Context, plural: &str, id: Option<&str>) -> Result<Page,
     } else {
         one(cx, kind, id, &cx.ask(Call::get(kind.target(id)))?)
     };
-    Ok(page.below(format!("All {plural}"), kind.list_url()).without_updates())
+    Ok(page.below(format!("All {}", kind.title()), kind.list_url()).without_updates())
 }
 
 fn list(cx: &Context, kind: &Kind) -> Result<Markup, Interrupt> {
@@ -54,11 +50,11 @@ fn list(cx: &Context, kind: &Kind) -> Result<Markup, Interrupt> {
         .column("Name", |object| link(kind.name_of(object), &url(object)))
         .by(|object| Key::Text(kind.name_of(object)));
     for column in kind.columns {
-        table = table.column(column, move |object| html! { (text_of(&object[column])) });
+        table = table.column(kind.heading(column), move |object| html! { (text_of(&object[column])) });
     }
     Ok(html! {
-        (form::filters(cx, &format!("Search {}", kind.plural), &[], html! {}))
-        (card(&format!("All {}", kind.plural), table.ordered_by("Name").render(cx)))
+        (form::filters(cx, &format!("Search {}", kind.title()), &[], html! {}))
+        (card(&format!("All {}", kind.title()), table.ordered_by("Name").render(cx)))
     })
 }
 

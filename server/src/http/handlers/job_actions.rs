@@ -102,7 +102,7 @@ pub(crate) async fn scale(app: &App, request: &Request, id: &str) -> Result<Resp
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
     check_scaling_request(&body).map_err(ApiError::BadRequest)?;
     app.access().accepts_jobs_from(&request.caller)?;
-    let written = app.jobs().scale_job(key_of(request, id), body).await?;
+    let written = app.jobs().scale_job(&request.caller, key_of(request, id), body).await?;
     let body = RegisterResponse { known_leader: true, ..register_response(&written) };
     Ok(answer(request, &body, written.index))
 }

@@ -13,6 +13,7 @@ mod operator;
 mod quotas;
 mod rules;
 mod scheduling;
+mod sentinel;
 mod volumes;
 pub(super) mod with_acls;
 
@@ -29,6 +30,7 @@ pub(super) const SECTIONS: &[(&str, &[Row])] = &[
     ("Volumes", volumes::ROWS),
     ("Access control", acl::ROWS),
     ("Quotas", quotas::ROWS),
+    ("Sentinel policies", sentinel::ROWS),
     ("Enterprise", enterprise::ROWS),
 ];
 

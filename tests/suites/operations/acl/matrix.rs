@@ -22,7 +22,7 @@ const EVERYTHING: &str = r#"
       variables { path "*" { capabilities = ["read", "write", "destroy"] } }
     }
     node { policy = "write" } agent { policy = "write" } operator { policy = "write" } quota { policy = "write" }
-    plugin { policy = "read" } node_pool "*" { policy = "write" }"#;
+    plugin { policy = "read" } node_pool "*" { policy = "write" } sentinel { policy = "write" }"#;
 const NO_ID: &str = "00000000-0000-0000-0000-000000000001";
 
 /// Values for the parameters of paths. Others get the value of `job`.

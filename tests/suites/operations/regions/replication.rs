@@ -42,6 +42,7 @@ async fn shared_objects_are_written_in_one_region_and_hold_in_all() {
     let limit = |region: &str, cpu: u64| json!({ "Region": region, "RegionLimit": { "CPU": cpu } });
     let method = json!({ "Name": "ci", "Type": "JWT", "TokenLocality": "global", "MaxTokenTTL": "1h",
         "Config": { "JWKSURL": "http://127.0.0.1:1/keys" } });
+    let policy = |text: &str| json!({ "Name": "named", "Scope": "submit-job", "EnforcementLevel": "hard-mandatory", "Policy": text });
     let writes = [
         ("/v1/quota/small", json!({ "Name": "small", "Limits": [limit("east", 100), limit("west", 200)] })),
         ("/v1/namespace/team", json!({ "Name": "team", "Quota": "small" })),
@@ -51,6 +52,7 @@ async fn shared_objects_are_written_in_one_region_and_hold_in_all() {
             json!({ "Name": "reader", "Rules": "namespace \"team\" { policy = \"read\" }" }),
         ),
         ("/v1/acl/auth-method/ci", method),
+        ("/v1/sentinel/policy/named", policy(r#"main = rule { job.id is not "banned" }"#)),
     ];
     for (path, body) in &writes {
         answers(&west, &root, &format!("PUT {path}"), body.clone(), 200).await;
@@ -76,6 +78,11 @@ async fn shared_objects_are_written_in_one_region_and_hold_in_all() {
     let local = east.put(0, "/v1/acl/token", &json!({ "Type": "management" })).await.unwrap();
 
     answers(&west, &root, "PUT /v1/jobs?namespace=team", unplaceable("user"), 200).await;
+    let refusal = answers(&west, &root, "PUT /v1/jobs", unplaceable("banned"), 500).await;
+    assert!(refusal.contains("* named : Result: false"), "{refusal}");
+    let tried =
+        answers(&west, &root, "PUT /v1/sentinel/policy/named/dry-run", policy("main = false"), 200).await;
+    assert!(tried.contains(r#""ID":"user""#), "{tried}");
     let refusal = east.delete(0, "/v1/namespace/team").await.unwrap_err().to_string();
     assert!(refusal.contains("has non-terminal jobs in regions: [west]"), "{refusal}");
     answers(&west, &root, &format!("DELETE {token}"), Value::Null, 200).await;

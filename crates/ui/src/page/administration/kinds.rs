@@ -20,11 +20,13 @@ pub(crate) enum Input {
 
 /// A kind of object.
 pub(crate) struct Kind {
-    /// The name in URLs and of the list's route.
+    /// The name in URLs.
     pub(crate) plural: &'static str,
     pub(crate) singular: &'static str,
-    /// What precedes these names in routes.
-    prefix: &'static str,
+    /// The API's paths of the list and of one object, after `/v1/`.
+    routes: [&'static str; 2],
+    /// The command that has the subcommand `delete`.
+    command: &'static str,
     /// The field that identifies an object.
     pub(crate) id: &'static str,
     /// The fields that the list shows beside the name.
@@ -34,11 +36,12 @@ pub(crate) struct Kind {
 }
 
 const DESCRIPTION: (&str, &str, Input) = ("Description", "Description", Input::Line);
-static KINDS: [Kind; 4] = [
+static KINDS: [Kind; 5] = [
     Kind {
         plural: "namespaces",
         singular: "namespace",
-        prefix: "",
+        routes: ["namespaces", "namespace"],
+        command: "namespace",
         id: "Name",
         columns: &["Description"],
         fields: &[("Name", "Name", Input::Once), DESCRIPTION],
@@ -46,7 +49,8 @@ static KINDS: [Kind; 4] = [
     Kind {
         plural: "policies",
         singular: "policy",
-        prefix: "acl/",
+        routes: ["acl/policies", "acl/policy"],
+        command: "acl policy",
         id: "Name",
         columns: &["Description"],
         fields: &[("Name", "Name", Input::Once), DESCRIPTION, ("Rules", "Rules", Input::Text)],
@@ -54,7 +58,8 @@ static KINDS: [Kind; 4] = [
     Kind {
         plural: "roles",
         singular: "role",
-        prefix: "acl/",
+        routes: ["acl/roles", "acl/role"],
+        command: "acl role",
         id: "ID",
         columns: &["Description", "Policies"],
         fields: &[
@@ -66,7 +71,8 @@ static KINDS: [Kind; 4] = [
     Kind {
         plural: "tokens",
         singular: "token",
-        prefix: "acl/",
+        routes: ["acl/tokens", "acl/token"],
+        command: "acl token",
         id: "AccessorID",
         columns: &["Type", "Policies", "Roles"],
         fields: &[
@@ -77,6 +83,25 @@ static KINDS: [Kind; 4] = [
             ("ExpirationTTL", "Expires after, such as 8h (empty for never)", Input::Once),
         ],
     },
+    Kind {
+        plural: "sentinel-policies",
+        singular: "Sentinel policy",
+        routes: ["sentinel/policies", "sentinel/policy"],
+        command: "sentinel",
+        id: "Name",
+        columns: &["Scope", "EnforcementLevel", "Description"],
+        fields: &[
+            ("Name", "Name", Input::Once),
+            DESCRIPTION,
+            ("Scope", "Scope", Input::Choice(&["submit-job", "submit-host-volume", "submit-csi-volume"])),
+            (
+                "EnforcementLevel",
+                "Enforcement level",
+                Input::Choice(&["advisory", "soft-mandatory", "hard-mandatory"]),
+            ),
+            ("Policy", "Policy", Input::Text),
+        ],
+    },
 ];
 
 impl Kind {
@@ -84,18 +109,29 @@ impl Kind {
         KINDS.iter().find(|kind| kind.plural == plural)
     }
 
+    /// The plural in a sentence.
+    pub(crate) fn title(&self) -> String {
+        self.plural.replace("sentinel-", "Sentinel ")
+    }
+
+    /// The heading of a column: its field's label, without the hint after a comma.
+    pub(crate) fn heading(&self, column: &'static str) -> &'static str {
+        let field = self.fields.iter().find(|(name, ..)| *name == column);
+        field.and_then(|(_, label, _)| label.split(',').next()).unwrap_or(column)
+    }
+
     pub(crate) fn list_target(&self) -> String {
-        format!("/v1/{}{}", self.prefix, self.plural)
+        format!("/v1/{}", self.routes[0])
     }
 
     /// The API's path of an object, or with an empty id the path that creates one.
     pub(crate) fn target(&self, id: &str) -> String {
-        format!("/v1/{}{}/{}", self.prefix, self.singular, encode(id)).trim_end_matches('/').to_owned()
+        format!("/v1/{}/{}", self.routes[1], encode(id)).trim_end_matches('/').to_owned()
     }
 
     /// The words of the command that deletes an object.
     pub(crate) fn delete_command(&self) -> String {
-        format!("{}{} delete", self.prefix.replace('/', " "), self.singular)
+        format!("{} delete", self.command)
     }
 
     pub(crate) fn list_url(&self) -> String {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use acl::Capability;
 use api::volumes::{HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use http::{Method, StatusCode};
+use model::job::warnings::warnings_text;
 use model::node::DynamicVolume;
 use model::node::volume::MKDIR;
 use state::{State, Table};
@@ -23,21 +24,21 @@ use crate::message::{Request, Response};
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
 
 pub(crate) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let mut volume = asked(request, Capability::HostVolumeCreate)?;
+    let (mut volume, policy_override) = asked(request, Capability::HostVolumeCreate)?;
     if volume.plugin_id.is_empty() {
         MKDIR.clone_into(&mut volume.plugin_id);
     }
-    put(app, request, volume).await
+    put(app, request, volume, policy_override).await
 }
 
 pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
-    let volume = asked(request, Capability::HostVolumeRegister)?;
+    let (volume, policy_override) = asked(request, Capability::HostVolumeRegister)?;
     for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
         if value.is_empty() {
             return Err(ApiError::Server(format!("cannot register volume: {name} is required")));
         }
     }
-    put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }).await
+    put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }, policy_override).await
 }
 
 pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
@@ -64,17 +65,24 @@ pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Resul
         .with_header("x-nomad-index", index))
 }
 
-fn asked(request: &Request, needed: Capability) -> Result<DynamicVolume, ApiError> {
+/// The volume in the body, and whether the body overrides policies.
+fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool), ApiError> {
     let body: HostVolumeRequest = api::json::from_slice(&request.body)?;
     let mut volume = body.volume.ok_or_else(|| ApiError::Server("missing volume definition".into()))?;
     if volume.namespace.is_empty() {
         namespace_or_default(request.namespace()).clone_into(&mut volume.namespace);
     }
-    require(request.caller.rights.namespace(&volume.namespace, &[needed]))?;
-    Ok(volume)
+    let has = |capability| request.caller.rights.namespace(&volume.namespace, &[capability]);
+    require(has(needed) && (!body.policy_override || has(Capability::SentinelOverride)))?;
+    Ok((volume, body.policy_override))
 }
 
-async fn put(app: &Arc<App>, request: &Request, volume: DynamicVolume) -> Result<Response, ApiError> {
+async fn put(
+    app: &Arc<App>,
+    request: &Request,
+    volume: DynamicVolume,
+    policy_override: bool,
+) -> Result<Response, ApiError> {
     let mut volume = definition::complete(&app.state(), volume).map_err(ApiError::Server)?;
     if let Some(quota) = app.state().quota_of(&volume.namespace) {
         // A volume that asks for no size still needs a quota that allows any.
@@ -84,6 +92,7 @@ async fn put(app: &Arc<App>, request: &Request, volume: DynamicVolume) -> Result
             .saturating_add(volume.charged_bytes().max(1));
         quota.check_storage(model::quota::HOST_VOLUMES, bytes).map_err(ApiError::Server)?;
     }
+    let warnings = warnings_text(&app.policies().judge_volume(&request.caller, &volume, policy_override)?);
     // An index before the node's registration: Nomad's command line waits for a change after this one.
     let (index, now_ns) = (app.state().index(), app.clock.now_ns());
     (volume.modify_index, volume.modify_time_ns) = (index, now_ns);
@@ -99,7 +108,7 @@ async fn put(app: &Arc<App>, request: &Request, volume: DynamicVolume) -> Result
         (found.modify_index >= index).then(|| shown(node, found))
     })
     .await?;
-    let answer = HostVolumeWritten { index, volume, warnings: String::new() };
+    let answer = HostVolumeWritten { index, volume, warnings };
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
 }
 

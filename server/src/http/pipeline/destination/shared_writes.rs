@@ -31,6 +31,8 @@ pub(super) async fn is_one(app: &App, request: &Request, route: &Route) -> bool 
     };
     match route.row.path {
         _ if !matches!(route.row.verb, Verb::Put | Verb::Delete) => false,
+        // It writes nothing, and is about the jobs of the region that is asked.
+        "/v1/sentinel/policy/:policy/dry-run" => false,
         "/v1/acl/token/:token" => !is_local_token(app, route.args.last()).await,
         "/v1/acl/token" => match field("AccessorID").as_str().unwrap_or_default() {
             "" => field("Global") == true,

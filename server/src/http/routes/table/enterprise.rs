@@ -6,8 +6,6 @@ use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
     /// Answers 501, as Nomad's free edition does.
-    Other "/v1/sentinel/*rest" Local [Public] => unsupported::enterprise();
-    /// Answers 501, as Nomad's free edition does.
     Other "/v1/recommendations" Local [Public] => unsupported::enterprise();
     /// Answers 501, as Nomad's free edition does.
     Other "/v1/recommendations/*rest" Local [Public] => unsupported::enterprise();

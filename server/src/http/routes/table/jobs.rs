@@ -44,8 +44,8 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// - 400: The body is not JSON, it has no job or the job has no id, or `EvalPriority` is out of range.
     /// - 403: The token lacks a right, or the scheduler's configuration rejects registrations.
-    /// - 500: The job is invalid, or `EnforceIndex` is set and the index differs. If the text begins with
-    ///   `outcome unknown`, the job may have been stored: read it to find out.
+    /// - 500: The job is invalid, a policy refuses it, or `EnforceIndex` is set and the index differs. If the text
+    ///   begins with `outcome unknown`, the job may have been stored: read it to find out.
     Put "/v1/jobs" Write [InHandler] => jobs::register(),
         query("namespace").takes(RegisterRequest::schema).answers(&[Json(RegisterResponse::schema)]);
     /// List jobs with their allocations
@@ -161,8 +161,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Rights: A job with volumes also needs the right to mount them.
     ///
     /// - 400: `JobID` is missing or differs from the path.
-    /// - 500: The job, the version or the tag is unknown, the version is the current one, or `EnforcePriorVersion`
-    ///   differs.
+    /// - 500: The job, the version or the tag is unknown, the version is the current one, `EnforcePriorVersion`
+    ///   differs, or a policy refuses the version.
     Put "/v1/job/*job/revert" Write [Namespace(&[SubmitJob, RevertJob])] => job_actions::revert(job),
         query("namespace").takes(RevertRequest::schema).answers(&[Json(RegisterResponse::schema)]);
     /// Mark a job's version as stable
@@ -180,7 +180,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Rights: Needs `submit-job` or `plan-job` in the job's namespace.
     ///
     /// - 400: The body has no job, or the job's id differs from the path.
-    /// - 500: The job is invalid.
+    /// - 500: The job is invalid, or a policy refuses it.
     Put "/v1/job/*job/plan" Write [InHandler] => job_actions::plan(job),
         query("namespace").takes(PlanRequest::schema).answers(&[Json(PlanResponse::schema)]);
     /// Evaluate a job again
@@ -211,7 +211,8 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: The group is unknown, the count is negative or outside the group's scaling policy, or a deployment of the
     ///   job is active.
     /// - 404: The job is unknown.
-    /// - 500: The enforced index differs, or the job would have more allocations than `server.job_max_count`.
+    /// - 500: The enforced index differs, a policy refuses the count, or the job would have more allocations than
+    ///   `server.job_max_count`.
     Put "/v1/job/*job/scale" Write [Namespace(&[SubmitJob, ScaleJob])] => job_actions::scale(job),
         query("namespace").takes(ScaleRequest::schema).answers(&[Json(RegisterResponse::schema)]);
     /// List a job's actions

@@ -36,7 +36,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Rights: Needs `host-volume-create` in the volume's namespace.
     ///
-    /// - 500: The volume is invalid, no node fits, or the plugin fails.
+    /// - 500: The volume is invalid, no node fits, a policy refuses it, or the plugin fails.
     Put "/v1/volume/host/create" Write [InHandler] => volumes::create(),
         query("namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]);
     /// Register a directory as a host volume
@@ -45,7 +45,7 @@ pub(super) const ROWS: &[Row] = rows! {
     ///
     /// Rights: Needs `host-volume-register` in the volume's namespace.
     ///
-    /// - 500: The volume is invalid.
+    /// - 500: The volume is invalid, or a policy refuses it.
     Put "/v1/volume/host/register" Write [InHandler] => volumes::register(),
         query("namespace").takes(HostVolumeRequest::schema).answers(&[Json(HostVolumeWritten::schema)]);
     /// Read a host volume
