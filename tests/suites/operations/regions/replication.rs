@@ -95,7 +95,7 @@ async fn shared_objects_are_written_in_one_region_and_hold_in_all() {
         read(&west, &root, path).await;
     }
     west.restart_with(0, "server { authoritative_region = \"west\" }").await.unwrap();
-    assert!(answers(&west, "", "PUT /v1/acl/bootstrap", Value::Null, 400).await.contains("already done"));
+    assert!(answers(&west, "", "PUT /v1/acl/bootstrap", json!({}), 400).await.contains("already done"));
 }
 
 #[tokio::test]
