@@ -18,8 +18,16 @@ pub fn step(
 ) -> Option<TurnStep> {
     let block = job.multiregion.as_ref().filter(|_| deployment.is_of(job))?;
     let own = block.names().position(|name| name == job.region)?;
-    let earlier: Vec<_> = block.names().take(own).map(&standing).collect();
-    let later: Vec<_> = block.names().skip(own + 1).map(&standing).collect();
+    let has_begun = |name| matches!(standing(name), Some(Standing::Running | Standing::Complete));
+    // Regions get their copies in order, and none begins before all have one. One that lacks it then has had it.
+    let all_had_it =
+        !deployment.awaits_turn || block.names().any(|name| name != job.region && has_begun(name));
+    let of = |had_it: bool, name| match standing(name) {
+        Some(Standing::Absent) if had_it => Some(Standing::Withdrawn),
+        other => other,
+    };
+    let earlier: Vec<_> = block.names().take(own).map(|name| of(true, name)).collect();
+    let later: Vec<_> = block.names().skip(own + 1).map(|name| of(all_had_it, name)).collect();
     let others = || earlier.iter().chain(&later).copied();
     let failed = Some(Standing::Failed);
     let fails = match block.on_failure() {

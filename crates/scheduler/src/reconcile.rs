@@ -148,11 +148,13 @@ impl<'a> ReconcileInput<'a> {
         self.deployment.is_some_and(|deployment| deployment.awaits_turn)
     }
 
-    /// True for an allocation that the version does not want, and that stays until this region's turn.
+    /// True for an allocation that the version does not want, and that stays until this region's turn. One that has
+    /// been replaced while its node was away does not: it would run beside its successor.
     pub(crate) fn spares(&self, alloc: &Allocation) -> bool {
         self.awaits_turn()
             && self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
             && !alloc.desired_transition.should_migrate()
+            && alloc.next_allocation.is_nil()
     }
 
     /// The stop of an allocation. One that is only waited for is lost with it.

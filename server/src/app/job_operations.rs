@@ -181,6 +181,14 @@ impl Jobs<'_> {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
         }
         let warnings = warnings_text(&self.app.policies().judge_scaling(caller, job, &group, &request)?);
+        // A new count makes a version that is deployed at once, without the other regions.
+        let is_held = state.deployments_of_job(&key).any(|own| own.is_of(job) && own.awaits_turn);
+        if request.count.is_some() && is_held {
+            return Err(ApiError::BadRequest(format!(
+                "version {} has failed before this region's turn, and scaling would deploy it; revert the job or run it again",
+                job.version
+            )));
+        }
         let enforced = request.enforce_index.0 || request.job_modify_index != 0;
         let event = ScalingEvent {
             error: request.error.0,

@@ -27,8 +27,8 @@ const TRIES: u32 = 5;
 /// What a region is to do about its own copy of the job in a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum CopyOrder {
-    /// Say whether the copy would be accepted, and write nothing.
-    Check,
+    /// Say whether the copy would be accepted, and write nothing. `as_new` refuses it if the region has the job.
+    Check { as_new: bool },
     /// Register the copy if the job still has the index that the check found. A nil rollout makes no new version.
     Register { rollout: RolloutId, version: u64, enforce_index: u64 },
     /// Stop the job, if it is a multiregion job there.
@@ -87,7 +87,13 @@ impl Registration<'_> {
         if region == self.app.regions().own() {
             return Ok(own.clone());
         }
-        match self.order(region, CopyOrder::Check).await? {
+        match self
+            .order(
+                region,
+                CopyOrder::Check { as_new: self.body.enforce_index.0 && self.body.job_modify_index == 0 },
+            )
+            .await?
+        {
             CopyAnswer::Checked(checked) => Ok(checked),
             other => Err(ApiError::Internal(format!("unexpected answer of region {region}: {other:?}"))),
         }
@@ -97,7 +103,9 @@ impl Registration<'_> {
     /// has written anything. The inner error says that the job has changed since its check.
     async fn register(&self, checks: &[Checked]) -> Result<Result<JobWriteResult, ApiError>, ApiError> {
         let in_step = checks.windows(2).all(|pair| pair[0].rollout == pair[1].rollout);
-        let is_done = checks.iter().all(|check| check.unchanged && (in_step || !check.takes_turns));
+        let is_done = checks
+            .iter()
+            .all(|check| check.unchanged && !check.has_failed && (in_step || !check.takes_turns));
         let rollout = if is_done { RolloutId::NIL } else { RolloutId(self.app.mint.uuid()) };
         let version =
             checks.iter().filter_map(|check| check.version).max().map_or(0, |last| last.saturating_add(1));
@@ -140,6 +148,8 @@ impl Registration<'_> {
         let request = stop::request_like(self.request, &JobKey::new(&check.namespace, &check.job_id));
         for region in removed {
             let outcome = match self.app.order_copy(region, &request, CopyOrder::Stop).await {
+                // The job there is no longer a copy of this one.
+                Ok(answer) if answer.is_empty() => continue,
                 Ok(_) => "The job was stopped there.".to_owned(),
                 Err(error) => {
                     format!("The job still runs there ({}). Stop it with -region={region}.", error.text())
@@ -167,7 +177,9 @@ impl App {
         request: &Request,
         order: CopyOrder,
     ) -> Result<bytes::Bytes, ApiError> {
-        let answer = self.forward_to_region(region, request, order != CopyOrder::Check, Some(order)).await;
+        let answer = self
+            .forward_to_region(region, request, !matches!(order, CopyOrder::Check { .. }), Some(order))
+            .await;
         let Response { status, body, .. } = answer.unwrap_or_else(ApiError::into_response);
         let Body::Full(body) = body else {
             return Err(ApiError::Internal(format!("region \"{region}\" streams its answer")));

@@ -58,6 +58,11 @@ impl<'a> Regions<'a> {
         self.directory().regions().next().is_some()
     }
 
+    /// True for another region that this server knows, even if it has failed.
+    pub(crate) fn knows(self, region: &str) -> bool {
+        self.directory().regions().any(|known| known.name == region)
+    }
+
     /// The other regions that this server knows, failed ones too, by name.
     pub(crate) fn known(self) -> Vec<String> {
         self.directory().regions().map(|region| region.name.clone()).collect()

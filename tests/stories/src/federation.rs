@@ -25,6 +25,7 @@ const SETTLE_MAX_S: usize = 600;
 /// How long no deployment may change before the regions count as settled, s.
 const QUIET_S: usize = 4;
 
+#[derive(Default)]
 struct Federation {
     worlds: Vec<World>,
     cut: BTreeSet<usize>,
@@ -32,6 +33,10 @@ struct Federation {
     answers: BTreeMap<(usize, DeploymentId), BTreeMap<String, Standing>>,
     /// The regions in which an operator has unblocked something.
     unblocked: BTreeSet<usize>,
+    /// The regions in which an operator has stopped or purged the copy of a rollout.
+    stopped: BTreeSet<(usize, RolloutId)>,
+    /// The last rollout, and whether it reached all regions.
+    latest: (RolloutId, bool),
 }
 
 pub(crate) fn tell<'a>(
@@ -40,8 +45,7 @@ pub(crate) fn tell<'a>(
     verbose: bool,
 ) -> Result<(), Breach> {
     let worlds = (0..count).map(|_| World::new(verbose)).collect();
-    let mut all =
-        Federation { worlds, cut: BTreeSet::new(), answers: BTreeMap::new(), unblocked: BTreeSet::new() };
+    let mut all = Federation { worlds, ..Federation::default() };
     for line in lines {
         all.step(line)?;
     }
@@ -65,6 +69,9 @@ impl Federation {
             "all" => self.worlds.iter_mut().for_each(|world| world.step(rest)),
             name => {
                 self.unblocked.extend(rest.starts_with("unblock").then_some(region(name)));
+                let job = self.worlds.get(region(name)).and_then(|world| world.state.job(&key()));
+                let stopped = job.filter(|_| ["stop a", "purge a"].contains(&rest));
+                self.stopped.extend(stopped.map(|job| (region(name), job.rollout_id)));
                 self.worlds.get_mut(region(name)).into_iter().for_each(|world| world.step(rest));
             }
         }
@@ -85,6 +92,7 @@ impl Federation {
         let last = self.worlds.iter().filter_map(|world| Some(world.state.job(&key())?.version)).max();
         let rollout_id = RolloutId(self.worlds[0].seed().0);
         let reached = setting("in").map_or(usize::MAX, |count| number(count).unsigned_abs() as usize);
+        self.latest = (rollout_id, reached >= self.worlds.len());
         for (at, world) in self.worlds.iter_mut().enumerate().take(reached) {
             let (region, is_setting) = (format!("r{at}"), |word: &&str| {
                 ["in=", "at_once=", "on_failure="].iter().any(|setting| word.starts_with(setting))

@@ -67,7 +67,15 @@ async fn run(args: &JobPlan, console: Console) -> Result<u8, Failure> {
         console.line(console.heading(&format!("Region: {region:?}")));
         print_plan(console, args, &job, answer);
     }
-    Ok(u8::from(answers.iter().any(changes)))
+    let left =
+        multiregion::left_behind(&client, job_file::field(&job, "ID").unwrap_or_default(), &regions).await;
+    for region in &left {
+        let text = format!(
+            "Region {region:?} is no longer in the multiregion block. The job will be stopped there."
+        );
+        console.line(console.paint().sentence(Color::Yellow, &text));
+    }
+    Ok(u8::from(answers.iter().any(changes) || !left.is_empty()))
 }
 
 /// `failed` begins the error's message.

@@ -4,7 +4,7 @@ use crate::args::{General, Source};
 use crate::command::shared::{Raw, hint, job_client, job_file, multiregion, now_ns, parse_index, print_raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
-use crate::http::{ApiClient, HttpError};
+use crate::http::{ApiClient, HttpError, path_segment};
 use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
@@ -82,9 +82,11 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         return print_raw(console, &Raw::Json, &json!({ "Job": job }));
     }
     let client = job_client(&args.general, &job)?;
-    let unmonitored = job_file::has(&job, "Periodic")
-        || job_file::has(&job, "ParameterizedJob")
-        || !multiregion::regions(&job).is_empty();
+    let (id, regions) =
+        (job_file::field(&job, "ID").unwrap_or_default().to_owned(), multiregion::regions(&job));
+    let left = multiregion::left_behind(&client, &id, &regions).await;
+    let unmonitored =
+        job_file::has(&job, "Periodic") || job_file::has(&job, "ParameterizedJob") || !regions.is_empty();
     // Ignore decoding errors here; the servers report them.
     let next = api::json::from_value::<Job>(&job)
         .ok()
@@ -97,6 +99,13 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
         .map_err(|e| Failure::new(format!("Error submitting job: decoding the response: {e}")))?;
     if !answer.warnings.is_empty() {
         console.line(format!("Job Warnings:\n{}\n", crate::output::listed(&answer.warnings)));
+    }
+    if !left.is_empty() {
+        let (path, names) = (format!("/v1/job/{}", path_segment(&id)), left.join(", "));
+        let failed =
+            |error| Failure::because(&format!("The job is registered, but still runs in {names}"), &error);
+        client.delete::<Value>(&path, &[("global", "true")]).await.map_err(failed)?;
+        console.line(format!("The job was stopped in the regions that it no longer names: {names}"));
     }
     if args.detach || unmonitored || answer.eval_id.is_empty() {
         console.line("Job registration successful");

@@ -20,7 +20,11 @@ fn decide(
         }),
     };
     let job = Job { region: "own".to_owned(), multiregion: Some(block.into()), ..Job::default() };
-    step(&job, &Deployment { status, ..Deployment::default() }, |name| others[usize::from(name == "last")])
+    step(
+        &job,
+        &Deployment { status, awaits_turn: status == DeploymentStatus::Pending, ..Deployment::default() },
+        |name| others[usize::from(name == "last")],
+    )
 }
 
 #[test]
@@ -36,8 +40,24 @@ fn a_turn_comes_when_few_enough_earlier_regions_are_unfinished() {
 #[test]
 fn no_turn_comes_while_a_region_lacks_the_version_or_is_silent() {
     for last in [None, Some(Absent), Some(Superseded)] {
-        assert_eq!(decide((0, ""), DeploymentStatus::Pending, [Some(Complete), last]), None);
+        assert_eq!(decide((0, ""), DeploymentStatus::Pending, [Some(Waiting), last]), None);
     }
+}
+
+#[test]
+fn a_region_that_has_lost_its_copy_holds_up_no_other() {
+    assert_eq!(
+        decide((1, ""), DeploymentStatus::Pending, [Some(Absent), Some(Waiting)]),
+        Some(TurnStep::Begin)
+    );
+    assert_eq!(
+        decide((1, ""), DeploymentStatus::Pending, [Some(Complete), Some(Absent)]),
+        Some(TurnStep::Begin)
+    );
+    assert_eq!(
+        decide((1, ""), DeploymentStatus::Blocked, [Some(Absent), Some(Absent)]),
+        Some(TurnStep::Succeed)
+    );
 }
 
 #[test]

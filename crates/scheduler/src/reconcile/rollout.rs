@@ -10,7 +10,7 @@ use super::ReconcileInput;
 
 pub(crate) struct Rollout<'a> {
     state: &'a State,
-    /// This version's active or failed deployment, if it covers the group. Before its turn it covers all.
+    /// This version's active or failed deployment, if it covers the group. One that takes turns covers all.
     deployment: Option<&'a Deployment>,
     pub(crate) progress: Option<&'a GroupDeployment>,
     /// `None` if nothing paces the update.
@@ -32,7 +32,7 @@ impl<'a> Rollout<'a> {
         let progress = input.deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
         Rollout {
             state: input.state,
-            deployment: input.deployment.filter(|_| progress.is_some() || input.awaits_turn()),
+            deployment: input.deployment.filter(|own| progress.is_some() || !own.rollout_id.is_nil()),
             progress,
             max_parallel: update.map(|update| usize::try_from(update.max_parallel).unwrap_or(usize::MAX)),
             proven: input.rolled_out,

@@ -54,6 +54,10 @@ impl Acls<'_> {
 
     /// Creates a token, or updates the one with the given accessor id.
     pub(crate) async fn put_token(self, asked: api::acl::Token) -> Result<Operated, ApiError> {
+        if let Some(region) = self.app.regions().followed().filter(|_| asked.global) {
+            // No other region would know of it, so none could revoke it.
+            return Err(ApiError::BadRequest(format!("only region \"{region}\" writes global tokens")));
+        }
         let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let old = match asked.accessor_id.to_ascii_lowercase().as_str() {
             "" => None,

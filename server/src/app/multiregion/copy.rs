@@ -4,7 +4,7 @@ use api::jobs::RegisterRequest;
 use model::id::RolloutId;
 use model::{FeatureLevel, Job, Trigger};
 use serde::{Deserialize, Serialize};
-use state::{Command, Envelope, Outcome, Refusal};
+use state::{Command, Envelope, Outcome, Refusal, Standing, State};
 
 use super::CopyOrder;
 use crate::app::Jobs;
@@ -40,6 +40,8 @@ pub(crate) struct Checked {
     pub(super) rollout: RolloutId,
     /// The job has a deployment that depends on other regions.
     pub(super) takes_turns: bool,
+    /// The job's version is one whose rollout has failed here.
+    pub(super) has_failed: bool,
     /// The regions in the job's block.
     pub(super) regions: Vec<String>,
 }
@@ -54,7 +56,8 @@ impl Jobs<'_> {
         path_id: &str,
     ) -> Result<CopyAnswer, ApiError> {
         let CopyOrder::Register { rollout, version, enforce_index } = order else {
-            return self.check_copy(request, body, path_id, None).await.map(CopyAnswer::Checked);
+            let enforce_index = (order == CopyOrder::Check { as_new: true }).then_some(0);
+            return self.check_copy(request, body, path_id, enforce_index).await.map(CopyAnswer::Checked);
         };
         let stamp = |job| Job { rollout_id: rollout, version: version.min(VERSION_MAX), ..job };
         let (command, warnings) = self.copy_command(request, body, path_id, Some(enforce_index), stamp)?;
@@ -92,6 +95,7 @@ impl Jobs<'_> {
             version: Some(old.version),
             job_modify_index: old.job_modify_index,
             rollout: old.rollout_id,
+            has_failed: has_failed(&before, old),
             takes_turns: old.takes_turns() && !old.stable,
             regions: old.multiregion.iter().flat_map(|block| block.names()).map(str::to_owned).collect(),
             ..checked
@@ -115,12 +119,13 @@ impl Jobs<'_> {
         Ok((Command::RegisterJob { job, eval, enforce_index, preserve_counts, submission }, warnings))
     }
 
-    /// What a plan says about the regions that the stored job has and `job` has not.
+    /// What a plan says about the regions that the stored job has and `job` has not, and about a failed rollout.
     pub(crate) fn region_warnings(self, job: &Job) -> Vec<String> {
-        let Some(old) = self.app.state().job(&job.key()).and_then(|old| old.multiregion.clone()) else {
+        let state = self.app.state();
+        let Some((old, block)) = state.job(&job.key()).and_then(|old| Some((old, old.multiregion.as_ref()?)))
+        else {
             return Vec::new();
         };
-        let others = old.names().filter(|name| *name != job.region);
         let warning = |name: &str| match &job.multiregion {
             Some(block) if block.names().any(|kept| kept == name) => None,
             Some(_) => Some(format!(
@@ -130,6 +135,15 @@ impl Jobs<'_> {
                 "The job no longer has a multiregion block. Its copy in region \"{name}\" stays as it is."
             )),
         };
-        others.filter_map(warning).collect()
+        let again = (job.multiregion.is_some() && has_failed(&state, old) && job.same_specification(old))
+            .then(|| {
+                "This version has failed in this region. Running the job deploys it again in all regions."
+                    .to_owned()
+            });
+        block.names().filter(|name| *name != job.region).filter_map(warning).chain(again).collect()
     }
+}
+
+fn has_failed(state: &State, job: &Job) -> bool {
+    job.takes_turns() && state.standing(&job.key(), job.rollout_id) == Standing::Failed
 }

@@ -11,19 +11,19 @@ use crate::app::App;
 use crate::message::Request;
 
 impl App {
-    /// Passes a request that stops the job to the other regions of its block. Returns why it failed in each where it did.
-    pub(crate) async fn stop_in_other_regions(
-        self: &Arc<Self>,
-        request: &Request,
-        key: &JobKey,
-    ) -> Vec<String> {
-        let Some(block) = self.state().job(key).and_then(|job| job.multiregion.clone()) else {
-            return Vec::new();
-        };
+    /// The regions before this one in the job's block, and those after it.
+    pub(crate) fn other_regions_of(&self, key: &JobKey) -> [Vec<String>; 2] {
+        let block = self.state().job(key).and_then(|job| job.multiregion.clone()).unwrap_or_default();
+        let mut names = block.names().map(str::to_owned);
+        [names.by_ref().take_while(|name| name != self.regions().own()).collect(), names.collect()]
+    }
+
+    /// Passes a request that stops a job to these regions, and returns the failures. The last region comes first, so
+    /// that stopping one does not give the next its turn.
+    pub(crate) async fn stop_in(self: &Arc<Self>, regions: &[String], request: &Request) -> Vec<String> {
         let mut failures = Vec::new();
-        // The last region comes first, so that stopping one region does not give the next its turn.
-        for region in block.regions.iter().rev().filter(|region| region.name != self.regions().own()) {
-            let stopped = self.order_copy(&region.name, request, CopyOrder::Stop).await;
+        for region in regions.iter().rev() {
+            let stopped = Box::pin(self.order_copy(region, request, CopyOrder::Stop)).await;
             failures.extend(stopped.err().map(|error| error.text()));
         }
         failures

@@ -134,19 +134,27 @@ pub(crate) async fn deregister(app: &Arc<App>, request: &Request, id: &str) -> R
                 .rights
                 .namespace(key.namespace(), &[Capability::SubmitJob, Capability::PurgeJob]),
     )?;
-    let failures = match request.copy_order() {
+    let [earlier, later] = match request.copy_order() {
         // Another job has this id here.
         Some(_) if app.state().job(&key).is_none_or(|job| job.multiregion.is_none()) => {
             return Ok(Response::empty(http::StatusCode::OK));
         }
-        None if global => Box::pin(app.stop_in_other_regions(request, &key)).await,
-        _ => Vec::new(),
+        None if global => app.other_regions_of(&key),
+        _ => Default::default(),
     };
+    let mut failures = app.stop_in(&later, request).await;
     if no_shutdown_delay {
         app.skip_shutdown_delays(&key).await?;
     }
-    // A second attempt finds the other regions in this region's copy.
+    if !earlier.is_empty() && purge {
+        app.jobs().deregister_job(key.clone(), false, eval_priority).await?;
+        failures.extend(app.stop_in(&earlier, request).await);
+    }
+    // The purge comes last, because a second attempt finds the other regions in this region's copy.
     let written = app.jobs().deregister_job(key, purge && failures.is_empty(), eval_priority).await?;
+    if !purge {
+        failures.extend(app.stop_in(&earlier, request).await);
+    }
     if !failures.is_empty() {
         let failures = failures.join("; ");
         return Err(ApiError::Server(format!(

@@ -1,9 +1,9 @@
 //! Decides which region answers a request: the one that it names, or the authoritative one for a shared object.
 
+mod of_job;
 mod shared_writes;
 
 use model::job::defaults::DEFAULT_REGION;
-use serde::Deserialize;
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -39,7 +39,7 @@ pub(super) async fn of(app: &App, request: &Request, route: &Route) -> Result<Op
     if row.verb == Verb::Put && JOB_ROUTES.contains(&row.path) && request.crossings() == 0 {
         // A cluster that stands alone does not read the body twice.
         let may_leave = asked.is_some() || app.regions().are_several();
-        return Ok(may_leave.then(|| of_job(app, request)).flatten());
+        return Ok(may_leave.then(|| of_job::region(app, request)).flatten());
     }
     if let Some(region) = asked.filter(|_| !OF_THIS_AGENT.contains(&row.path)) {
         return Ok(Some(region.to_owned()));
@@ -56,9 +56,21 @@ pub(super) async fn of(app: &App, request: &Request, route: &Route) -> Result<Op
 
 /// The other region that the query names, unless the request has been sent on already.
 pub(crate) fn asked_for<'a>(app: &App, request: &'a Request) -> Option<&'a str> {
-    let is_fresh = request.hops == 0 && request.crossings() == 0;
-    Some(request.param("region"))
-        .filter(|region| is_fresh && !region.is_empty() && *region != app.regions().own())
+    let (asked, is_fresh) = (request.param("region"), request.hops == 0 && request.crossings() == 0);
+    let is_here = asked.is_empty() || asked == app.regions().own() || is_default_of_node_call(app, request);
+    (is_fresh && !is_here).then_some(asked)
+}
+
+/// Nomad's client library says `global` in its calls to a node whenever its user has named no region.
+fn is_default_of_node_call(app: &App, request: &Request) -> bool {
+    if request.param("region") != DEFAULT_REGION || !request.path.starts_with("/v1/client/") {
+        return false;
+    }
+    let state = app.state();
+    let has_alloc =
+        request.path.split('/').any(|part| part.parse().is_ok_and(|id| state.alloc(id).is_some()));
+    let has_node = request.param("node_id").parse().is_ok_and(|id| state.node(id).is_some());
+    has_alloc || has_node || !app.regions().is_alive(DEFAULT_REGION)
 }
 
 /// Gives the job of a registration or a plan the region that the request has chosen. `in_body` is its own `Region`.
@@ -68,34 +80,4 @@ pub(crate) fn settle(app: &App, request: &Request, in_body: &str, job: &mut Opti
     if let (Some(job), Some(chosen)) = (job, chosen) {
         job.region = Some(chosen.to_owned());
     }
-}
-
-/// The parts of a body that name regions. Everything else is skipped without being decoded.
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "PascalCase")]
-struct Named {
-    #[serde(alias = "region")]
-    region: Option<String>,
-    #[serde(alias = "name")]
-    name: Option<String>,
-    #[serde(alias = "job")]
-    job: Option<Box<Named>>,
-    #[serde(alias = "multiregion")]
-    multiregion: Option<Box<Named>>,
-    #[serde(alias = "regions")]
-    regions: Option<Vec<Named>>,
-}
-
-/// A body that cannot be read names no region. The handler then says what is wrong with it.
-fn of_job(app: &App, request: &Request) -> Option<String> {
-    let text = request.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&request.body);
-    let body: Named = serde_json::from_slice(text).unwrap_or_default();
-    let (job, own) = (body.job.unwrap_or_default(), app.regions().own());
-    let named = [body.region.as_deref(), Some(request.param("region")), job.region.as_deref()];
-    let chosen = named.into_iter().flatten().find(|region| !region.is_empty());
-    let chosen = chosen.filter(|region| *region != DEFAULT_REGION).unwrap_or(own);
-    let listed = job.multiregion.and_then(|block| block.regions).unwrap_or_default();
-    let listed: Vec<_> = listed.iter().filter_map(|region| region.name.as_deref()).collect();
-    let region = listed.iter().find(|listed| **listed == chosen).or(listed.first()).unwrap_or(&chosen);
-    (*region != own).then(|| (*region).to_owned())
 }

@@ -12,6 +12,8 @@ struct Part<'a> {
     deployment: Option<&'a Deployment>,
     /// The region's job is still the copy of this rollout.
     is_current: bool,
+    /// An operator has stopped or purged the copy.
+    was_stopped: bool,
 }
 
 impl Part<'_> {
@@ -43,7 +45,7 @@ impl Federation {
             let has_begun = own.deployment.is_some_and(|own| !own.awaits_turn);
             let blames_a_peer =
                 own.deployment.is_some_and(|own| own.status_description.contains("error in peer"));
-            let is_amiss = |part: &Part<'_>| part.has_failed() || !part.is_current;
+            let is_amiss = |part: &Part<'_>| part.has_failed() || !part.is_current && !part.was_stopped;
             let succeeded = own.is(&[DeploymentStatus::Successful]) && job.kind == JobType::Service;
             if parts.iter().filter(|part| part.is(&UNDER_WAY)).count() > max_parallel {
                 Some("more than max_parallel regions are in a rollout")
@@ -68,7 +70,11 @@ impl Federation {
         self.for_each_copy(|job, at, parts| {
             let (own, earlier) = (parts[at], &parts[..at]);
             // A region that has got a later version, or never this one, leaves the others to an operator.
-            let all_take_part = parts.iter().all(|part| part.is_current);
+            let is_whole = self.latest == (job.rollout_id, true);
+            let has_begun = |part: &Part<'_>| part.is(&UNDER_WAY) || part.is(&[DeploymentStatus::Blocked]);
+            let has_left = |part: &Part<'_>| is_whole && part.was_stopped && !part.has_failed();
+            let all_take_part =
+                parts.iter().all(|part| part.is_current || has_left(part) && parts.iter().any(has_begun));
             let is_done =
                 |part: &Part<'_>| part.is(&[DeploymentStatus::Blocked, DeploymentStatus::Successful]);
             let ahead = earlier.iter().filter(|part| part.is_unfinished()).count();
@@ -78,7 +84,9 @@ impl Federation {
                 Some("a failure does not spread as on_failure says")
             } else if own.is(&[DeploymentStatus::Pending]) && all_take_part && ahead < max_parallel(job) {
                 Some("a region's turn never comes")
-            } else if own.is(&[DeploymentStatus::Blocked]) && parts.iter().all(is_done) {
+            } else if own.is(&[DeploymentStatus::Blocked])
+                && parts.iter().all(|part| is_done(part) || has_left(part))
+            {
                 Some("a region stays blocked although all are done")
             } else {
                 None
@@ -105,7 +113,8 @@ impl Federation {
     }
 
     fn parts(&self, rollout: RolloutId) -> Vec<Part<'_>> {
-        let parts = self.worlds.iter().map(|world| Part {
+        let parts = self.worlds.iter().enumerate().map(|(at, world)| Part {
+            was_stopped: self.stopped.contains(&(at, rollout)),
             deployment: world
                 .checker
                 .deployments

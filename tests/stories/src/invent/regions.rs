@@ -30,6 +30,13 @@ pub fn invent_regions(seed: u64) -> String {
             3 => story.push((*author.random.pick(&[&format!("cut r{region}"), &"heal".to_owned()])).clone()),
             4 => story
                 .push(format!("r{region} {} a", author.random.pick(&["unblock", "fail", "stop", "promote"]))),
+            5 if author.random.percent(50) => {
+                let then = author.random.pick(&["gc", "revert a"]);
+                story.push(format!(
+                    "r{region} stop a\nwait {}\nr{region} {then}",
+                    author.random.between(0, 4)
+                ));
+            }
             _ => {
                 let verb = *author.random.pick(&VERBS);
                 author.act(verb);

@@ -35,6 +35,9 @@ async fn requests_reach_the_region_that_they_name_through_any_agent() {
         log.contains("in west").then_some(()).ok_or(log)
     })
     .await;
+    // Nomad's command line asks so when its user has named no region.
+    let as_nomad = format!("GET /v1/client/fs/logs/{id}?task=main&type=stdout&plain=true&region=global");
+    assert_eq!(ask(&west, 0, "", &as_nomad, &Value::Null).await, (200, "in west\n".to_owned()));
     let exec = ["alloc", "exec", "-region=west", "-i=false", "-t=false", &id, "/bin/echo", "across"];
     assert_eq!(succeeds_eventually(&east, 1, &exec).await.trim(), "across");
 
@@ -128,4 +131,20 @@ async fn a_region_must_prove_its_name() {
     })
     .await;
     assert_eq!(east.get(0, "/v1/regions").await.unwrap(), json!(["east", "west"]));
+}
+
+#[tokio::test]
+async fn global_is_a_name_where_a_request_means_it() {
+    let (global, west) = tokio::join!(region("global", 1, 0, ""), region("west", 1, 0, ""));
+    join(&global, "global", &west).await;
+    for (id, query, key, value, home) in [
+        ("default", "", "Region", json!("global"), &west),
+        ("asked", "?region=global", "Region", json!("west"), &global),
+        ("listed", "", "MULTIREGION", json!({ "regions": [{ "name": "global" }] }), &global),
+    ] {
+        let (mut job, path) = (unplaceable(id), format!("/v1/jobs{query}"));
+        job["Job"][key] = value;
+        eventually(id, || west.put(0, &path, &job)).await;
+        home.get(0, &format!("/v1/job/{id}")).await.unwrap();
+    }
 }

@@ -110,6 +110,8 @@ async fn copies_are_registered_everywhere_or_nowhere_and_stopped_as_asked() {
         east.put(0, "/v1/jobs", &unplaceable("web")).await.unwrap();
         east.delete(0, "/v1/job/web").await.unwrap();
     }
+    let refusal = attempt(&west, 0, &["job", "run", "-check-index=0", &file(both)]).unwrap_err();
+    assert!(refusal.contains("job already exists"), "{refusal}");
     succeeds_eventually(&north, 0, &["job", "run", &file(both)]).await;
     let (of_west, of_east) =
         (west.get(0, "/v1/job/web").await.unwrap(), east.get(0, "/v1/job/web").await.unwrap());
@@ -133,6 +135,12 @@ async fn copies_are_registered_everywhere_or_nowhere_and_stopped_as_asked() {
     assert_eq!(east.get(0, "/v1/job/web").await.unwrap()["Stop"], true);
     succeeds_eventually(&north, 0, &["job", "stop", "-global", "-detach", "web"]).await;
     assert_eq!(west.get(0, "/v1/job/web").await.unwrap()["Stop"], true);
+
+    succeeds_eventually(&west, 0, &["job", "run", &file("region \"west\" {}")]).await;
+    assert!(
+        succeeds(&west, 0, &["job", "run", &file("region \"north\" {}")]).contains("no longer names: west")
+    );
+    assert_eq!(west.get(0, "/v1/job/web").await.unwrap()["Stop"], true);
 }
 
 #[tokio::test]
@@ -146,4 +154,22 @@ async fn each_region_launches_its_own_children() {
     for region in [&west, &east] {
         becomes(region, 0, "/v1/jobs?prefix=tick/", "/0/Multiregion", Value::Null).await;
     }
+}
+
+#[tokio::test]
+async fn a_version_that_failed_before_its_turn_is_not_scaled_but_can_be_run_again() {
+    let (west, east) = tokio::join!(region("west", 1, 0, ""), region("east", 1, 0, ""));
+    join(&west, "west", &east).await;
+    let mut job = gated(west.dir(), "one", json!({ "MaxParallel": 1 }));
+    job["Job"]["TaskGroups"][0]["Update"]["AutoRevert"] = false.into();
+    eventually("the job", || west.put(0, "/v1/jobs", &job)).await;
+    status(&west, 0, "running").await;
+    let id = west.get(0, "/v1/job/web/deployment").await.unwrap()["ID"].as_str().unwrap().to_owned();
+    succeeds(&west, 0, &["deployment", "fail", "-detach", &id]);
+    status(&east, 0, "failed").await;
+    assert!(
+        attempt(&east, 0, &["job", "scale", "web", "2"]).unwrap_err().contains("scaling would deploy it")
+    );
+    eventually("the job again", || west.put(0, "/v1/jobs", &job)).await;
+    status(&east, 0, "pending").await;
 }

@@ -75,6 +75,12 @@ async fn shared_objects_are_written_in_one_region_and_hold_in_all() {
     let copy = read(&west, &root, &token).await;
     assert_eq!((&copy["SecretID"], &copy["CreateTime"]), (&global["SecretID"], &global["CreateTime"]));
     read(&west, secret, "/v1/jobs?namespace=team").await;
+    let of_west = answers(&west, &root, "PUT /v1/acl/token", json!({ "Type": "management" }), 200).await;
+    let of_west: Value = serde_json::from_str(&of_west).unwrap();
+    let twice = json!({ "Type": "management", "Global": false, "global": true });
+    let (status, text) =
+        ask(&west, 0, of_west["SecretID"].as_str().unwrap(), "PUT /v1/acl/token", &twice).await;
+    assert!(status == 403 || text.contains("\"Global\":false"), "{status} {text}");
     let local = east.put(0, "/v1/acl/token", &json!({ "Type": "management" })).await.unwrap();
 
     answers(&west, &root, "PUT /v1/jobs?namespace=team", unplaceable("user"), 200).await;

@@ -20,7 +20,7 @@ pub(super) async fn page(viewer: &Viewer, region: &str) -> Result<Response, Abse
     match Box::pin(app.forward_to_region(region, &request, request.method != Method::GET, None)).await {
         Ok(response) => Ok(response),
         Err(ApiError::OutcomeUnknown(_)) => Err(Absence::OutcomeUnknown),
-        Err(_) if app.regions().known().iter().any(|known| known == region) => Err(Absence::Unreachable),
+        Err(_) if app.regions().knows(region) => Err(Absence::Unreachable),
         Err(_) => Err(Absence::Unknown),
     }
 }

@@ -1,6 +1,6 @@
 //! Which requests write an object that all regions share.
 
-use serde_json::Value;
+use serde::Deserialize;
 
 use crate::app::App;
 use crate::http::routes::{Route, Verb};
@@ -20,27 +20,31 @@ const ALWAYS: [&str; 10] = [
     "/v1/sentinel/policy",
 ];
 
+/// The members of a body that say whether its token is global.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Asked {
+    #[serde(rename = "AccessorID")]
+    accessor_id: String,
+    global: bool,
+    auth_method_name: String,
+}
+
 pub(super) async fn is_one(app: &App, request: &Request, route: &Route) -> bool {
-    let field = |name: &str| {
-        let body: Value = api::json::from_slice(&request.body).unwrap_or_default();
-        let mut fields = body.as_object().into_iter().flatten();
-        fields
-            .find(|(key, _)| key.eq_ignore_ascii_case(name))
-            .map(|(_, value)| value.clone())
-            .unwrap_or_default()
-    };
+    // The handler decodes the body in the same way, so the two agree even on a key that stands twice.
+    let asked = || api::json::from_slice::<Asked>(&request.body).unwrap_or_default();
     match route.row.path {
         _ if !matches!(route.row.verb, Verb::Put | Verb::Delete) => false,
         // It writes nothing, and is about the jobs of the region that is asked.
         "/v1/sentinel/policy/:policy/dry-run" => false,
         "/v1/acl/token/:token" => !is_local_token(app, route.args.last()).await,
-        "/v1/acl/token" => match field("AccessorID").as_str().unwrap_or_default() {
-            "" => field("Global") == true,
-            accessor_id => !is_local_token(app, accessor_id).await,
+        "/v1/acl/token" => match asked() {
+            Asked { accessor_id, global, .. } if accessor_id.is_empty() => global,
+            Asked { accessor_id, .. } => !is_local_token(app, &accessor_id).await,
         },
         "/v1/acl/login" | "/v1/acl/oidc/auth-url" | "/v1/acl/oidc/complete-auth" => {
-            let (name, state) = (field("AuthMethodName"), app.state());
-            let method = state.acl().auth_methods.get(name.as_str().unwrap_or_default());
+            let state = app.state();
+            let method = state.acl().auth_methods.get(&asked().auth_method_name);
             method.is_some_and(|method| method.token_locality == "global")
         }
         path => ALWAYS.iter().any(|shared| {
