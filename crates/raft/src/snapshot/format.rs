@@ -190,6 +190,13 @@ pub(crate) fn read_from(input: impl Read) -> Result<(Header, State), SnapshotErr
     if !rows.ended {
         return Err(rows.reader.damaged("not read to its end"));
     }
+    // No checksum covers the first bytes, but the rows state the level too.
+    if state.feature_level() != rows.reader.level {
+        return Err(SnapshotError::Damaged {
+            offset: MAGIC.len() as u64,
+            why: "the rows have another feature level",
+        });
+    }
     state.check_rows().map_err(SnapshotError::Check)?;
     Ok((header, state))
 }
@@ -197,6 +204,8 @@ pub(crate) fn read_from(input: impl Read) -> Result<(Header, State), SnapshotErr
 struct FrameReader<R> {
     input: BufReader<R>,
     offset: u64,
+    /// The feature level that the first bytes state.
+    level: FeatureLevel,
 }
 
 struct Frame {
@@ -216,8 +225,9 @@ impl<R: Read> FrameReader<R> {
             _ => error.into(),
         })?;
         let level = magic[7].checked_sub(VERSION).filter(|_| magic.starts_with(MAGIC));
-        FeatureLevel(level.ok_or_else(|| fault("not a snapshot"))?.into()).check_known()?;
-        Ok(FrameReader { input, offset: 8 })
+        let level = FeatureLevel(level.ok_or_else(|| fault("not a snapshot"))?.into());
+        level.check_known()?;
+        Ok(FrameReader { input, offset: 8, level })
     }
 
     fn damaged(&self, why: &'static str) -> SnapshotError {
