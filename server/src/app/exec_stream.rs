@@ -30,6 +30,27 @@ pub(crate) struct ExecStream {
     pub(crate) output: mpsc::Receiver<Bytes>,
 }
 
+impl ExecStream {
+    /// Passes the output on until `end` is ready or either side closes. `end` is dropped then.
+    pub(crate) fn until(mut self, end: impl Future<Output = ()> + Send + 'static) -> ExecStream {
+        let (to_caller, output) = mpsc::channel(1);
+        let mut from_task = std::mem::replace(&mut self.output, output);
+        tokio::spawn(async move {
+            let passing = async {
+                while let Some(message) = from_task.recv().await
+                    && to_caller.send(message).await.is_ok()
+                {}
+            };
+            tokio::select! {
+                () = passing => {}
+                () = to_caller.closed() => {}
+                () = end => {}
+            }
+        });
+        self
+    }
+}
+
 /// The next server on the way to a node's agent. A follower forwards to the leader, and the leader to the server that
 /// holds the session.
 pub(crate) fn next_hop(app: &App, node: NodeId, hops: u32) -> Option<Member> {

@@ -7,7 +7,6 @@ use std::time::Duration;
 use controllers::directory::SILENT_MS;
 use futures::StreamExt;
 use proto::v1::federation_client::FederationClient;
-use tokio::sync::mpsc;
 use tonic::Status;
 use tonic::transport::Channel;
 use tracing::Instrument;
@@ -96,21 +95,8 @@ impl App {
         address: String,
         stream: ExecStream,
     ) -> ExecStream {
-        let ExecStream { status, input, output: mut from_task } = stream;
-        let (app, region, (to_caller, output)) = (self.clone(), region.to_owned(), mpsc::channel(1));
-        tokio::spawn(async move {
-            let passing = async {
-                while let Some(message) = from_task.recv().await
-                    && to_caller.send(message).await.is_ok()
-                {}
-            };
-            tokio::select! {
-                () = passing => {}
-                () = to_caller.closed() => {}
-                () = app.regions().silent(&region, &address) => {}
-            }
-        });
-        ExecStream { status, input, output }
+        let (app, region) = (self.clone(), region.to_owned());
+        stream.until(async move { app.regions().silent(&region, &address).await })
     }
 }
 

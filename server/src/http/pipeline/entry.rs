@@ -7,7 +7,6 @@ use std::sync::Arc;
 use futures::StreamExt;
 use http::StatusCode;
 use state::State;
-use tokio::sync::mpsc;
 
 use super::throttle::OpenRequest;
 use crate::HttpOptions;
@@ -113,19 +112,10 @@ impl Entry {
         self.log(Response::empty(StatusCode::from_u16(stream.status).unwrap_or(StatusCode::BAD_GATEWAY)))
             .await?;
         if let Some(open) = self.open {
-            let (to_caller, output) = mpsc::channel(1);
-            let mut from_task = std::mem::replace(&mut stream.output, output);
-            tokio::spawn(async move {
-                let passing = async {
-                    while let Some(message) = from_task.recv().await
-                        && to_caller.send(message).await.is_ok()
-                    {}
-                };
-                tokio::select! {
-                    () = passing => {}
-                    () = to_caller.closed() => {}
-                }
-                drop(open);
+            stream = stream.until(async move {
+                // The request counts as open for as long as the stream is.
+                let _open = open;
+                std::future::pending().await
             });
         }
         Ok(stream)
