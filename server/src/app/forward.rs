@@ -45,12 +45,17 @@ pub(crate) async fn forward_to_any(
     servers: &[String],
     request: &Request,
 ) -> Result<Response, ApiError> {
+    let mut failure = ApiError::NoLeader;
     for server in servers {
-        if let ForwardResult::Answer(response) = forward_to_address(peers, server, request, 0).await? {
-            return Ok(response);
+        match forward_to_address(peers, server, request, 0).await {
+            Ok(ForwardResult::Answer(response)) => return Ok(response),
+            Ok(ForwardResult::NoEffect) => {}
+            // A proxy in front of a dead server accepts the connection and then breaks it. A read may be sent again.
+            Err(error) if request.method == Method::GET => failure = error,
+            Err(error) => return Err(error),
         }
     }
-    Err(ApiError::NoLeader)
+    Err(failure)
 }
 
 impl App {
