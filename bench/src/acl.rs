@@ -13,6 +13,7 @@ use tests::cluster::Cluster;
 use tests::job::unplaceable;
 
 use crate::report::Figure;
+use crate::statistics::median;
 use crate::wire::Wire;
 
 const CONNECTIONS: usize = 32;
@@ -66,11 +67,7 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
             pairs.push(runs);
             secrets.rotate_left(plan.requests % count);
         }
-        let median = |of: &dyn Fn(&[Run; 2]) -> f64| {
-            let mut values: Vec<_> = pairs.iter().map(of).collect();
-            values.sort_by(f64::total_cmp);
-            values[values.len() / 2]
-        };
+        let median = |of: &dyn Fn(&[Run; 2]) -> f64| median(pairs.iter().map(of));
         let [off, on] = [0, 1].map(|side| {
             format!("{:.1} µs, {:.0}/s", median(&|runs| runs[side].cpu_us), median(&|runs| runs[side].rate))
         });

@@ -16,6 +16,7 @@ mod parse;
 mod picture;
 mod placing;
 mod policies;
+mod queue;
 mod reading;
 mod regions;
 mod register;
@@ -26,6 +27,7 @@ mod statistics;
 mod suite;
 mod swarm;
 mod tasks;
+mod volumes;
 mod waking;
 mod wire;
 
@@ -155,6 +157,10 @@ enum Benchmark {
     Regions(regions::Plan),
     /// Sentinel policies: processor time per registration with twenty policies and with none.
     Policies(policies::Plan),
+    /// CSI volumes: the start of a task, the loss of a node, and the cost of idle volumes.
+    Volumes(volumes::Plan),
+    /// Queues: what 100,000 waiting children cost another job.
+    Queue(queue::Plan),
     /// Soak test: server memory under an hour of constant load.
     Soak(soak::Plan),
     /// The full suite, on servers started on loopback; with --nomad, beside Nomad in alternating turns.
@@ -192,6 +198,8 @@ async fn main() -> anyhow::Result<()> {
         Benchmark::Acl(plan) => report.add(acl::run(&plan).await?),
         Benchmark::Regions(plan) => report.add(regions::run(&plan).await?),
         Benchmark::Policies(plan) => report.add(policies::run(&plan).await?),
+        Benchmark::Volumes(plan) => report.add(volumes::run(&plan).await?),
+        Benchmark::Queue(plan) => report.add(queue::run(&plan).await?),
         Benchmark::Soak(plan) => report.add(soak::run(&plan).await?),
         Benchmark::Suite(plan) => suite::run(&plan, &mut report).await?,
     }

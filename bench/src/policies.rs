@@ -13,6 +13,7 @@ use tests::job::unplaceable;
 
 use crate::acl::thread_times_ns;
 use crate::report::Figure;
+use crate::statistics::median;
 use crate::wire::Wire;
 
 const CONNECTIONS: usize = 32;
@@ -93,12 +94,8 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         }
         turns.push(cpu_us);
     }
-    let median = |of: &dyn Fn(&[f64; 3]) -> f64| {
-        // The first turn parses the policies and compiles their patterns.
-        let mut values: Vec<_> = turns[1..].iter().map(of).collect();
-        values.sort_by(f64::total_cmp);
-        values[values.len() / 2]
-    };
+    // The first turn parses the policies and compiles their patterns.
+    let median = |of: &dyn Fn(&[f64; 3]) -> f64| median(turns[1..].iter().map(of));
     let share = |what: &str, unit, side: usize, base: usize| {
         let what = format!("processor time of a registration {what}");
         let beside = format!("{:.0} µs against {:.0} µs", median(&|us| us[side]), median(&|us| us[base]));

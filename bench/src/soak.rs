@@ -14,6 +14,7 @@ use tests::cluster::Cluster;
 use tests::job::{raw_exec, unplaceable};
 
 use crate::report::Figure;
+use crate::statistics::median;
 use crate::wire::Wire;
 
 /// Services that change.
@@ -63,8 +64,8 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
         let minutes = start.elapsed().as_secs_f64() / 60.0;
         println!("{minutes:.1} min: {memory:.1} MiB, {done} operations, {failed} failed");
     }
-    let warm = median(samples.iter().filter(|(part, _)| (WARM..WARM + 0.15).contains(part)));
-    let end = median(samples.iter().filter(|(part, _)| *part > 0.85));
+    let warm = median(samples.iter().filter(|(part, _)| (WARM..WARM + 0.15).contains(part)).map(|own| own.1));
+    let end = median(samples.iter().filter(|(part, _)| *part > 0.85).map(|own| own.1));
     let what = format!("memory of the largest server after {:.0} minutes under load", plan.minutes);
     Ok(vec![
         Figure::cost(what, end, "MiB")
@@ -72,13 +73,6 @@ pub(crate) async fn run(plan: &Plan) -> anyhow::Result<Vec<Figure>> {
             .beside(format!("{} operations", counts.0.load(Ordering::Relaxed)))
             .beside(format!("{} failed", counts.1.load(Ordering::Relaxed))),
     ])
-}
-
-/// The median of the samples.
-fn median<'a>(samples: impl Iterator<Item = &'a (f64, f64)>) -> f64 {
-    let mut values: Vec<f64> = samples.map(|(_, memory)| *memory).collect();
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
 async fn collect(address: &str) -> anyhow::Result<()> {

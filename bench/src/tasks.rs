@@ -12,6 +12,7 @@ use tests::image;
 use tests::job::raw_exec;
 
 use crate::report::Figure;
+use crate::statistics::median;
 
 /// Containers started one by one, in pairs with bare ones.
 const PAIRS: usize = 15;
@@ -89,9 +90,9 @@ impl Bench {
             bare.push(theirs);
             ratios.push(ours / theirs);
         }
-        let (own, bare) = (median(&mut own) * 1e3, median(&mut bare) * 1e3);
+        let (own, bare) = (median(own) * 1e3, median(bare) * 1e3);
         let what = "container start time / that of a bare docker run, median of pairs";
-        Ok(Figure::cost(what, median(&mut ratios), "x")
+        Ok(Figure::cost(what, median(ratios), "x")
             .must(1.2)
             .beside(format!("{own:.0} ms, bare {bare:.0} ms")))
     }
@@ -202,11 +203,6 @@ fn remove(containers: &[String]) -> anyhow::Result<()> {
     let output = Command::new("docker").args(["rm", "-f"]).args(containers).output()?;
     ensure!(output.status.success(), "docker rm: {}", String::from_utf8_lossy(&output.stderr));
     Ok(())
-}
-
-fn median(values: &mut [f64]) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or_default()
 }
 
 /// Memory after settling, and CPU time during [`IDLE`].

@@ -12,6 +12,7 @@ mod error;
 mod leftovers;
 mod listeners;
 mod memory;
+mod metric_sinks;
 mod nomad_state;
 mod proxy;
 mod reload;
@@ -19,6 +20,7 @@ mod seeds;
 mod server;
 mod settings;
 mod sockets;
+mod through_consul;
 pub(crate) mod tls;
 
 pub(crate) use client::{END_TASKS_WITH_AGENT, client_errors};
@@ -32,6 +34,7 @@ use reload::Reloader;
 use runtime::{Metrics, Shutdown, shutdown, trace};
 use sockets::Sockets;
 use std::sync::Arc;
+use through_consul::ThroughConsul;
 use tokio_util::sync::CancellationToken;
 use transport::Transport;
 
@@ -53,9 +56,9 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let config = &settings.config;
     nomad_state::refuse(config)?;
     if args.end_tasks {
-        let docker = client::docker(config)?;
+        let engines = client::engines(config)?;
         let (state, allocs) = (config.client_state_dir(), config.alloc_dir());
-        return client_agent::end_tasks(&state, &allocs, docker).await.map_err(AgentError::EndTasks);
+        return client_agent::end_tasks(&state, &allocs, engines).await.map_err(AgentError::EndTasks);
     }
     let transport = Transport::default();
     let tls_warnings = tls::load(config, &transport)?;
@@ -127,6 +130,7 @@ struct Running {
 impl Running {
     async fn start(settings: &settings::Settings, transport: Transport) -> Result<Running, AgentError> {
         let config = &settings.config;
+        let consul = ThroughConsul::of(config).map_err(AgentError::Flag)?;
         let sockets = Sockets::bind(config).await?;
         let addresses = sockets.addresses.clone();
         let data_dir = DataDir::open(config)?;
@@ -173,20 +177,26 @@ impl Running {
                 ::server::serve_client_only(local.clone(), listener, http.clone(), components.child_token());
             front.spawn(served);
         }
-        let join = config.server.join();
-        let seeds: Vec<String> = join.start_join.into_iter().chain(join.retry_join).collect();
-        if let (Some(server), false) = (&server, seeds.is_empty()) {
-            front.spawn(seeds::watch(seeds, server.app().clone(), components.child_token()));
-        }
+        front.spawn(
+            components.child_token().run_until_cancelled_owned(metric_sinks::push(config.telemetry.clone())),
+        );
         if let Some(server) = &server {
+            front.spawn(seeds::watch(config.clone(), server.app().clone(), components.child_token()));
+            if let Some(consul) = consul {
+                front.spawn(consul.run(
+                    addresses.rpc_advertise.clone(),
+                    server.app().clone(),
+                    components.child_token(),
+                ));
+            }
             front.spawn(
                 components.child_token().run_until_cancelled_owned(memory::watch(server.app().clone())),
             );
         }
         if config.dev_mode
-            && let Ok(docker) = client::docker(config)
+            && let Ok(engines) = client::engines(config)
         {
-            front.spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(docker)));
+            front.spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(engines)));
         }
         front.close();
         Ok(Running { sockets: addresses, http, data_dir, server, client, front, cancel: components })
@@ -205,7 +215,7 @@ impl Running {
         }
         self.cancel.cancel();
         self.front.wait().await;
-        self.data_dir.close();
+        drop(self.data_dir);
     }
 }
 

@@ -12,6 +12,7 @@ pub(crate) mod demo;
 mod deployment;
 mod eval;
 mod fmt;
+mod import;
 mod job;
 mod license;
 mod login;
@@ -74,6 +75,7 @@ pub(crate) fn root() -> Command {
         status::command(),
         tls::command(),
         top::command(),
+        import::command(),
         fmt::command(),
         Command::unsupported("check"),
         setup::command(),

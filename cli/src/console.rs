@@ -29,6 +29,23 @@ impl Failure {
     }
 }
 
+/// Standard output or standard error.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stream {
+    Out,
+    Err,
+}
+
+impl Stream {
+    /// As the logs API spells it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Stream::Out => "stdout",
+            Stream::Err => "stderr",
+        }
+    }
+}
+
 /// A command's output streams.
 #[derive(Debug, Clone, Copy)]
 pub struct Console {
@@ -75,11 +92,29 @@ impl Console {
 
     /// Writes raw bytes to standard output.
     pub fn write(self, bytes: &[u8]) {
-        let mut stdout = std::io::stdout().lock();
-        if stdout.write_all(bytes).and_then(|()| stdout.flush()).is_err() {
-            // The reader has closed the pipe.
+        if !self.put(bytes) {
             std::process::exit(0);
         }
+    }
+
+    /// Returns false if the reader has closed the pipe. Any other failure, such as a full disk, ends the command.
+    fn put(self, bytes: &[u8]) -> bool {
+        let mut stdout = std::io::stdout().lock();
+        match stdout.write_all(bytes).and_then(|()| stdout.flush()) {
+            Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+                self.error(format!("Error writing the output: {error}"));
+                std::process::exit(1)
+            }
+            written => written.is_ok(),
+        }
+    }
+
+    /// Writes a task's bytes as they are. A closed output does not end the command, which still owes the task's status.
+    pub fn pass_on(self, stream: Stream, bytes: &[u8]) {
+        let _unread = match stream {
+            Stream::Out => self.put(bytes),
+            Stream::Err => std::io::stderr().write_all(bytes).is_ok(),
+        };
     }
 
     /// Prints a line to standard error.

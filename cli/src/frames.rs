@@ -14,6 +14,9 @@ pub struct Frame {
     pub data: Vec<u8>,
     /// `file truncated`, `file deleted`; mostly empty.
     pub event: String,
+    /// The file's path, and the offset in it at which the data ends.
+    pub file: String,
+    pub offset: u64,
 }
 
 #[derive(Deserialize, Default)]
@@ -21,6 +24,8 @@ pub struct Frame {
 struct Wire {
     data: Option<String>,
     file_event: String,
+    file: String,
+    offset: u64,
 }
 
 /// An incremental frame decoder.
@@ -57,7 +62,7 @@ fn decoded(wire: Wire) -> Result<Frame, String> {
     let data = STANDARD
         .decode(wire.data.unwrap_or_default())
         .map_err(|error| format!("decoding a frame: {error}"))?;
-    Ok(Frame { data, event: wire.file_event })
+    Ok(Frame { data, event: wire.file_event, file: wire.file, offset: wire.offset })
 }
 
 #[cfg(test)]
@@ -73,8 +78,9 @@ mod tests {
             for piece in text.chunks(size) {
                 all.extend(frames.push(piece).unwrap());
             }
-            let frame = |data: &[u8], event: &str| Frame { data: data.to_vec(), event: event.to_owned() };
-            assert_eq!(all, [frame(b"one", ""), frame(b"", "file deleted")], "in pieces of {size}");
+            let one = Frame { data: b"one".to_vec(), file: "a".to_owned(), offset: 3, ..Frame::default() };
+            let deleted = Frame { event: "file deleted".to_owned(), ..Frame::default() };
+            assert_eq!(all, [one, deleted], "in pieces of {size}");
         }
         assert!(Frames::default().push(b"no frame").is_err());
         assert!(Frames::default().push(br#"{"Data":"!"}"#).is_err());

@@ -5,6 +5,7 @@
 
 pub mod agent;
 pub mod args;
+mod attach;
 mod certificate;
 pub mod command;
 pub mod complete;
@@ -15,6 +16,7 @@ pub mod demo;
 pub mod find;
 pub mod frames;
 pub mod http;
+mod import;
 pub mod monitor;
 pub mod output;
 pub mod reasons;

@@ -52,7 +52,8 @@ pub async fn evaluation(
     }
     watch.say(true, &format!("Monitoring deployment {:?}", output::id(&eval.deployment_id, verbose)));
     let successful = deployment::watch(client, console, &eval.deployment_id, verbose).await?;
-    Ok(if successful { 0 } else { 1 })
+    // A stop has done its work whatever has become of the job's last deployment.
+    Ok(if successful || eval.triggered_by == "job-deregister" { 0 } else { 1 })
 }
 
 /// The state that has already been printed.

@@ -17,6 +17,7 @@ pub mod node;
 pub mod node_pool;
 pub mod operator;
 pub mod quota;
+pub mod rebalance;
 pub mod scaling;
 pub mod server;
 pub mod service;

@@ -26,10 +26,12 @@ mod peers {
     pub(crate) mod vault;
 }
 
-/// The node: its identity, fingerprint, metadata, cores and volumes, and the store.
+/// The node: its identity, fingerprint, metadata, cores, devices and volumes, and the store.
 mod node {
     pub(crate) mod access;
     pub(crate) mod cores;
+    pub(crate) mod csi;
+    pub(crate) mod devices;
     pub(crate) mod fingerprint;
     pub(crate) mod identity;
     pub(crate) mod live;
@@ -45,6 +47,7 @@ mod task {
     pub(crate) mod config;
     pub(crate) mod context;
     pub(crate) mod counters;
+    mod csi_plugin;
     pub(crate) mod env;
     pub(crate) mod event;
     pub(crate) mod hook;
@@ -92,6 +95,7 @@ mod alloc {
     pub mod reconcile;
     mod record;
     pub(crate) mod registry;
+    mod rolling_restart;
     pub(crate) mod runner;
     mod service_registrations;
     mod setup;
@@ -100,6 +104,8 @@ mod alloc {
     mod stop_after_disconnect;
     pub(crate) mod task_order;
     mod task_set;
+    mod turn;
+    mod volume_lease;
     mod wait_for_predecessors;
 }
 
@@ -125,13 +131,16 @@ pub use alloc::reconcile;
 pub use api::http::HttpAnswer;
 pub use api::stats::Stats;
 pub use artifact::{Isolation as ArtifactIsolation, Limits as ArtifactLimits};
-pub use drivers::ConfigError;
 pub use drivers::cni::Settings as CniSettings;
+pub use drivers::device_settings::Settings as DeviceSettings;
+pub use drivers::{ConfigError, unsupported_option};
 pub use node::identity::IdentityError;
 pub use options::{
     BridgeNetwork, DEFAULT_SERVER_PORT, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules, VolumeSettings,
 };
+pub use peers::consul::servers::ServerDirectory;
 pub use supervisor::open_files::raise_open_files;
 pub use supervisor::supervisor_main;
+pub use task::unsupported_blocks::refusal as task_refusal;
 pub use workdir::mounts::detach_below;

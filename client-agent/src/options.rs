@@ -42,6 +42,8 @@ pub struct Options {
     /// Servers to join, `host` or `host:port`; the port is [`DEFAULT_SERVER_PORT`] unless given, and a name may
     /// stand for many addresses.
     pub servers: Vec<String>,
+    /// While `servers` is empty, the agent looks for them in the Consul of `consul`.
+    pub servers_from_consul: bool,
     /// Name of the node; the host's name when empty.
     pub name: String,
     pub datacenter: String,
@@ -78,6 +80,8 @@ pub struct Options {
     pub host_volumes: BTreeMap<String, HostVolume>,
     /// Settings for dynamic host volumes.
     pub volumes: VolumeSettings,
+    /// Where the agent looks for devices.
+    pub devices: drivers::device_settings::Settings,
     /// Maximum concurrent allocations; 0 for no limit.
     pub max_allocs: u32,
     /// Named networks that ports can be opened on.
@@ -111,6 +115,8 @@ pub struct Options {
     /// Allow `alloc exec`.
     pub remote_exec: bool,
     pub docker: DockerSettings,
+    /// Offer the `podman` driver.
+    pub podman: Option<DockerSettings>,
     /// Offer the `mock_driver`, which runs nothing.
     pub mock_driver_enabled: bool,
     pub templates: runtime::config::Template,
@@ -174,6 +180,7 @@ impl Options {
             cgroup_parent: &self.cgroup_parent,
             supervisor_exe: &self.supervisor_exe,
             docker: &self.docker,
+            podman: self.podman.as_ref(),
             raw_exec_enabled: self.raw_exec_enabled,
             raw_exec: &self.raw_exec,
             exec: &self.exec,
@@ -192,6 +199,7 @@ impl Default for Options {
             state_dir: PathBuf::from("/var/lib/drover/client"),
             alloc_dir: PathBuf::from("/var/lib/drover/alloc"),
             servers: vec!["127.0.0.1".to_owned()],
+            servers_from_consul: false,
             name: String::new(),
             datacenter: "dc1".to_owned(),
             region: "global".to_owned(),
@@ -212,6 +220,7 @@ impl Default for Options {
             reserved: ReservedResources::default(),
             host_volumes: BTreeMap::new(),
             volumes: VolumeSettings::default(),
+            devices: Default::default(),
             max_allocs: 0,
             host_networks: BTreeMap::new(),
             min_dynamic_port: 20_000,
@@ -231,6 +240,7 @@ impl Default for Options {
             cgroup_parent: "nomad.slice".to_owned(),
             remote_exec: true,
             docker: DockerSettings::default(),
+            podman: None,
             mock_driver_enabled: false,
             templates: Default::default(),
             dns: None,

@@ -1,4 +1,4 @@
-//! Keeps one gRPC stream open to any server, reconnecting as needed. Only this module uses tonic.
+//! Keeps one gRPC stream open to any server, reconnecting as needed.
 //!
 //! It makes no decisions: desired sets go to `allocations.rs`, and status updates come from the outbox.
 
@@ -31,6 +31,7 @@ use crate::node::live::LiveNode;
 use crate::node::signing::Signing;
 use crate::node::store::Store;
 use crate::peers::consul::Consul;
+use crate::peers::consul::servers::ServerDirectory;
 use crate::task::template_data::TemplateData;
 use connect::Servers;
 use hello::{Established, HelloError};
@@ -79,11 +80,16 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Keeps a session up until the agent ends. `configured` holds the addresses of servers.
-    pub(crate) async fn run(mut self, configured: watch::Receiver<Vec<String>>) {
+    /// Keeps a session up until the agent ends. `configured` holds the addresses of servers; while it is empty, the
+    /// `directory` does.
+    pub(crate) async fn run(
+        mut self,
+        configured: watch::Receiver<Vec<String>>,
+        directory: Option<ServerDirectory>,
+    ) {
         let (min, max) = (self.pace.reconnect_min_ms.max(1), self.pace.reconnect_max_ms.max(1));
         let mut backoff = Backoff::new(Duration::from_millis(min), Duration::from_millis(max));
-        let mut servers = Servers::new(configured, self.mint.clone());
+        let mut servers = Servers::new(configured, directory, self.mint.clone());
         let cancel = self.cancel.clone();
         let (responder, signing, node) = (self.responder.clone(), self.signing.clone(), self.node.now());
         let renewing = async move { responder.node_tokens.keep_renewed(&signing, &node).await };

@@ -16,7 +16,13 @@ pub mod v1 {
     tonic::include_proto!("drover.v1");
 }
 
-/// The `.proto` files as an encoded `FileDescriptorSet`.
+/// The Container Storage Interface, generated from `proto/csi/v1`.
+#[expect(clippy::too_many_lines, reason = "generated")]
+pub mod csi {
+    tonic::include_proto!("csi.v1");
+}
+
+/// The agents' `.proto` files as an encoded `FileDescriptorSet`.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
 /// Maximum number of unacknowledged input frames of an exec stream.

@@ -4,8 +4,10 @@ pub(crate) mod access;
 pub(crate) mod acl;
 pub(crate) mod admission;
 pub(crate) mod allocs;
+mod autoscaling;
 mod backlog;
 mod backup_keys;
+pub(crate) mod csi;
 pub(crate) mod dispatch;
 pub(crate) mod exec_stream;
 mod feature_level;
@@ -26,8 +28,10 @@ mod parts;
 pub(crate) mod peers;
 pub(crate) mod plan;
 pub(crate) mod policies;
+mod rebalance;
 pub(crate) mod regions;
 mod restore;
+pub(crate) mod route_to_agent;
 pub(crate) mod variables;
 mod whatif;
 pub(crate) mod workers;
@@ -39,7 +43,9 @@ use runtime::{Clock, Metrics, Mint};
 use state::{Command, Envelope, Outcome, State, Urgency};
 use tokio::sync::watch;
 
-pub(crate) use self::parts::{Access, Acls, Identities, Jobs, Keys, Logins, Policies, Regions, Variables};
+pub(crate) use self::parts::{
+    Access, Acls, Csi, Identities, Jobs, Keys, Logins, Policies, Regions, Variables,
+};
 use crate::equal_queries::EqualQueries;
 use crate::error::ApiError;
 use crate::events::Events;
@@ -89,6 +95,8 @@ pub(crate) struct LeaderState {
     /// Held by a worker from reading the state until its plan is applied; exclusively after a conflict.
     pub(crate) planning: tokio::sync::RwLock<()>,
     pub(crate) replication: parking_lot::Mutex<api::replication::ReplicationStatus>,
+    /// Why the last scheduled backup failed; empty if it did not.
+    pub(crate) backup_failure: parking_lot::Mutex<String>,
 }
 
 /// Answers that are made once for many readers.
@@ -162,6 +170,7 @@ impl App {
                 level_tried_in: watch::Sender::new(0),
                 planning: tokio::sync::RwLock::default(),
                 replication: parking_lot::Mutex::default(),
+                backup_failure: parking_lot::Mutex::default(),
             },
             answers: SharedAnswers::default(),
             restoring: tokio::sync::Mutex::default(),
@@ -183,6 +192,19 @@ impl App {
     /// True if this server knows which server leads.
     pub fn knows_leader(&self) -> bool {
         self.leadership.borrow().leader.is_some()
+    }
+
+    /// How many servers of its cluster this one knows, itself included.
+    pub fn known_servers(&self) -> usize {
+        self.raft.servers().len()
+    }
+
+    /// Introduces this server to another of its region, so that they form or share a cluster.
+    ///
+    /// # Errors
+    /// Why they cannot be of one cluster, or why the other does not answer.
+    pub async fn introduce_to(&self, address: &str) -> Result<(), String> {
+        self.raft.join(address).await
     }
 
     /// True while this server leads and has caught up.

@@ -140,7 +140,7 @@ impl Generations {
     }
 }
 
-fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
+pub(crate) fn encoded<S: Serialize>(shown: &S) -> Result<Bytes, ApiError> {
     let bytes = api::json::to_vec(shown, false);
     bytes.map(Bytes::from).map_err(|error| ApiError::Internal(format!("encoding the answer: {error}")))
 }

@@ -2,6 +2,8 @@
 //! rebuilds them from the state.
 
 pub(crate) mod autopilot;
+mod autoscaler;
+mod backups;
 pub(crate) mod drainer;
 mod feature_level;
 pub(crate) mod gc;
@@ -14,4 +16,5 @@ mod replication;
 mod settings;
 pub(crate) mod tenure;
 mod turns;
+mod volumes;
 pub(crate) mod worker;

@@ -6,6 +6,7 @@
 
 mod app;
 mod audit;
+mod csi_view;
 mod equal_queries;
 mod error;
 mod events;

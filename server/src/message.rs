@@ -144,9 +144,9 @@ impl Request {
 
     /// True if this request may show or change an object of the namespace.
     pub(crate) fn allows(&self, namespace: &str) -> bool {
-        // A rule admits an agent only to the one object in the path.
+        // A rule admits an agent or a server only to the one object in the path.
         self.caller.rights.namespace(namespace, self.needs)
-            || matches!(self.caller.identity, Identity::Agent { .. })
+            || matches!(self.caller.identity, Identity::Agent { .. } | Identity::Server { .. })
     }
 
     /// True if an object of `namespace` belongs in a list of `asked`, which may be `*`.

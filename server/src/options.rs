@@ -19,6 +19,8 @@ pub struct Options {
     pub keystore_dir: PathBuf,
     /// The file with the operator's key for backups, if configured.
     pub snapshot_key_file: Option<PathBuf>,
+    pub snapshot_schedule: Option<runtime::config::SnapshotSchedule>,
+    pub autoscaling: runtime::config::Autoscaling,
     pub limits: crate::Limits,
     /// The scheduler configuration until an operator changes it.
     pub scheduler: model::SchedulerConfiguration,

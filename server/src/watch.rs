@@ -2,9 +2,11 @@
 //!
 //! A waiting query costs a slot in a watch channel and no extra task. It re-reads the state when woken.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::NodeId;
 use model::injected_faults::{self, Bug};
 use state::{Event, State, Table};
 use tokio::sync::watch;
@@ -93,6 +95,7 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
                     _ => {}
                 }
             }
+            nodes_with_new_grants(&batch).into_iter().for_each(|node| app.sessions.wake(node));
         }
         // Batches were missed, so resubscribe. Shutdown does not close the subscription and is checked separately.
         tokio::select! {
@@ -100,4 +103,27 @@ pub(crate) async fn run(app: Arc<App>, cancel: CancellationToken) {
             () = tokio::time::sleep(Duration::from_millis(20)) => {}
         }
     }
+}
+
+/// The nodes for which a batch may have changed what they are told about their CSI volumes.
+fn nodes_with_new_grants(batch: &raft::Batch) -> BTreeSet<NodeId> {
+    let (state, mut nodes, mut shared) = (&batch.state, BTreeSet::new(), BTreeSet::new());
+    for (_, event) in &batch.events {
+        match event {
+            Event::Volume { volume, .. } => {
+                nodes.extend(state.claims_on(&volume.key()).map(|(own, _)| own.node_id))
+            }
+            Event::VolumeUse { volume, node } => {
+                nodes.insert(*node);
+                shared.insert(volume.key());
+            }
+            Event::Plugin { node, .. } => {
+                nodes.insert(*node);
+                shared.extend(state.volumes_attached_to(*node).cloned());
+            }
+            _ => {}
+        }
+    }
+    nodes.extend(shared.iter().flat_map(|key| state.nodes_that_take_turns(key)));
+    nodes
 }

@@ -2,6 +2,7 @@
 
 import os
 import re
+import shlex
 import socket
 import subprocess
 from argparse import Namespace
@@ -48,6 +49,18 @@ def empty_directory(page: str, options: Namespace, scratch: Path) -> Place:
         yield terminal, lambda text: text
     finally:
         terminal.close()
+
+
+@contextmanager
+def beside_nomad(page: str, options: Namespace, scratch: Path) -> Place:
+    nomad, need = os.environ.get("NOMAD_BIN", ""), "a Nomad binary, named by NOMAD_BIN"
+    if not (require(page, need, "test", "-n", nomad) and require(page, "root", "test", str(os.geteuid()), "=", "0")):
+        yield None
+        return
+    with empty_directory(page, options, scratch) as place:
+        if place:
+            place[0].paste(f'nomad() {{ {shlex.quote(os.path.abspath(nomad))} "$@"; }}', 60)
+        yield place
 
 
 @contextmanager

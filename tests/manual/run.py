@@ -12,10 +12,10 @@ from pathlib import Path
 
 import output
 from page import Block, blocks
-from places import ROOT, checkout_with_docker, empty_directory
+from places import ROOT, beside_nomad, checkout_with_docker, empty_directory
 from terminal import Stuck, Terminal
 
-# .ci/run names these pages too, except the last two, which only .ci/soak runs.
+# .ci/run names these pages too, except the last nine, which only .ci/soak runs.
 PAGES = {
     "docs/install.md": empty_directory,
     "docs/tutorial.md": empty_directory,
@@ -26,8 +26,15 @@ PAGES = {
     "docs/multiregion.md": empty_directory,
     "docs/policies.md": empty_directory,
     "README.md": checkout_with_docker,
+    "docs/autoscaling.md": empty_directory,
+    "docs/backups.md": empty_directory,
     "docs/failover.md": checkout_with_docker,
     "docs/compose.md": checkout_with_docker,
+    "docs/coming-from-nomad.md": beside_nomad,
+    "docs/dependencies.md": empty_directory,
+    "docs/batch-jobs.md": empty_directory,
+    "docs/moves.md": empty_directory,
+    "docs/rolling-restarts.md": empty_directory,
 }
 # Limits in seconds. They only end a run that has failed already.
 BLOCK_LIMIT, REPEAT_LIMIT = 900, 120

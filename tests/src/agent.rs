@@ -103,11 +103,16 @@ impl Drop for Agent {
 
 /// Sends a request and returns status and body. `None` without a response.
 pub fn ask(port: u16, method: &str, path: &str, body: &str) -> Option<(u16, String)> {
+    ask_with(port, "", method, path, body)
+}
+
+/// Like [`ask`], with further headers, each of which ends its line.
+pub fn ask_with(port: u16, headers: &str, method: &str, path: &str, body: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
     stream.set_read_timeout(Some(TIMEOUT)).ok()?;
     let length = body.len();
     let head = format!(
-        "{method} {path} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n"
+        "{method} {path} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\n{headers}Content-Length: {length}\r\n\r\n"
     );
     stream.write_all((head + body).as_bytes()).ok()?;
     let mut answer = Vec::new();

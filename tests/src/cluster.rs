@@ -389,7 +389,7 @@ impl Cluster {
         let answer = self.http.delete(format!("{}{path}", self.address(number))).send().await?;
         let (status, text) = (answer.status(), answer.text().await?);
         ensure!(status.is_success(), "{status}: {text}");
-        Ok(serde_json::from_str(&text)?)
+        Ok(if text.is_empty() { Value::Null } else { serde_json::from_str(&text)? })
     }
 
     /// Waits for a ready leader and returns its number.

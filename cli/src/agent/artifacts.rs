@@ -38,7 +38,7 @@ pub(super) fn isolation(own: &Artifacts, hidden: Vec<PathBuf>) -> Result<Artifac
     })
 }
 
-/// The agent's own directories, keys and logs, and the `files` of its configuration, as absolute paths.
+/// The agent's own directories, keys, backups and logs, and the `files` of its configuration, as absolute paths.
 pub(super) fn own_paths(config: &Config, data_dir: &DataDir, files: &[PathBuf]) -> Vec<PathBuf> {
     let named = [
         &config.data_dir,
@@ -49,7 +49,8 @@ pub(super) fn own_paths(config: &Config, data_dir: &DataDir, files: &[PathBuf]) 
         &config.server.snapshot_key_file,
         &config.client.host_volumes_dir,
     ];
-    let named = named.into_iter().map(PathBuf::from);
+    let backups = config.server.snapshot_schedule.iter().map(|schedule| &schedule.path);
+    let named = named.into_iter().chain(backups).map(PathBuf::from);
     let all =
         [&data_dir.server, &data_dir.client, &data_dir.alloc].into_iter().chain(files).cloned().chain(named);
     // An empty path, which stands for a key that is not set, has no absolute form.

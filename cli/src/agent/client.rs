@@ -6,8 +6,8 @@ use super::error::AgentError;
 use super::settings::Settings;
 use super::sockets::Addresses;
 use client_agent::{
-    BridgeNetwork, CniSettings, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options, QemuOptions,
-    QemuSettings, RawExecSettings, UserRules,
+    BridgeNetwork, CniSettings, DeviceSettings, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
+    QemuOptions, QemuSettings, RawExecSettings, UserRules,
 };
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 use runtime::config::{Client, Plugin, Reserved};
@@ -34,6 +34,7 @@ pub(super) fn options(
         state_dir: data_dir.client.clone(),
         alloc_dir: data_dir.alloc.clone(),
         servers: servers(config, addresses),
+        servers_from_consul: config.client_joins_through_consul(),
         name: config.node_name(),
         datacenter: config.datacenter.clone(),
         region: config.region.clone(),
@@ -50,6 +51,7 @@ pub(super) fn options(
         reservable_cores,
         host_volumes: host_volumes(client),
         volumes: volume_settings(config, data_dir),
+        devices: DeviceSettings::read(&config.plugin).map_err(|error| AgentError::Flag(error.to_string()))?,
         max_allocs: client.node_max_allocs,
         host_networks,
         min_dynamic_port: client.min_dynamic_port,
@@ -84,6 +86,7 @@ pub(super) fn options(
         cgroup_parent: client.cgroup_parent.clone(),
         remote_exec: !client.disable_remote_exec,
         docker: docker(config)?,
+        podman: podman(config)?,
         artifact_limits: artifacts::limits(&client.artifact)?,
         artifact_isolation: artifacts::isolation(&client.artifact, own_paths)?,
         artifact_variables: names(&client.artifact.set_environment_variables),
@@ -150,8 +153,17 @@ fn names(list: &str) -> Vec<String> {
 }
 
 /// Settings of the docker driver. Without a `plugin` block it is enabled if a Docker engine responds.
-pub(super) fn docker(config: &Config) -> Result<DockerSettings, AgentError> {
+fn docker(config: &Config) -> Result<DockerSettings, AgentError> {
     DockerSettings::read(&own(config, "docker")).map_err(|error| AgentError::Flag(error.to_string()))
+}
+
+fn podman(config: &Config) -> Result<Option<DockerSettings>, AgentError> {
+    DockerSettings::of_podman(&config.plugin).map_err(|error| AgentError::Flag(error.to_string()))
+}
+
+/// The settings of every driver that runs containers.
+pub(super) fn engines(config: &Config) -> Result<Vec<DockerSettings>, AgentError> {
+    Ok([docker(config)?].into_iter().chain(podman(config)?).collect())
 }
 
 /// The isolation settings of a driver.
@@ -166,6 +178,8 @@ pub(crate) fn client_errors(config: &Config) -> Vec<String> {
     let mut faults = RawExecSettings::read(&of("raw_exec")).1;
     faults.extend(QemuSettings::read(&of("qemu")).1);
     faults.extend(DockerSettings::read(&of("docker")).err());
+    faults.extend(DockerSettings::of_podman(&config.plugin).err());
+    faults.extend(DeviceSettings::read(&config.plugin).err());
     for driver in ["exec", "java"] {
         faults.extend(ExecSettings::read(driver, &of(driver), &config.client.chroot_env).err());
     }

@@ -81,12 +81,17 @@ impl DataDir {
     pub(super) fn durable(&self) -> bool {
         self.temporary.is_none()
     }
+}
 
-    /// Removes the temporary directory, if any.
-    pub(super) fn close(self) {
-        if let Some(temporary) = self.temporary {
+impl Drop for DataDir {
+    /// Removes the temporary directory, if any, and never what is mounted in it.
+    fn drop(&mut self) {
+        if let Some(temporary) = self.temporary.take() {
             let path = temporary.path().to_owned();
-            client_agent::detach_below(&path);
+            if !client_agent::detach_below(&path) {
+                let path = temporary.keep();
+                return tracing::warn!(path = %path.display(), "the temporary directory stays, because something is mounted in it");
+            }
             // A thread that is still ending may add a file during the first attempt.
             if let Err(error) = temporary.close().or_else(|_| std::fs::remove_dir_all(&path)) {
                 tracing::warn!(path = %path.display(), %error, "cannot remove the temporary directory");
@@ -138,7 +143,7 @@ mod tests {
         let dir = DataDir::open(&Config::dev()).unwrap();
         assert!(!dir.durable() && dir.server.parent().unwrap().is_dir());
         let parent = dir.server.parent().unwrap().to_owned();
-        dir.close();
+        drop(dir);
         assert!(!parent.exists());
     }
 

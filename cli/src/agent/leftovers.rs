@@ -22,15 +22,18 @@ pub(super) fn hold(dir: &Path) -> io::Result<File> {
 }
 
 /// Stops the tasks and removes the directories of dead development agents.
-pub(super) async fn clear(docker: DockerSettings) {
+pub(super) async fn clear(engines: Vec<DockerSettings>) {
     for entry in fs::read_dir(std::env::temp_dir()).into_iter().flatten().flatten() {
         let Some(_lock) = abandoned(&entry) else { continue };
         let dir = entry.path();
-        let ended = client_agent::end_tasks(&dir.join("client"), &dir.join("alloc"), docker.clone()).await;
+        let ended = client_agent::end_tasks(&dir.join("client"), &dir.join("alloc"), engines.clone()).await;
         if let Err(error) = ended {
             tracing::warn!(path = %dir.display(), %error, "tasks of a killed development agent may still run");
         }
-        client_agent::detach_below(&dir);
+        if !client_agent::detach_below(&dir) {
+            tracing::warn!(path = %dir.display(), "the temporary directory stays, because something is mounted in it");
+            continue;
+        }
         match tokio::fs::remove_dir_all(&dir).await {
             Ok(()) => tracing::info!(path = %dir.display(), "cleaned up after a killed development agent"),
             Err(error) => {

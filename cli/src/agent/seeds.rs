@@ -1,8 +1,8 @@
-//! Logs which configured servers are unreachable while this server knows no leader.
+//! Logs why this server knows no leader: which configured servers are unreachable, or that it has none to ask.
 //!
 //! The server retries discovery silently. These log lines show an operator which address may be mistyped.
 
-use runtime::Backoff;
+use runtime::{Backoff, Config};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
@@ -17,7 +17,9 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 const PORT: u16 = client_agent::DEFAULT_SERVER_PORT;
 
 /// Probes the seeds until a leader is known or `cancel` fires.
-pub(super) async fn watch(seeds: Vec<String>, server: Arc<server::App>, cancel: CancellationToken) {
+pub(super) async fn watch(config: Config, server: Arc<server::App>, cancel: CancellationToken) {
+    let join = config.server.join();
+    let seeds: Vec<String> = join.start_join.into_iter().chain(join.retry_join).collect();
     let looking = async {
         let mut backoff = Backoff::new(FIRST, LONGEST);
         loop {
@@ -27,7 +29,18 @@ pub(super) async fn watch(seeds: Vec<String>, server: Arc<server::App>, cancel: 
             if server.knows_leader() {
                 return;
             }
-            log_unreachable(&seeds).await;
+            let (known, expected) = (server.known_servers(), config.server.bootstrap_expect);
+            if !seeds.is_empty() {
+                log_unreachable(&seeds).await;
+            } else if config.server_joins_through_consul() {
+                tracing::warn!(known, expected, "no leader yet; looking for more servers in Consul");
+            } else if expected != 1 && known <= 1 {
+                tracing::warn!(
+                    expected,
+                    "no leader yet, and this server has no way to find its peers: name them in \
+                     server.server_join.retry_join, give all servers a consul block, or run `drover server join`"
+                );
+            }
         }
     };
     tokio::select! {

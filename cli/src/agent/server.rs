@@ -28,6 +28,8 @@ pub(super) fn options(
         raft: RaftOptions { transport: http.transport.clone(), ..raft(config, data_dir, addresses) },
         serf_port: config.ports.serf,
         snapshot_key_file: Some(&server.snapshot_key_file).filter(|path| !path.is_empty()).map(Into::into),
+        snapshot_schedule: server.snapshot_schedule.clone(),
+        autoscaling: server.autoscaling.clone(),
         limits: limits(server),
         scheduler: scheduler(server),
         keystore_dir: data_dir.server.join("keystore"),

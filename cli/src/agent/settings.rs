@@ -20,6 +20,8 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
     let loaded = config::load(&args.config, args.dev)?;
     let mut config = loaded.config;
     overrides.apply(&mut config);
+    render_addresses_to_join(&mut config)?;
+    config.render_consul_address()?;
     config.validate()?;
     let mut warnings = loaded.warnings;
     warnings.extend(loaded.tolerated.iter().map(|fault| format!("{fault}; the key has no effect")));
@@ -28,6 +30,7 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
         warnings
             .push("leave_on_interrupt and leave_on_terminate have no effect on a client agent".to_owned());
     }
+    warnings.extend(args.encrypt.as_ref().map(|_| format!("-encrypt {}", config::NO_GOSSIP)));
     let joined = [&config.server.join(), &config.client.server_join];
     if joined.iter().any(|join| !join.start_join.is_empty()) {
         warnings.push(
@@ -37,4 +40,57 @@ pub(super) fn load(args: &AgentArgs) -> Result<Settings, AgentError> {
         );
     }
     Ok(Settings { config, files: loaded.files, written: loaded.written, warnings })
+}
+
+/// A template may select several addresses.
+fn render_addresses_to_join(config: &mut Config) -> Result<(), config::EndpointError> {
+    let (server, client) = (&mut config.server, &mut config.client);
+    for (key, addresses) in [
+        ("server.retry_join", &mut server.retry_join),
+        ("server.start_join", &mut server.start_join),
+        ("server.server_join.retry_join", &mut server.server_join.retry_join),
+        ("server.server_join.start_join", &mut server.server_join.start_join),
+        ("client.servers", &mut client.servers),
+        ("client.server_join.retry_join", &mut client.server_join.retry_join),
+        ("client.server_join.start_join", &mut client.server_join.start_join),
+    ] {
+        for value in std::mem::take(addresses) {
+            match runtime::network::render(&value) {
+                Ok(_) if !value.contains("{{") => addresses.push(value),
+                Ok(rendered) => addresses.extend(rendered.split_whitespace().map(str::to_owned)),
+                Err(reason) => return Err(config::EndpointError::Template { key, value, reason }),
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `GetInterfaceIP "lo"` would prefer a further address that the machine has on `lo`.
+    const LOOPBACK: &str = r#"{{ GetAllInterfaces | include "network" "127.0.0.0/8" | attr "address" }}"#;
+
+    #[test]
+    fn consuls_address_is_a_template() {
+        let mut config = Config::default();
+        for scheme in ["", "http://"] {
+            config.consul.address = format!("{scheme}{LOOPBACK}:18500");
+            config.render_consul_address().unwrap();
+            assert_eq!(config.consul.url(), "http://127.0.0.1:18500");
+        }
+        config.consul.address = "{{ Nothing }}".into();
+        assert!(config.render_consul_address().unwrap_err().to_string().contains("consul.address"));
+    }
+
+    #[test]
+    fn addresses_to_join_are_templates() {
+        let mut config = Config::default();
+        config.client.servers = vec!["a:1".into(), format!("{LOOPBACK}:2")];
+        render_addresses_to_join(&mut config).unwrap();
+        assert_eq!(config.client.servers, ["a:1", "127.0.0.1:2"]);
+        config.server.retry_join = vec!["{{ Nothing }}".into()];
+        assert!(render_addresses_to_join(&mut config).unwrap_err().to_string().contains("server.retry_join"));
+    }
 }

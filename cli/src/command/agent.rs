@@ -61,7 +61,7 @@ pub(crate) struct AgentArgs {
     /// Address of an agent to join, retried until it succeeds. May be repeated
     #[arg(long, value_name = "address")]
     pub(crate) retry_join: Vec<String>,
-    /// Not supported: servers do not gossip. TLS encrypts their traffic
+    /// Has no effect: servers do not gossip. TLS encrypts their traffic
     #[arg(long, value_name = "key")]
     pub(crate) encrypt: Option<String>,
     /// TRACE, DEBUG, INFO, WARN, ERROR or OFF. Default INFO
@@ -110,10 +110,8 @@ async fn run(args: &AgentArgs, _console: Console) -> Result<u8, Failure> {
 impl AgentArgs {
     /// Converts the flags to configuration overrides. The error names the invalid flag.
     pub(crate) fn overrides(&self) -> Result<Overrides, String> {
-        for (given, flag) in [(self.dev_connect, "-dev-connect"), (self.encrypt.is_some(), "-encrypt")] {
-            if given {
-                return Err(format!("{flag} is not supported yet"));
-            }
+        if self.dev_connect {
+            return Err("-dev-connect is not supported yet".to_owned());
         }
         let mut meta = BTreeMap::new();
         for pair in &self.meta {
@@ -172,7 +170,7 @@ mod tests {
         assert_eq!(overrides.meta["c"], "d=e");
         assert_eq!((overrides.start_join.len(), overrides.retry_join.len()), (1, 1));
         let overrides = |words| parsed::<AgentArgs>(words).overrides();
-        assert_eq!(overrides("agent -encrypt k"), Err("-encrypt is not supported yet".to_owned()));
+        assert_eq!(overrides("agent -dev-connect"), Err("-dev-connect is not supported yet".to_owned()));
         assert_eq!(overrides("agent -meta x"), Err("Error parsing Client.Meta value: x".to_owned()));
     }
 }

@@ -25,6 +25,8 @@ mod tag;
 mod validate;
 mod wait;
 
+pub(super) use wait::seconds_or_duration;
+
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
 use crate::http::ApiClient;

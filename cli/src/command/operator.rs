@@ -6,6 +6,7 @@ mod debug;
 mod gossip;
 mod metrics;
 mod raft;
+mod rebalance;
 mod root;
 mod scheduler;
 mod snapshot;
@@ -22,6 +23,7 @@ pub(super) fn command() -> Command {
         gossip::command(),
         metrics::command(),
         raft::command(),
+        rebalance::command(),
         root::command(),
         scheduler::command(),
         snapshot::command(),

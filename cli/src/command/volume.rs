@@ -1,14 +1,15 @@
 //! `volume`: interact with volumes.
-//!
-//! CSI volumes are not supported.
 
 mod create;
+mod csi;
 mod delete;
 mod deregister;
+mod detach;
 mod file;
 mod host;
 mod init;
 mod register;
+mod snapshot;
 mod status;
 
 use crate::definition::Command;
@@ -25,8 +26,8 @@ pub(super) fn command() -> Command {
         init::command(),
         Command::unsupported("claim")
             .workaround("a claim on a sticky volume ends when its job is purged or the volume is deleted"),
-        Command::unsupported("detach"),
-        Command::unsupported("snapshot"),
+        detach::command(),
+        snapshot::command(),
     ];
     Command::group("volume", "Interact with volumes", subcommands).usage("<subcommand> [options]")
 }

@@ -122,7 +122,8 @@ impl Cluster {
             // A killed agent has left its tasks running.
             let data = client.dir.join("data");
             let ended =
-                client_agent::end_tasks(&data.join("client"), &data.join("alloc"), Default::default()).await;
+                client_agent::end_tasks(&data.join("client"), &data.join("alloc"), [Default::default()])
+                    .await;
             if let Err(error) = ended {
                 Console::plain().error(format!("Tasks of {} may still run: {error}", client.name));
             }
@@ -132,8 +133,10 @@ impl Cluster {
             server.ended(TIMEOUT).await;
         }
         let path: PathBuf = self.dir.path().to_owned();
-        client_agent::detach_below(&path);
-        if let Err(error) = self.dir.close() {
+        if !client_agent::detach_below(&path) {
+            Console::plain()
+                .error(format!("{} stays, because something is mounted in it", self.dir.keep().display()));
+        } else if let Err(error) = self.dir.close() {
             Console::plain().error(format!("{} could not be removed: {error}", path.display()));
         }
     }

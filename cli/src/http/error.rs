@@ -46,6 +46,14 @@ impl HttpError {
         }
     }
 
+    /// Whether the same request may succeed later, as after an election or the restart of an agent.
+    pub fn may_pass(&self) -> bool {
+        matches!(
+            self,
+            HttpError::Request { .. } | HttpError::Body { .. } | HttpError::Status { code: 429 | 500.., .. }
+        )
+    }
+
     /// Whether the server refused the token.
     pub fn is_forbidden(&self) -> bool {
         matches!(self, HttpError::Status { code: 403, .. })

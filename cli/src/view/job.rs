@@ -73,7 +73,19 @@ pub fn block(job: &Job, now_ns: i64) -> String {
     if let Some(next) = next_launch(job, now_ns).filter(|_| job.parameterized_job.is_none()) {
         pairs.push(("Next Periodic Launch", next));
     }
+    pairs.extend(job.queue_position.map(|place| ("Queue Position", place.to_string())));
     output::key_values(&pairs)
+}
+
+/// True for a job with a key that can make it wait: a dependency, a queue, a surge or a rolling template.
+pub fn may_wait(job: &Job) -> bool {
+    let is_paced = |group: &api::job::TaskGroup| {
+        let mut templates = group.tasks.iter().flatten().flat_map(|task| task.templates.iter());
+        group.depends_on.is_some()
+            || group.migrate.as_ref().is_some_and(|migrate| migrate.surge == Some(true))
+            || templates.any(|template| template.change_mode == Some(model::job::ChangeMode::Rolling))
+    };
+    job.depends_on.is_some() || job.queue_position.is_some() || job.task_groups.iter().flatten().any(is_paced)
 }
 
 /// The table of the job's actions, if any.

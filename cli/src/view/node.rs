@@ -59,12 +59,12 @@ pub fn rows(nodes: &[NodeStub], columns: Columns) -> Vec<Vec<String>> {
     rows
 }
 
-/// The node's key-value block.
-pub fn block(node: &Node, short: bool) -> String {
-    let names = |map: &Option<BTreeMap<String, Value>>| {
-        let names: Vec<&str> = map.iter().flatten().map(|(name, _)| name.as_str()).collect();
-        names.join(",")
-    };
+fn names<T>(map: &Option<BTreeMap<String, T>>) -> String {
+    map.iter().flatten().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(",")
+}
+
+/// The node's key-value block. `csi_volumes` are the ids of those that it uses.
+pub fn block(node: &Node, csi_volumes: &[String], short: bool) -> String {
     let volumes: Vec<&str> = node.host_volumes.keys().map(String::as_str).collect();
     let drivers: Vec<String> = node
         .drivers
@@ -81,11 +81,11 @@ pub fn block(node: &Node, short: bool) -> String {
         ("Drain", node.drain.to_string()),
         ("Eligibility", node.scheduling_eligibility.clone()),
         ("Status", node.status.clone()),
-        ("CSI Controllers", String::new()),
-        ("CSI Drivers", String::new()),
+        ("CSI Controllers", names(&node.csi_controller_plugins)),
+        ("CSI Drivers", names(&node.csi_node_plugins)),
         ("Host Volumes", volumes.join(",")),
         ("Host Networks", names(&node.host_networks)),
-        ("CSI Volumes", String::new()),
+        ("CSI Volumes", csi_volumes.join(",")),
     ];
     let name = if short { "Drivers" } else { "Driver Status" };
     pairs.push((name, drivers.join(",")));
@@ -103,6 +103,33 @@ pub fn events(node: &Node) -> String {
         ]);
     }
     output::list(&rows)
+}
+
+/// The table of the node's devices with the allocations that hold them; `None` if it has no device.
+pub fn devices(node: &Node, allocs: &[Allocation], verbose: bool) -> Option<String> {
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let name = |group: &Value| ["Vendor", "Type", "Name"].map(|key| text(&group[key])).join("/");
+    let mut holders = BTreeMap::new();
+    for alloc in allocs.iter().filter(|alloc| matches!(alloc.client_status.as_str(), "pending" | "running")) {
+        let resources = serde_json::to_value(&alloc.allocated_resources).unwrap_or_default();
+        let tasks = resources["Tasks"].as_object().into_iter().flatten();
+        for group in tasks.filter_map(|(_, task)| task["Devices"].as_array()).flatten() {
+            let ids = group["DeviceIDs"].as_array().into_iter().flatten();
+            holders.extend(ids.map(|id| ((name(group), text(id)), output::id(&alloc.id, verbose))));
+        }
+    }
+    let mut rows = vec![["Device", "ID", "Healthy", "Alloc ID", "Attributes"].map(str::to_owned)];
+    for group in node.node_resources["Devices"].as_array()? {
+        let attributes = group["Attributes"].as_object().into_iter().flatten();
+        let attributes: Vec<_> =
+            attributes.map(|(key, value)| format!("{key}={}", text(&value["String"]))).collect();
+        for own in group["Instances"].as_array().into_iter().flatten() {
+            let (device, id) = (name(group), text(&own["ID"]));
+            let holder = holders.get(&(device.clone(), id.clone())).copied().unwrap_or_default();
+            rows.push([device, id, own["Healthy"].to_string(), holder.to_owned(), attributes.join(", ")]);
+        }
+    }
+    Some(output::list(&rows))
 }
 
 /// The resources of running allocations against the node's capacity.
@@ -164,7 +191,7 @@ mod tests {
             ]),
             ..Node::default()
         };
-        let text = block(&node, true);
+        let text = block(&node, &[], true);
         assert!(text.starts_with("ID              = b08ef1e9-44c3-05be-dc50-951a897f323e\n"));
         assert!(text.ends_with("\nCSI Volumes     = <none>\nDrivers         = raw_exec"));
     }

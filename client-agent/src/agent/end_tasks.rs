@@ -16,7 +16,7 @@ pub enum EndTasksError {
     /// The node's directories cannot be used, or an agent uses them.
     #[error(transparent)]
     State(#[from] StartError),
-    /// Docker failed to stop the containers.
+    /// Docker or Podman failed to stop the containers.
     #[error("cannot end the node's containers: {0}")]
     Containers(String),
 }
@@ -27,7 +27,7 @@ pub enum EndTasksError {
 pub async fn end_tasks(
     state_dir: &Path,
     alloc_dir: &Path,
-    docker: DockerSettings,
+    engines: impl IntoIterator<Item = DockerSettings>,
 ) -> Result<(), EndTasksError> {
     // No agent has ever run here. `Identity::load` would make a new node.
     if !state_dir.join(identity::ID_FILE).exists() {
@@ -38,8 +38,8 @@ pub async fn end_tasks(
     for (_, root) in AllocDir::all(alloc_dir) {
         supervised::end_all(&root).await;
     }
-    if docker.enabled {
-        Docker::new(docker, state_dir, node.id, 0).end_node().await.map_err(EndTasksError::Containers)?;
+    for engine in engines.into_iter().filter(|engine| engine.enabled) {
+        Docker::new(engine, state_dir, node.id, 0).end_node().await.map_err(EndTasksError::Containers)?;
     }
     let failed = |source| StartError::Directory { path: alloc_dir.to_owned(), source };
     Ok(unmount_all(alloc_dir).map_err(failed)?)

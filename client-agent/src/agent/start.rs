@@ -22,6 +22,8 @@ use crate::api::stats::recent::Recent;
 use crate::api::stats::sampler;
 use crate::clock::now_ns;
 use crate::node::access::Access;
+use crate::node::csi::Csi;
+use crate::node::devices::DeviceFinder;
 use crate::node::fingerprint;
 use crate::node::identity::Identity;
 use crate::node::live::{DynamicMeta, LiveNode};
@@ -32,6 +34,7 @@ use crate::node::volumes::Volumes;
 use crate::options::Options;
 use crate::peers::api_client::ApiAddress;
 use crate::peers::consul::Consul;
+use crate::peers::consul::servers::ServerDirectory;
 use crate::peers::vault::Vault;
 use crate::session::{Session, SessionTiming};
 use crate::task::config::ConfigInputs;
@@ -49,9 +52,15 @@ pub(super) async fn begin(
     let identity = Identity::load(&options.state_dir)?;
     let (store, mut restored) = open_store(&options).await?;
     let (node, drivers) = find_node(&options, identity.id, std::mem::take(&mut restored.dynamic_meta)).await;
+    // Before any task starts again, and before the servers hear of the node.
+    let mut devices = DeviceFinder::new(options.devices.clone());
+    devices.update(&node).await;
     tracing::info!(node = %node.id(), name = node.now().name, allocs = restored.allocs.len(), "starting client agent");
 
     let consul = Arc::new(Consul::new(options.consul.clone()).map_err(StartError::Settings)?);
+    let directory =
+        options.servers_from_consul.then(|| ServerDirectory::new(&options.consul, &options.region));
+    let directory = directory.transpose().map_err(StartError::Settings)?;
     let contact = watch::Sender::new(Some(now_ns()));
     let allocs = Arc::new(AllocContext {
         networks: Networks::new(drivers.docker(), options.bridge_network.clone(), &options.cni),
@@ -67,12 +76,15 @@ pub(super) async fn begin(
     let tracker = TaskTracker::new();
     discovery::start(&allocs, options.dns, &tracker).await;
     spawn_watchers(&options, &allocs, &responder, &tracker);
+    tracker.spawn(
+        allocs.tasks.cancel.clone().run_until_cancelled_owned(devices.watch(Arc::clone(&allocs.tasks.node))),
+    );
     let cluster_id = std::mem::take(&mut restored.cluster_id);
     let allocations = allocations::begin(&allocs, &tracker, restored);
     let session =
         session(&options, &allocs, &responder, contact, allocations.clone(), identity.secret, cluster_id);
     let servers = watch::Sender::new(options.servers.clone());
-    tracker.spawn(session.run(servers.subscribe()));
+    tracker.spawn(session.run(servers.subscribe(), directory));
 
     let inner = Arc::new(Inner {
         kill_tasks: options.dev,
@@ -126,11 +138,13 @@ fn task_context(
     consul: &Arc<Consul>,
 ) -> Result<TaskContext, StartError> {
     let secrets_from_variables = options.vault.secrets_from_variables && !options.vault.enabled;
+    let cancel = CancellationToken::new();
     Ok(TaskContext {
         inputs: Arc::new(ConfigInputs {
             node: Arc::clone(&node),
             env: host_env(&options.env_denylist),
             cores: Default::default(),
+            csi: Arc::new(Csi::open(&options.state_dir, Arc::clone(&node), cancel.clone())),
             vault: Vault::new(&options.vault).map_err(StartError::Settings)?,
         }),
         node,
@@ -156,7 +170,7 @@ fn task_context(
         },
         mint: runtime::Mint::random(),
         max_kill_timeout_ns: options.max_kill_timeout_ns,
-        cancel: CancellationToken::new(),
+        cancel,
     })
 }
 

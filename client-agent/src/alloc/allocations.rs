@@ -2,6 +2,7 @@
 //!
 //! `reconcile.rs` decides the actions; this module carries them out.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -93,6 +94,7 @@ pub(crate) fn begin(
     for (id, found) in allocs {
         allocations.restore(id, found);
     }
+    context.tasks.inputs.csi.mounts.resume();
     tracker.spawn(allocations.run(inbox, gone_inbox));
     messages
 }
@@ -160,6 +162,7 @@ impl Allocations {
         self.last_index = 0;
         self.entries.values_mut().for_each(|entry| entry.alloc_modify_index = 0);
         self.context.outbox.repeat_all();
+        self.context.tasks.inputs.csi.enter_epoch();
     }
 
     async fn desired(&mut self, set: v1::DesiredSet, session: &Session) {
@@ -186,6 +189,7 @@ impl Allocations {
             tracing::error!(%error, "cannot save the index of the desired set");
         }
         self.desired = desired;
+        self.pass_on_volumes(&set.volumes);
         self.waiting.retain(|id, _| self.desired.contains_key(id));
         let known = self.entries.iter().filter(|(_, entry)| !entry.forgetting).map(|(id, entry)| {
             (*id, KnownAlloc { alloc_modify_index: entry.alloc_modify_index, stopping: entry.stopping })
@@ -209,6 +213,17 @@ impl Allocations {
             want(session, v1::Want { alloc_ids, jobs: Vec::new() }).await;
         }
         self.sweep();
+    }
+
+    /// Call this before any stop is sent, so that a plugin that stops with its users knows of them.
+    fn pass_on_volumes(&self, encoded: &[u8]) {
+        let mounts = &self.context.tasks.inputs.csi.mounts;
+        mounts.expect_ends(|id| self.desired.get(&id).is_none_or(|wanted| !wanted.run));
+        match if encoded.is_empty() { Ok(Default::default()) } else { decode(encoded) } {
+            Ok(volumes) => mounts.tell(volumes),
+            // The error could quote a secret.
+            Err(_) => tracing::error!("cannot decode the volumes of a desired set"),
+        }
     }
 
     async fn send_command(&mut self, id: AllocId, command: AllocCommand) {
@@ -242,7 +257,7 @@ impl Allocations {
     /// none.
     fn remove_leftovers(&self, id: AllocId, report: Option<AllocUpdate>) {
         let (drivers, outbox) = (self.context.tasks.drivers.clone(), Arc::clone(&self.context.outbox));
-        let networks = self.context.networks.clone();
+        let (networks, csi) = (self.context.networks.clone(), Arc::clone(&self.context.tasks.inputs.csi));
         let root = AllocDir::of(&self.context.alloc_dir, id);
         self.tracker.spawn(async move {
             drivers.end_all(id, &root).await;
@@ -250,10 +265,18 @@ impl Allocations {
             if root.is_own() {
                 networks.clear(id, &root).await;
             }
+            if csi.mounts.holders().contains(&id) {
+                // The mounts stay in use for as long as a container's paths are pinned.
+                root.tasks().iter().for_each(|task| drop(task.release_pins()));
+                if !csi.mounts.unmount(id).await {
+                    return;
+                }
+            }
             match report {
                 Some(update) => outbox.put(update, String::new()),
                 None => {
-                    let removed = tokio::task::spawn_blocking(move || root.remove()).await;
+                    let remove = move || csi.dirs.remove_socket_dirs(id).and(root.remove());
+                    let removed = tokio::task::spawn_blocking(remove).await;
                     if let Ok(Err(error)) = removed {
                         tracing::warn!(alloc = %id, %error, "cannot remove a leftover allocation directory");
                     }
@@ -271,7 +294,10 @@ impl Allocations {
         let drivers = self.context.tasks.drivers.clone();
         self.tracker.spawn(async move { drivers.sweep(&known).await });
         let ids = AllocDir::all(&self.context.alloc_dir).into_iter().map(|(id, _)| id);
-        for id in ids.filter(|id| !self.desired.contains_key(id) && !self.entries.contains_key(id)) {
+        let ids: BTreeSet<_> = ids.chain(self.context.tasks.inputs.csi.mounts.holders()).collect();
+        for id in
+            ids.into_iter().filter(|id| !self.desired.contains_key(id) && !self.entries.contains_key(id))
+        {
             tracing::warn!(alloc = %id, "removing allocation unknown to the servers");
             self.remove_leftovers(id, None);
         }
@@ -317,7 +343,7 @@ impl Allocations {
 
     fn add_job(&mut self, job: Job) {
         let id = JobId::of_job(&job);
-        if let Err(error) = self.context.tasks.store.put_job(&id, &job) {
+        if let Err(error) = self.context.tasks.store.put_job(&id, &without_mount_flags(&job)) {
             tracing::error!(job = id.job_id, %error, "cannot save the job");
         }
         // The servers send the job with each new allocation, which would otherwise keep a copy of its own.
@@ -367,6 +393,8 @@ impl Allocations {
                 ..AllocUpdate::default()
             };
             self.remove_leftovers(id, Some(update));
+        } else if self.context.tasks.inputs.csi.mounts.holders().contains(&id) {
+            self.remove_leftovers(id, None);
         }
         self.entries.insert(id, entry);
     }
@@ -385,6 +413,7 @@ impl Allocations {
     }
 
     async fn kill_all(&mut self) {
+        self.context.tasks.inputs.csi.mounts.expect_ends(|_| true);
         let mut waiting = Vec::new();
         for commands in self.entries.values().filter_map(|entry| entry.commands.as_ref()) {
             let (done, ended) = oneshot::channel();
@@ -398,6 +427,20 @@ impl Allocations {
             tracing::error!("timed out waiting for tasks to stop");
         }
     }
+}
+
+/// A volume's mount flags may hold passwords, and each grant brings them anew.
+fn without_mount_flags(job: &Job) -> Cow<'_, Job> {
+    let mut volumes = job.task_groups.iter().flat_map(|group| group.volumes.values());
+    if volumes.all(|volume| volume.mount_options.is_none()) {
+        return Cow::Borrowed(job);
+    }
+    let mut job = job.clone();
+    let volumes = job.task_groups.iter_mut().flat_map(|group| group.volumes.values_mut());
+    volumes
+        .filter_map(|volume| volume.mount_options.as_mut())
+        .for_each(|options| options.mount_flags.clear());
+    Cow::Owned(job)
 }
 
 async fn want(session: &Session, want: v1::Want) {

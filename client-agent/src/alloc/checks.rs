@@ -35,6 +35,8 @@ struct Held {
     status_code: u16,
     output: String,
     looked_at_ns: i64,
+    /// When the last probe that did not fail began; 0 if there was none.
+    passed_at_ns: i64,
     /// The start of the output when the status last changed; `None` before the first probe.
     reported_output: Option<String>,
     /// A real Consul runs the check too, and does not show it as passing.
@@ -77,6 +79,12 @@ impl Results {
             since = since.max(check.since_ns);
         }
         CheckHealth::PassingSince(since)
+    }
+
+    /// True if every check that counts has passed a probe that began at this time or later.
+    pub(crate) fn passed_after(&self, time_ns: i64) -> bool {
+        let held = self.held.lock();
+        held.values().all(|check| check.spec.check.on_update == "ignore" || check.passed_at_ns >= time_ns)
     }
 
     /// Fills in a check's state. One that does not run stays critical.
@@ -175,6 +183,7 @@ impl Checks {
                 status_code: 0,
                 output: "nomad: waiting to run".to_owned(),
                 looked_at_ns: now_ns(),
+                passed_at_ns: 0,
                 reported_output: None,
                 awaits_consul: false,
             };
@@ -211,6 +220,7 @@ impl Watch {
         let mut tally = Tally::of(check);
         let (mut since_ns, mut failures) = (now_ns(), 0);
         loop {
+            let asked_ns = now_ns();
             let answer = match tokio::time::timeout(timeout, probe::ask(&self.spec, &self.script_targets))
                 .await
             {
@@ -219,7 +229,7 @@ impl Watch {
             };
             // Failures during the grace period do not count toward a restart.
             let counts = self.grace_is_over(since_ns);
-            let status = self.note(&answer, &mut tally);
+            let status = self.note(&answer, asked_ns, &mut tally);
             failures = if counts && self.is_failing(status) { failures + 1 } else { 0 };
             if self.restart_is_due(failures) {
                 self.restart().await;
@@ -230,7 +240,7 @@ impl Watch {
     }
 
     /// Stores a probe result and returns the check's status.
-    fn note(&self, answer: &ProbeResult, tally: &mut Tally) -> Status {
+    fn note(&self, answer: &ProbeResult, asked_ns: i64, tally: &mut Tally) -> Status {
         let mut held = self.results.held.lock();
         let Some(held) = held.get_mut(&self.spec.id) else { return Status::Pending };
         let status = tally.take(answer.status, &self.spec.check).unwrap_or(held.status);
@@ -245,6 +255,9 @@ impl Watch {
         held.status_code = answer.status_code;
         held.output.clone_from(&answer.output);
         held.looked_at_ns = now;
+        if answer.status != Status::Failure {
+            held.passed_at_ns = asked_ns;
+        }
         status
     }
 

@@ -52,12 +52,12 @@ impl HealthTracker {
             let (healthy, decided_at_ns) =
                 decided.map_or((None, 0), |status| (status.healthy, status.timestamp_ns));
             record.set_health(HealthRow { healthy, decided_at_ns, ..fresh }).await;
-        } else if known.healthy == Some(true)
-            && !deployment_id.is_nil()
+        } else if known.healthy.is_some_and(|healthy| healthy || known.judged_again)
             && update.health_check != "manual"
             && tasks.states().values().any(|task| task.last_restart_ns > known.decided_at_ns)
         {
-            // The servers take the new verdict only while the deployment is active.
+            // The servers take the new verdict only while a deployment is active. Jobs that depend on this one wait
+            // for it at any time.
             record.set_health(HealthRow { judged_again: true, ..fresh }).await;
         }
         let health = record.row().health;
@@ -91,7 +91,7 @@ impl HealthTracker {
 }
 
 /// The tasks that count. One that its schedule holds back does not, nor do those that wait for it to start.
-fn judged(tasks: &TaskSet) -> Vec<TaskRole> {
+pub(super) fn judged(tasks: &TaskSet) -> Vec<TaskRole> {
     let is_paused = |role: &TaskRole| tasks.standing(&role.name) == Standing::Paused;
     let unstarted =
         |role: &TaskRole| tasks.states().get(&role.name).is_none_or(|state| state.started_at_ns == 0);

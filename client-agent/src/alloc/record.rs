@@ -7,7 +7,7 @@ use model::{Allocation, DesiredStatus};
 use tokio::sync::watch;
 
 use crate::clock::now_ns;
-use crate::node::store::rows::{AllocRow, HealthRow};
+use crate::node::store::rows::{AllocRow, HealthRow, RollingRow};
 use crate::task::context::TaskContext;
 use crate::task::lifecycle::KillReason;
 
@@ -98,6 +98,13 @@ impl AllocRecord {
     pub(super) async fn set_health(&mut self, health: HealthRow) {
         self.row.health = health;
         self.save().await;
+    }
+
+    pub(super) async fn set_rolling(&mut self, rolling: &RollingRow) {
+        if self.row.rolling != *rolling {
+            self.row.rolling.clone_from(rolling);
+            self.save().await;
+        }
     }
 
     /// Writes and flushes the row, retrying until that succeeds or the agent shuts down.

@@ -17,12 +17,14 @@ use super::health_tracker::HealthTracker;
 use super::max_run_duration;
 use super::network_lease::NetworkLease;
 use super::record::AllocRecord;
+use super::rolling_restart::RollingRestart;
 use super::service_registrations::ServiceRegistrations;
 use super::setup::{Prepared, Setup};
 use super::status_reporter::StatusReporter;
 use super::stop_after_disconnect::DisconnectTimer;
 use super::task_order::{Order, decide};
 use super::task_set::TaskSet;
+use super::volume_lease::VolumeLease;
 use super::wait_for_predecessors::Predecessors;
 use crate::alloc::checks::Checks;
 use crate::alloc::registry::Listing;
@@ -66,10 +68,12 @@ pub(crate) fn begin(
         status: StatusReporter::new(Arc::clone(&context.outbox), &alloc, saved.acknowledged),
         predecessors: Predecessors::of(&alloc, &context.registry),
         setup: Setup::of(&alloc),
+        volumes: VolumeLease::new(&context.tasks.inputs.csi.mounts, &alloc, &root),
         record: AllocRecord::new(&context.tasks, alloc, saved.row),
         tasks: TaskSet::new(reports),
         network: NetworkLease::new(Arc::clone(context), root.clone()),
         health: HealthTracker::new(checks.results()),
+        rolling: RollingRestart::new(checks.results()),
         services: ServiceRegistrations::new(
             Arc::clone(&context.tasks),
             Arc::clone(&context.consul),
@@ -81,6 +85,7 @@ pub(crate) fn begin(
         shutdown: None,
     };
     runner.spawn_tasks(tracker, saved.tasks, &report_sender);
+    runner.volumes.end_with(&runner.tasks);
     if !runner.record.row().collected {
         let listing = Listing {
             root: runner.root.clone(),
@@ -105,8 +110,10 @@ struct AllocRunner {
     predecessors: Predecessors,
     setup: Setup,
     network: NetworkLease,
+    volumes: VolumeLease,
     services: ServiceRegistrations,
     health: HealthTracker,
+    rolling: RollingRestart,
     disconnect: DisconnectTimer,
     status: StatusReporter,
     /// Set while the agent is shutting down and waits for the tasks to be killed.
@@ -153,6 +160,7 @@ impl AllocRunner {
                 signal_at: None,
                 vault: None,
                 api: None,
+                plugin: None,
                 trace: self.status.traceparent().unwrap_or(&alloc.trace).to_owned(),
             };
             tracker.spawn(runner.run());
@@ -166,7 +174,7 @@ impl AllocRunner {
         }
         loop {
             let sleep = self.step().await;
-            if self.tasks.all_dead() {
+            if self.has_ended() {
                 if let Some(done) = self.shutdown.take() {
                     // The agent may have timed out waiting.
                     let _ = done.send(());
@@ -187,6 +195,7 @@ impl AllocRunner {
                 () = self.predecessors.wait() => {}
                 result = self.setup.finished() => self.finish_setup(result),
                 change = self.network.changed() => self.network.apply(change, self.record.alloc(), &self.tasks),
+                () = self.volumes.changed() => {}
                 Ok(()) = self.disconnect.changed() => {}
                 () = tokio::time::sleep(sleep) => {}
             }
@@ -198,6 +207,8 @@ impl AllocRunner {
         let run_timer = max_run_duration::enforce(&mut self.record, &self.tasks).await;
         let disconnect_timer = self.disconnect.enforce(&mut self.record).await;
         let alloc = self.record.alloc();
+        let shutdown = self.shutdown.as_ref().map(|_| KillReason::Shutdown);
+        self.volumes.update(&mut self.tasks, self.record.kill_reason().or(shutdown));
         if self.shutdown.is_none() {
             for (task, order) in decide(self.tasks.roles(), self.tasks.states(), self.record.kill_reason()) {
                 if order != Order::Start || self.ready_to_start(&alloc) {
@@ -208,15 +219,26 @@ impl AllocRunner {
         let stopping = self.record.stopping() || self.shutdown.is_some();
         let services = self.services.update(&alloc, &self.tasks, &self.network, stopping);
         let health_timer = self.health.evaluate(&mut self.record, &self.tasks).await;
-        self.status.report(self.record.row(), &self.tasks, services);
+        let turn_timer = match self.shutdown {
+            None => self.rolling.advance(&mut self.record, &self.tasks).await,
+            Some(_) => None,
+        };
+        self.status.report(self.record.row(), &self.tasks, services, self.volumes.is_released());
         if self.tasks.all_dead() {
             self.network.release(alloc);
             // Many allocations end long before the servers drop them, so idle runners would pile up.
-            if !self.health.needs_task_runners(&self.record) {
+            if self.volumes.is_released() && !self.health.needs_task_runners(&self.record) {
                 self.tasks.release_runners();
             }
         }
-        [run_timer, disconnect_timer, health_timer].into_iter().flatten().fold(SLEEP_MAX, Duration::min)
+        [run_timer, disconnect_timer, health_timer, turn_timer]
+            .into_iter()
+            .flatten()
+            .fold(SLEEP_MAX, Duration::min)
+    }
+
+    fn has_ended(&self) -> bool {
+        self.tasks.all_dead() && self.volumes.is_released()
     }
 
     fn ready_to_start(&mut self, alloc: &Arc<Allocation>) -> bool {
@@ -272,7 +294,7 @@ impl AllocRunner {
 
     /// Garbage-collects the files of a terminal allocation. Its record stays.
     async fn collect(&mut self) -> Result<(), String> {
-        if !self.tasks.all_dead() {
+        if !self.has_ended() {
             return Err("No such allocation on client, or allocation not eligible for GC".to_owned());
         }
         self.record.mark_collected().await;
@@ -301,7 +323,9 @@ impl AllocRunner {
         // Supervisors that still wait for an acknowledgement keep the directory in use.
         self.context.tasks.drivers.end_all(alloc.id, &root).await;
         log_alloc!(trace, alloc, "driver resources released");
-        let removed = tokio::task::spawn_blocking(move || root.remove()).await;
+        let sockets = self.context.tasks.inputs.csi.dirs.clone();
+        let remove = move || sockets.remove_socket_dirs(alloc.id).and(root.remove());
+        let removed = tokio::task::spawn_blocking(remove).await;
         removed.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
     }
 }

@@ -50,14 +50,20 @@ impl StatusReporter {
         self.last_sent = None;
     }
 
-    /// Reports the current status. The row and the task states must already be flushed.
+    /// Reports the current status. The row and the task states must already be flushed. The end of an allocation
+    /// frees its claims, so it is held back until the volumes are `unmounted`.
     pub(super) fn report(
         &mut self,
         row: &AllocRow,
         tasks: &TaskSet,
         services: Option<Vec<ServiceRegistration>>,
+        unmounted: bool,
     ) {
         let (client_status, description) = match tasks.roles().is_empty() {
+            _ if tasks.all_dead() && !unmounted => {
+                let status = if tasks.any_started() { ClientStatus::Running } else { ClientStatus::Pending };
+                (status, "Tasks have ended, and volumes are being unmounted")
+            }
             true => (ClientStatus::Failed, "The job holds no task for this allocation"),
             false if row.overtime && tasks.all_dead() => {
                 (ClientStatus::Complete, max_run_duration::DESCRIPTION)
@@ -74,6 +80,7 @@ impl StatusReporter {
             judged_again: row.health.judged_again,
             deployment_id: row.health.deployment_id,
             health_timestamp_ns: row.health.decided_at_ns,
+            restart: row.rolling.report(),
             modify_time_ns: now_ns(),
         };
         if client_status != ClientStatus::Pending {

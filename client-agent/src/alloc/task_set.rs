@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use tokio::sync::mpsc;
 
 use super::task_order::Order;
-use crate::task::lifecycle::Standing;
+use crate::task::lifecycle::{Rolling, Standing};
 use crate::task::role::{Hook, TaskRole};
 use crate::task::runner::{Control, Report};
 
@@ -19,6 +19,7 @@ pub(super) struct TaskSet {
     states: BTreeMap<String, TaskState>,
     addresses: BTreeMap<String, TaskAddress>,
     standings: BTreeMap<String, Standing>,
+    rolling: BTreeMap<String, Rolling>,
     controls: BTreeMap<String, mpsc::Sender<Control>>,
     /// The last start or kill order delivered to each task.
     orders: BTreeMap<String, Order>,
@@ -32,6 +33,7 @@ impl TaskSet {
             states: BTreeMap::new(),
             addresses: BTreeMap::new(),
             standings: BTreeMap::new(),
+            rolling: BTreeMap::new(),
             controls: BTreeMap::new(),
             orders: BTreeMap::new(),
             reports,
@@ -55,6 +57,10 @@ impl TaskSet {
     /// The addresses that drivers have given to tasks.
     pub(super) fn addresses(&self) -> &BTreeMap<String, TaskAddress> {
         &self.addresses
+    }
+
+    pub(super) fn rolling(&self) -> &BTreeMap<String, Rolling> {
+        &self.rolling
     }
 
     pub(super) fn all_dead(&self) -> bool {
@@ -102,6 +108,7 @@ impl TaskSet {
         self.addresses.remove(&report.task);
         self.addresses.extend(report.address.map(|address| (report.task.clone(), address)));
         self.standings.insert(report.task.clone(), report.standing);
+        self.rolling.insert(report.task.clone(), report.rolling);
         self.states.insert(report.task, report.state);
     }
 
@@ -129,11 +136,9 @@ impl TaskSet {
         }
     }
 
-    /// Adds an event to a task. The event is dropped if the task's queue is full.
-    pub(super) fn add_event(&self, task: &str, event: TaskEvent) {
-        if let Some(sender) = self.controls.get(task) {
-            let _ = sender.try_send(Control::Note(event));
-        }
+    /// Adds an event to a task. If the task's queue is full, it drops the event and returns false.
+    pub(super) fn add_event(&self, task: &str, event: TaskEvent) -> bool {
+        self.controls.get(task).is_some_and(|sender| sender.try_send(Control::Note(event)).is_ok())
     }
 
     /// Sends a signal to one task, or to all of them.
@@ -168,6 +173,13 @@ impl TaskSet {
         }
         let mut running = self.states.keys().filter(|task| self.is_running(task));
         running.try_for_each(|task| self.send_to_running(task, control))
+    }
+
+    /// Restarts a task for a rolling template, unless it is ending already. The caller repeats this until it has ended.
+    pub(super) fn restart_in_turn(&self, task: &str, generation: u64) {
+        if self.standing(task) == Standing::Staying {
+            let _ = self.send_to_running(task, &Control::RestartInTurn { generation });
+        }
     }
 
     /// Restarts all tasks except `poststop` ones, in lifecycle order. Fails if the allocation is `stopping`.

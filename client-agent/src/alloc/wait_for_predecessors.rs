@@ -1,30 +1,37 @@
-//! Delays an allocation's start until the allocations that it replaces or preempts on this node have ended.
+//! Delays an allocation's start until the allocations that it replaces or preempts on this node have ended, and
+//! no older one uses its devices, cores or ports.
 //!
 //! The scheduler has given their resources to the new allocation. Running both at once would overcommit the node, and
 //! they could collide on a static port or a host volume.
 
 use std::future;
 
-use model::{AllocId, AllocUpdate, Allocation};
+use model::{AllocUpdate, Allocation, TaskRunState};
 use tokio::sync::watch;
 
 use crate::alloc::registry::AllocRegistry;
 
+/// Tells from an allocation's status that it is out of the way.
+type IsOver = fn(&AllocUpdate) -> bool;
+
 /// Status channels of the allocations that must end first.
 #[derive(Default)]
-pub(super) struct Predecessors(Vec<watch::Receiver<AllocUpdate>>);
+pub(super) struct Predecessors(Vec<(watch::Receiver<AllocUpdate>, IsOver)>);
 
 impl Predecessors {
-    /// Finds the predecessors that still run on this node.
+    /// Finds the predecessors that still run on this node. All are older, so no two allocations wait for each other.
     pub(super) fn of(alloc: &Allocation, registry: &AllocRegistry) -> Self {
         let before =
             [alloc.previous_allocation].into_iter().chain(alloc.preempted_allocations.iter().copied());
-        let running = |id: AllocId| {
-            let update = registry.get(id)?.update.clone();
-            let ended = update.borrow().client_status.terminal();
-            (!ended).then_some(update)
-        };
-        Predecessors(before.filter_map(running).collect())
+        let replaced = before.filter_map(|id| registry.get(id)).map(|own| (own, has_ended as IsOver));
+        // A plan may give what one allocation leaves to any of those that it places.
+        let holders = registry.all().into_iter().map(|(_, own)| own).filter(|own| {
+            let other = own.alloc.borrow();
+            other.create_index < alloc.create_index && alloc.resources.collide_with(&other.resources)
+        });
+        let all = replaced.chain(holders.map(|own| (own, runs_no_task as IsOver)));
+        let running = all.filter(|(own, is_over)| !is_over(&own.update.borrow()));
+        Predecessors(running.map(|(own, is_over)| (own.update.clone(), is_over)).collect())
     }
 
     pub(super) fn all_ended(&self) -> bool {
@@ -33,9 +40,19 @@ impl Predecessors {
 
     /// Waits for one predecessor to end; never returns if none is left. Cancel-safe.
     pub(super) async fn wait(&mut self) {
-        let Some(next) = self.0.last_mut() else { return future::pending().await };
+        let Some((next, is_over)) = self.0.last_mut() else { return future::pending().await };
         // A closed channel means that the predecessor has ended and was removed.
-        let _ = next.wait_for(|update| update.client_status.terminal()).await;
+        let _ = next.wait_for(*is_over).await;
         self.0.pop();
     }
+}
+
+fn has_ended(update: &AllocUpdate) -> bool {
+    update.client_status.terminal()
+}
+
+/// Its end may still wait for an unmount, and the allocation that asks may be the plugin which has to make it.
+fn runs_no_task(update: &AllocUpdate) -> bool {
+    let tasks = &update.task_states;
+    has_ended(update) || !tasks.is_empty() && tasks.values().all(|task| task.state == TaskRunState::Dead)
 }

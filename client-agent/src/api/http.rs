@@ -4,6 +4,7 @@
 //! Unsupported routes return 501.
 
 mod alloc;
+pub(crate) mod csi;
 mod monitor;
 mod node;
 pub(crate) mod query;

@@ -7,6 +7,7 @@ use model::{Node, NodeId};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
+use crate::node::devices::inventory::Inventory;
 use crate::node::store::{Store, StoreError};
 
 /// Metadata set at run time; `None` removes a configured key.
@@ -44,12 +45,15 @@ pub(crate) struct LiveNode {
     region: String,
     parts: Mutex<Parts>,
     now: watch::Sender<Arc<Node>>,
+    /// What lies behind the devices that the node reports.
+    pub(crate) devices: Mutex<Arc<Inventory>>,
 }
 
 impl LiveNode {
     pub(crate) fn new(fixed: Node, region: String, dynamic: DynamicMeta) -> Self {
         let now = watch::Sender::new(Arc::new(merged(&fixed, &dynamic)));
-        LiveNode { id: fixed.id, region, parts: Mutex::new(Parts { found: fixed, dynamic }), now }
+        let devices = Mutex::default();
+        LiveNode { id: fixed.id, region, parts: Mutex::new(Parts { found: fixed, dynamic }), now, devices }
     }
 
     pub(crate) fn id(&self) -> NodeId {

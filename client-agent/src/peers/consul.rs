@@ -5,6 +5,7 @@ mod environment;
 #[cfg(test)]
 pub(crate) mod observed;
 pub(crate) mod read;
+pub(crate) mod servers;
 pub(crate) mod sync;
 
 use std::collections::BTreeMap;

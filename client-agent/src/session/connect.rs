@@ -11,6 +11,7 @@ use tonic::transport::{Channel, Endpoint};
 
 use super::hello::HelloError;
 use crate::options::DEFAULT_SERVER_PORT;
+use crate::peers::consul::servers::ServerDirectory;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,13 +25,20 @@ const SERVERS_MAX: usize = 256;
 /// Configured servers and those learned from the cluster.
 pub(super) struct Servers {
     configured: watch::Receiver<Vec<String>>,
+    directory: Option<ServerDirectory>,
     learned: BTreeSet<String>,
+    /// The next round does not ask Consul, so that a slow one does not delay a failover.
+    just_learned: bool,
     mint: Mint,
 }
 
 impl Servers {
-    pub(super) fn new(configured: watch::Receiver<Vec<String>>, mint: Mint) -> Self {
-        Servers { configured, learned: BTreeSet::new(), mint }
+    pub(super) fn new(
+        configured: watch::Receiver<Vec<String>>,
+        directory: Option<ServerDirectory>,
+        mint: Mint,
+    ) -> Self {
+        Servers { configured, directory, learned: BTreeSet::new(), just_learned: false, mint }
     }
 
     /// Stores the server list received from a server.
@@ -38,13 +46,21 @@ impl Servers {
         if !servers.is_empty() {
             // Replace the list, so that removed servers are not tried forever.
             self.learned = servers.iter().take(SERVERS_MAX).cloned().collect();
+            self.just_learned = true;
         }
     }
 
     /// All resolved addresses, deduplicated and shuffled.
-    pub(super) async fn addresses(&self) -> Vec<SocketAddr> {
+    pub(super) async fn addresses(&mut self) -> Vec<SocketAddr> {
         let mut addresses = BTreeSet::new();
-        let configured = self.configured.borrow().clone();
+        let mut configured = self.configured.borrow().clone();
+        let asks = !std::mem::take(&mut self.just_learned) && configured.is_empty();
+        if let Some(directory) = self.directory.as_ref().filter(|_| asks) {
+            match directory.find().await {
+                Ok(found) => configured.extend(found),
+                Err(error) => tracing::warn!(error, "cannot find servers through Consul"),
+            }
+        }
         for server in configured.iter().chain(&self.learned) {
             match timeout(RESOLVE_TIMEOUT, tokio::net::lookup_host(with_port(server))).await {
                 Ok(Ok(found)) => addresses.extend(found.take(SERVERS_MAX)),
@@ -107,7 +123,7 @@ mod tests {
     #[tokio::test]
     async fn learned_servers_are_tried_too_and_none_twice() {
         let (_, configured) = watch::channel(vec!["127.0.0.1:1".into(), "127.0.0.1:2".into()]);
-        let mut servers = Servers::new(configured, Mint::seeded(1));
+        let mut servers = Servers::new(configured, None, Mint::seeded(1));
         servers.learn(&["127.0.0.1:2".into(), "127.0.0.1:3".into()]);
         let mut ports: Vec<u16> = servers.addresses().await.iter().map(SocketAddr::port).collect();
         ports.sort_unstable();

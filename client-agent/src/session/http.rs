@@ -13,7 +13,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::{Outgoing, message, send};
 use crate::api::http::responder::Responder;
-use crate::api::http::{HttpAnswer, answer, open_stream};
+use crate::api::http::{HttpAnswer, answer, csi, open_stream};
 
 /// Limit on concurrent requests; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
@@ -74,6 +74,9 @@ impl Requests {
                     (false, true) => {
                         let input = acknowledged(said, outgoing.clone(), number);
                         open_stream(&responder, &frame.target, input).await
+                    }
+                    (false, false) if frame.target == model::csi::call::PATH => {
+                        csi::answer(&responder, &frame.method, &frame.body).await
                     }
                     (false, false) => answer(&responder, &frame.method, &frame.target, &frame.body).await,
                 };

@@ -8,10 +8,12 @@ use drivers::{Abilities, Owner, TaskConfig};
 use model::{Allocation, Node, Task};
 use workdir::TaskDirs;
 
+use super::csi_plugin::PluginSite;
 use super::interpolate::{Budget, Variables};
 use super::scope::Scope;
 use super::{ports, resolv_conf, volumes};
 use crate::node::cores::Cores;
+use crate::node::csi::Csi;
 use crate::node::live::LiveNode;
 use crate::peers::vault::Vault;
 
@@ -21,7 +23,18 @@ pub(crate) struct ConfigInputs {
     /// The environment that tasks without an image inherit.
     pub(crate) env: BTreeMap<String, String>,
     pub(crate) cores: Cores,
+    pub(crate) csi: Arc<Csi>,
     pub(crate) vault: Option<Arc<Vault>>,
+}
+
+#[cfg(test)]
+impl ConfigInputs {
+    /// A node without an environment, Vault or mounted volumes.
+    pub(crate) fn of(node: Node) -> Self {
+        let node = Arc::new(LiveNode::new(node, String::new(), Default::default()));
+        let csi = Arc::new(Csi::open("/nonexistent".as_ref(), Arc::clone(&node), Default::default()));
+        ConfigInputs { node, env: Default::default(), cores: Default::default(), csi, vault: None }
+    }
 }
 
 /// A task with its allocation, directories and network.
@@ -82,7 +95,10 @@ pub(crate) fn task_config_within(
     let variables = scope.over(Variables::of_node(node, region, budget));
     let dns = resolv_conf::dns(alloc, node, region, budget);
     // A missing volume has already failed the task's preparation.
-    let mounts = volumes::mounts(alloc, task, &variables).unwrap_or_default();
+    let resources = alloc.resources.tasks.get(&task.name).cloned().unwrap_or_default();
+    let (inventory, mut env) = (Arc::clone(&inputs.node.devices.lock()), scope.env.clone());
+    let mut mounts = volumes::mounts(alloc, task, &variables, &inputs.csi.mounts).unwrap_or_default();
+    mounts.extend(PluginSite::of(&inputs.csi.dirs, site, abilities.root).iter().flat_map(PluginSite::mounts));
     TaskConfig {
         label: format!("{}/{}", alloc.id, task.name),
         owner: owner(alloc, node),
@@ -93,14 +109,16 @@ pub(crate) fn task_config_within(
         config: variables.config(&task.config),
         cores: cores(inputs, alloc, &task.name),
         user: variables.text(&task.user),
-        resources: alloc.resources.tasks.get(&task.name).cloned().unwrap_or_default(),
+        devices: inventory.grant(&resources.devices, &mut env),
+        resources,
         dirs: dirs.clone(),
         mounts,
+        is_csi_plugin: task.csi_plugin_config.is_some(),
         dns,
         ports: ports::of_task(alloc, &task.name),
         own_ports: ports::of_task_alone(alloc, &task.name),
         network: network.task.clone(),
         log_config: task.log_config.clone(),
-        env: scope.env,
+        env,
     }
 }

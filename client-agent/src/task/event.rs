@@ -1,11 +1,13 @@
 //! Task events in Nomad's words. Pure; times come in as arguments.
 
 use model::ByName;
+use model::csi::{self, Trouble};
 use model::{TaskEvent, go_duration};
 use supervisor::ExitResult;
 
 pub(crate) const TASK_SETUP: &str = "Task Setup";
 pub(crate) const KILLING: &str = "Killing";
+pub(crate) const PLUGIN_HEALTHY: &str = "Plugin became healthy";
 
 pub(crate) fn event(kind: &str, now_ns: i64, display: String) -> TaskEvent {
     TaskEvent::new(kind, now_ns, display)
@@ -166,6 +168,34 @@ pub(crate) fn disk(now_ns: i64, message: &str) -> TaskEvent {
     let mut event = detail(event("Ephemeral Disk", now_ns, message.into()), "message", message);
     event.message = message.to_owned();
     event
+}
+
+pub(crate) fn waiting_for_volume(now_ns: i64, volume: &str, trouble: &Trouble) -> TaskEvent {
+    let mut event =
+        detail(event(csi::WAITING_EVENT, now_ns, trouble.about(volume)), csi::VOLUME_DETAIL, volume);
+    event.message = trouble.about(volume);
+    event
+}
+
+/// News of a CSI volume for which the task does not wait.
+pub(crate) fn volume(now_ns: i64, message: &str) -> TaskEvent {
+    event("Volume", now_ns, message.into())
+}
+
+pub(crate) fn plugin_healthy(now_ns: i64, id: &str) -> TaskEvent {
+    event(PLUGIN_HEALTHY, now_ns, format!("plugin: {id}"))
+}
+
+pub(crate) fn plugin_unhealthy(now_ns: i64, why: &str) -> TaskEvent {
+    event("Plugin became unhealthy", now_ns, format!("Error: {why}"))
+}
+
+pub(crate) fn waiting_for_unmounts(now_ns: i64) -> TaskEvent {
+    event(
+        "Waiting for Unmounts",
+        now_ns,
+        "The plugin first unmounts the volumes of stopping allocations".into(),
+    )
 }
 
 /// A restart gets no answer from the servers, Vault or Consul.

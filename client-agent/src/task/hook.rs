@@ -4,6 +4,7 @@
 //! restart loses nothing. A running hook is cancelled when the task is killed.
 
 pub(crate) mod artifacts;
+mod csi_plugin;
 pub(crate) mod directories;
 mod identity;
 mod payload;
@@ -101,6 +102,7 @@ impl Preparation {
             self.done("payload");
         }
         volumes::check(&self, driver.as_ref())?;
+        csi_plugin::prepare(&self, driver.as_ref())?;
         if !self.furnished {
             artifacts::fetch(&self, driver.as_ref()).await?;
             self.done("artifacts");

@@ -8,7 +8,7 @@ use supervisor::ExitResult;
 
 use super::event;
 use super::restart::{Ending, Verdict};
-use crate::node::store::task_row::{Phase, TaskRow};
+use crate::node::store::task_row::{Phase, RollingCounts, TaskRow};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum KillReason {
@@ -38,6 +38,15 @@ pub(crate) enum Standing {
     Paused,
 }
 
+/// What a rolling restart needs to know of a task.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Rolling {
+    pub(crate) generation: u64,
+    /// The process of that generation runs.
+    pub(crate) runs: bool,
+    pub(crate) counts: RollingCounts,
+}
+
 /// The inputs of a restart decision.
 pub(crate) struct Policy<'a> {
     pub(crate) restart: &'a RestartPolicy,
@@ -56,6 +65,18 @@ impl TaskRow {
         }
     }
 
+    pub(crate) fn rolling(&self) -> Rolling {
+        Rolling { generation: self.generation, runs: self.phase == Phase::Running, counts: self.rolling }
+    }
+
+    /// Records that a rolling template has changed under the running task. Only the first change adds `event`.
+    pub(crate) fn owe_restart(&mut self, event: model::TaskEvent) {
+        self.rolling.changes += 1;
+        if !std::mem::replace(&mut self.rolling.owed, true) {
+            self.state.push(event);
+        }
+    }
+
     /// Records the allocation's arrival.
     pub(crate) fn received(&mut self, now_ns: i64) {
         self.state.push(event::received(now_ns));
@@ -66,6 +87,7 @@ impl TaskRow {
         self.generation += 1;
         self.generation_started_ns = 0;
         self.restarting = false;
+        self.rolling.owed = false;
         self.phase = Phase::Intended;
     }
 
@@ -118,7 +140,7 @@ impl TaskRow {
     ) {
         self.state.push(event);
         if self.killing {
-            return self.die(false, now_ns);
+            return self.die(self.failing, now_ns);
         }
         let ending = if recoverable { Ending::StartRecoverable } else { Ending::StartUnrecoverable };
         self.follow(ending, policy, now_ns);
@@ -141,7 +163,10 @@ impl TaskRow {
     fn follow(&mut self, ending: Ending, policy: &Policy<'_>, now_ns: i64) {
         match self.tracker.decide(policy.restart, policy.on_success, ending, now_ns, policy.jitter) {
             Verdict::Done => self.die(false, now_ns),
-            Verdict::Restart { reason, delay_ns } => self.wait(&reason, delay_ns, now_ns),
+            Verdict::Restart { reason, delay_ns } => {
+                self.rolling.crashes += 1;
+                self.wait(&reason, delay_ns, now_ns);
+            }
             Verdict::Fail { reason } => {
                 self.state.push(event::not_restarting(now_ns, &reason));
                 self.die(true, now_ns);
@@ -183,6 +208,7 @@ impl TaskRow {
                 if matches!(self.phase, Phase::Pending | Phase::Waiting { .. }) {
                     return self.die(true, now_ns);
                 }
+                self.failing = true;
             }
             KillReason::Stopped | KillReason::Overtime | KillReason::Shutdown => {}
         }

@@ -9,12 +9,14 @@ macro_rules! log {
     };
 }
 
+mod csi_plugin;
 mod network;
 mod pause;
 mod restart_and_signal;
 mod running;
 mod shutdown_delay;
 mod start;
+mod volumes;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,7 +35,7 @@ use workdir::TaskDirs;
 use super::config::{TaskSite, cores, own_cores, task_config, task_of};
 use super::context::TaskContext;
 use super::hook::directories::open_to_user;
-use super::lifecycle::{KillReason, Policy, Standing};
+use super::lifecycle::{KillReason, Policy, Rolling, Standing};
 use super::redaction::Redaction;
 use super::{event, kept, restart};
 use crate::clock::now_ns;
@@ -63,6 +65,10 @@ pub(crate) enum Control {
         /// Wait for the lifecycle order as on the first start. This also restarts a finished task.
         in_order: bool,
     },
+    /// Restart for a rolling template, if the process of this generation still runs.
+    RestartInTurn {
+        generation: u64,
+    },
     /// Add this event to the task's state.
     Note(TaskEvent),
 }
@@ -74,6 +80,7 @@ pub(crate) struct Report {
     pub(crate) state: TaskState,
     pub(crate) address: Option<drivers::TaskAddress>,
     pub(crate) standing: Standing,
+    pub(crate) rolling: Rolling,
 }
 
 impl Report {
@@ -83,6 +90,7 @@ impl Report {
             state: row.state.clone(),
             address: row.address.clone(),
             standing: row.standing(),
+            rolling: row.rolling(),
         }
     }
 }
@@ -112,6 +120,8 @@ pub(crate) struct TaskRunner {
     pub(crate) signal_at: Option<Instant>,
     /// Kept across restarts, until the task is dead.
     pub(crate) vault: Option<Arc<Token>>,
+    /// For a CSI plugin; kept across restarts, until the task is dead.
+    pub(crate) plugin: Option<csi_plugin::PluginTask>,
     /// W3C traceparent of the allocation's span.
     pub(crate) trace: String,
 }
@@ -257,13 +267,13 @@ impl TaskRunner {
             Control::Start => self.set_up().await,
             Control::Kill(reason) => self.killed_early(&reason).await,
             Control::Note(event) => self.note(event).await,
-            Control::Signal(_) | Control::Restart { .. } => Ok(()),
+            Control::Signal(_) | Control::Restart { .. } | Control::RestartInTurn { .. } => Ok(()),
         }
     }
 
     /// Handles control messages for a dead task.
     async fn dead(&mut self) -> Result<(), RunnerCancelled> {
-        (self.api, self.vault, self.templates) = (None, None, None);
+        (self.api, self.vault, self.templates, self.plugin) = (None, None, None, None);
         kept::forget_start(&self.dirs);
         match self.control.recv().await.ok_or(RunnerCancelled)? {
             Control::Note(event) => self.note(event).await,
@@ -271,7 +281,11 @@ impl TaskRunner {
                 self.row.revive(event::restart_signaled(now_ns(), &why), now_ns());
                 self.save().await
             }
-            Control::Start | Control::Kill(_) | Control::Signal(_) | Control::Restart { .. } => Ok(()),
+            Control::Start
+            | Control::Kill(_)
+            | Control::Signal(_)
+            | Control::Restart { .. }
+            | Control::RestartInTurn { .. } => Ok(()),
         }
     }
 
@@ -333,7 +347,7 @@ impl TaskRunner {
                 Control::Kill(reason) => self.killed_early(&reason).await,
                 Control::Note(event) => self.note(event).await,
                 Control::Restart { .. } => self.set_up().await,
-                Control::Start | Control::Signal(_) => Ok(()),
+                Control::Start | Control::Signal(_) | Control::RestartInTurn { .. } => Ok(()),
             },
         }
     }

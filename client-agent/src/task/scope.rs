@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use drivers::Root;
 
 use super::config::{ConfigInputs, TaskSite};
+use super::csi_plugin::{ENDPOINT, PluginSite};
 use super::env::{Place, task_env};
 use super::interpolate::{Budget, Variables};
 use super::templates::{self, Site};
 use super::{identities, secret_blocks, vault_token};
+use crate::node::devices::grant::visible_cards;
 use crate::node::live::LiveNode;
 
 /// The values of a task, as far as its hooks have left them on disk.
@@ -31,7 +33,13 @@ impl Scope {
         let (node, secrets) = (inputs.node.now(), secret_blocks::values(site));
         let variables = Variables::of_node(&node, inputs.node.region(), budget).with_secrets(&secrets);
         let place = Place { variables, tokens: &tokens(inputs, site), dirs, root, inner_ip: &network.ip };
-        let env = task_env(&inputs.env, alloc, task, &place);
+        let mut env = task_env(&inputs.env, alloc, task, &place);
+        env.extend(alloc.resources.tasks.get(&task.name).and_then(|own| visible_cards(&own.devices)));
+        if let Some(plugin) =
+            PluginSite::of(&inputs.csi.dirs, site, root).filter(|_| !task.env.contains_key(ENDPOINT))
+        {
+            env.insert(ENDPOINT.to_owned(), plugin.endpoint());
+        }
         Scope { env, secrets }
     }
 

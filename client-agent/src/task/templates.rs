@@ -75,6 +75,8 @@ pub(crate) struct Templates {
     texts: BTreeMap<usize, Vec<u8>>,
     /// True once this agent process has rendered the templates.
     fresh: bool,
+    /// Before the start, a rolling template gave another text than the last time.
+    rolling_change: bool,
 }
 
 impl Templates {
@@ -95,7 +97,13 @@ impl Templates {
             stage: Stage::BeforeStart,
             texts: BTreeMap::new(),
             fresh: false,
+            rolling_change: false,
         }
+    }
+
+    /// True if [`Templates::prepare`] has changed the file of a rolling template.
+    pub(crate) fn starts_with_rolling_change(&self) -> bool {
+        self.rolling_change
     }
 
     /// Removes what holds for only one start of the task.

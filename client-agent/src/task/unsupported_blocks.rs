@@ -5,12 +5,7 @@ use model::Task;
 use super::secret_blocks;
 
 /// The error for a task with an unsupported block, if it has one.
-pub(crate) fn refusal(task: &Task) -> Option<String> {
-    if task.csi_plugin_config.is_some() {
-        return Some(
-            "the csi_plugin block is not supported, and the task is not started without it".to_owned(),
-        );
-    }
+pub fn refusal(task: &Task) -> Option<String> {
     let of_secret = |block: &model::job::Secret| {
         secret_blocks::refusal(task, block).map(|why| format!("secret {:?}: {why}", block.name))
     };
@@ -20,14 +15,11 @@ pub(crate) fn refusal(task: &Task) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::job::CsiPluginConfig;
     use serde_json::json;
 
     #[test]
     fn error_names_what_is_not_supported() {
         assert_eq!(refusal(&Task::default()), None);
-        let task = Task { csi_plugin_config: Some(CsiPluginConfig::default()), ..Task::default() };
-        assert!(refusal(&task).unwrap().contains("csi_plugin"));
         for (block, part) in [
             (json!({"Provider": "aws"}), "the provider \"aws\" is not supported"),
             (json!({"Provider": "nomad", "Env": {"A": "b"}}), "env is only for"),

@@ -1,35 +1,44 @@
-//! Host volumes of a group as mounts of one task. Pure.
+//! The volumes of a group as mounts of one task.
 
 use model::Allocation;
+use model::csi::{self, VolumeKey};
 use model::job::{Task, VolumeMount};
 use supervisor::Mount;
 
 use super::interpolate::Variables;
+use crate::node::csi::mounts::Mounts;
 
 /// The volumes that a task sees; the error names what is missing.
 pub(crate) fn mounts(
     alloc: &Allocation,
     task: &Task,
     variables: &Variables<'_>,
+    published: &Mounts,
 ) -> Result<Vec<Mount>, String> {
     let group = alloc.group().ok_or("the job does not hold the task's group")?;
     let mount = |asked: &VolumeMount| {
         let asked = variables.volume_mount(asked);
         let name = &asked.volume;
         let request = group.volumes.get(name).ok_or_else(|| format!("the group has no volume {name:?}"))?;
-        if request.kind != "host" && !request.kind.is_empty() {
-            return Err(format!("volume {name:?}: volumes of type {:?} are not supported", request.kind));
-        }
-        let source = request.source_of(alloc.index().unwrap_or(0));
-        let volume = variables
-            .node
-            .host_volumes
-            .get(&source)
-            .ok_or_else(|| format!("this node has no host volume {source:?}"))?;
+        let id = request.source_of(alloc.index().unwrap_or(0));
+        let (source, only_readable) = match request.kind.as_str() {
+            "" | "host" => {
+                let volume = variables.node.host_volumes.get(&id);
+                let volume = volume.ok_or_else(|| format!("this node has no host volume {id:?}"))?;
+                (volume.path.clone().into(), volume.read_only)
+            }
+            csi::KIND => {
+                let path =
+                    published.path(&VolumeKey::new(&alloc.namespace, &id), alloc.id, request.read_only);
+                (path.ok_or_else(|| format!("the volume {id:?} is not mounted"))?, false)
+            }
+            other => return Err(format!("volume {name:?}: volumes of type {other:?} are not supported")),
+        };
         Ok(Mount {
-            source: volume.path.clone().into(),
+            source,
+            from_plugin: request.kind == csi::KIND,
             target: asked.destination.clone(),
-            read_only: asked.read_only || request.read_only || volume.read_only,
+            read_only: asked.read_only || request.read_only || only_readable,
             propagation: asked.propagation_mode.clone(),
         })
     };
@@ -60,11 +69,14 @@ mod tests {
         let asked = VolumeMount { volume: "v".into(), destination: "/data".into(), ..Default::default() };
         let task = Task { volume_mounts: vec![asked].into(), ..Task::default() };
         let (mut node, budget) = (Node::default(), Budget::default());
-        let missing = mounts(&alloc, &task, &Variables::of_node(&node, "global", &budget)).unwrap_err();
+        let csi = crate::task::config::ConfigInputs::of(Node::default()).csi;
+        let missing =
+            mounts(&alloc, &task, &Variables::of_node(&node, "global", &budget), &csi.mounts).unwrap_err();
         assert_eq!(missing, "this node has no host volume \"data[2]\"");
         let volume = HostVolume { name: "data[2]".into(), path: "/srv".into(), read_only: true };
         node.host_volumes.insert("data[2]".into(), volume);
-        let found = mounts(&alloc, &task, &Variables::of_node(&node, "global", &budget)).unwrap();
+        let found =
+            mounts(&alloc, &task, &Variables::of_node(&node, "global", &budget), &csi.mounts).unwrap();
         assert!(found[0].read_only && found[0].source.ends_with("srv") && found[0].target == "/data");
     }
 }

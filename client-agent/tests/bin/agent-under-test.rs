@@ -59,7 +59,7 @@ fn observe() {
 }
 
 /// Settings: `java` enables that driver, `images` enables qemu with that image directory, `docker` is the plugin's
-/// `config` block, and `vault` is the address of a Vault.
+/// `config` block, and `vault` is the address of a Vault. `DROVER_PODMAN` names the socket for the `podman` driver.
 fn apply(settings: &Value, options: &mut Options) -> Option<()> {
     options.java =
         JavaOptions { enabled: settings["java"].as_bool().unwrap_or(false), ..JavaOptions::default() };
@@ -70,6 +70,10 @@ fn apply(settings: &Value, options: &mut Options) -> Option<()> {
     if settings["docker"].is_object() {
         let config = serde_json::from_value(settings["docker"].clone()).ok()?;
         options.docker = DockerSettings::read(&config).ok()?;
+    }
+    if let Ok(socket) = std::env::var("DROVER_PODMAN") {
+        let plugins = json!({"podman": {"config": {"socket_path": socket}}});
+        options.podman = DockerSettings::of_podman(&serde_json::from_value(plugins).ok()?).ok()?;
     }
     if let Some(address) = settings["vault"].as_str() {
         (options.vault.enabled, options.vault.address) = (true, address.to_owned());

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
-use client_agent::{ClientAgent, Options, start};
+use client_agent::{ClientAgent, DockerSettings, Options, start};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio_util::sync::CancellationToken;
@@ -13,6 +13,16 @@ use tokio_util::sync::CancellationToken;
 use crate::fake_server::FakeServer;
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_agent-under-test");
+
+/// The socket of the tests' own Podman, if they have one. Every agent then has the driver.
+pub(crate) fn podman_socket() -> Option<String> {
+    std::env::var("DROVER_PODMAN").ok()
+}
+
+fn podman_settings() -> Option<DockerSettings> {
+    let plugins = json!({"podman": {"config": {"socket_path": podman_socket()?}}});
+    DockerSettings::of_podman(&serde_json::from_value(plugins).unwrap()).unwrap()
+}
 
 /// Directories of one agent.
 pub(crate) struct Home(pub(crate) TempDir);
@@ -37,6 +47,7 @@ impl Home {
             servers: vec![server.address.to_string()],
             raw_exec_enabled: true,
             mock_driver_enabled: true,
+            podman: podman_settings(),
             dev: true,
             supervisor_exe: PROGRAM.into(),
             reconnect_min_ms: 5,

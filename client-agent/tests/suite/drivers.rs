@@ -14,6 +14,7 @@ mod many;
 mod neighbours;
 mod networks;
 mod own_root;
+mod podman;
 mod reach;
 mod registry;
 mod remains;
@@ -57,6 +58,10 @@ impl TestDriver {
     fn task(&self, script: &str) -> Task {
         let mut task = task("t", self.driver, (self.config)(script));
         task.kill_timeout_ns = 10_000_000_000;
+        if self.driver == "podman" {
+            // Every real task has a limit. Without one, Podman 5.8 fails to report a container's usage.
+            task.resources.memory_mb = 256;
+        }
         task
     }
 

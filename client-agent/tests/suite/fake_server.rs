@@ -90,7 +90,7 @@ impl Inner {
             desired_status: alloc.desired_status.as_str().to_owned(),
             no_shutdown_delay: alloc.desired_transition.skips_shutdown_delay(),
         });
-        v1::DesiredSet { index: self.index, allocs: refs.collect() }
+        v1::DesiredSet { index: self.index, allocs: refs.collect(), ..Default::default() }
     }
 
     fn bodies(&mut self, want: &v1::Want, sent: &mut BTreeSet<(String, u64)>) -> v1::Bodies {

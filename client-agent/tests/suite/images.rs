@@ -1,6 +1,6 @@
 //! Images that agents download for tasks, and remove when no task needs them.
 
-mod registry;
+pub(crate) mod registry;
 
 use std::process::{Command, Stdio};
 

@@ -19,6 +19,15 @@ fn hash(contents: &impl serde::Serialize) -> String {
 }
 
 shape! {
+    /// An object of another cluster. Exactly one field is set.
+    ImportRequest as "AclImportRequest" {
+        /// A binding rule with its `ID`.
+        "BindingRule" binding_rule: Option<BindingRule>,
+        /// A role with its `ID`. It replaces the role with that id, and may name policies that do not exist.
+        "Role" role: Option<Role>,
+        /// A token with its `AccessorID` and `SecretID`. It keeps its `CreateTime` and `ExpirationTime`.
+        "Token" token: Option<Token>,
+    }
     /// Requests an introduction token for a new client node.
     IntroductionRequest {
         /// If set, only a node of this name can use the token.

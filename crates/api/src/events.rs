@@ -56,6 +56,8 @@ impl Described for Payload {
             ("Node", crate::nodes::Node::schema(registry)),
             ("NodePool", crate::node_pools::NodePool::schema(registry)),
             ("Service", crate::services::ServiceRegistration::schema(registry)),
+            ("Plugin", crate::csi::Plugin::schema(registry)),
+            ("Volume", crate::csi::Volume::schema(registry)),
         ];
         let one = |(noun, mut schema): (&str, Value)| {
             schema["description"] = "The object after the change.".into();

@@ -22,7 +22,7 @@ shape! {
         "Namespace" namespace: String,
         "Status" status: String,
         "Version" version: u64,
-        /// What its deployment and the drains of its nodes wait for, in words.
+        /// What the job, its deployment, its moves and its restarts wait for, in words.
         "Waits" waits: Vec<String>,
     }
     /// The failed deployment of the present version or of the one before it, with the allocations that failed.

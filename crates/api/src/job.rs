@@ -13,8 +13,8 @@ use model::job::defaults::{
 };
 use model::job::validate::Faults;
 use model::job::{
-    Affinity, Constraint, JobUi, Multiregion, ParameterizedJob, PeriodicConfig, Spread, UpdateStrategy,
-    VersionTag,
+    Affinity, Constraint, Dependency, JobUi, Multiregion, ParameterizedJob, PeriodicConfig, Spread,
+    UpdateStrategy, VersionTag,
 };
 use model::wire::{Blob, Dict, List};
 
@@ -40,10 +40,14 @@ shape! {
         "CreateIndex" create_index: Option<u64>,
         /// The datacenters whose nodes may run the job. `*` in a name matches any text.
         "Datacenters" datacenters: Option<Vec<String>>,
+        /// The jobs that all groups wait for. Nomad does not have this.
+        "DependsOn" depends_on: Option<Vec<Dependency>> = empty,
         /// The token of the dispatch that created this job. The servers set it.
         "DispatchIdempotencyToken" dispatch_idempotency_token: Option<String>,
         /// True if a dispatch created this job. A registration that sets it is refused.
         "Dispatched" dispatched: bool,
+        /// When a registration with `Force` last made the job run again, in nanoseconds since 1970. The servers set it.
+        "ForcedTime" forced_time: Option<i64> = empty,
         /// The id, unique in the namespace. Registering an id that exists updates that job.
         "ID" id: Option<String>,
         /// The index of the write that last changed the job's definition. `EnforceIndex` compares with it.
@@ -74,6 +78,8 @@ shape! {
         /// A job of higher priority is scheduled first and may preempt others. From 1 to `server.job_max_priority`; the
         /// default comes from `server.job_default_priority`.
         "Priority" priority: Option<i64>,
+        /// For a child that waits because of `MaxRunning`, its place in the queue, from 1. The servers set it.
+        "QueuePosition" queue_position: Option<u64> = empty,
         /// The region that runs the job. `global` stands for the region of the agent that gets the request.
         "Region" region: Option<String>,
         /// Defaults for the `ReschedulePolicy` of each group. The servers store them in the groups.
@@ -140,6 +146,7 @@ impl Job {
             constraints: self.constraints,
             affinities: self.affinities,
             spreads: self.spreads,
+            depends_on: self.depends_on.unwrap_or_default(),
             periodic: self.periodic,
             parameterized_job: self.parameterized_job,
             multiregion: self.multiregion.map(|block| block.with_defaults().into()),
@@ -184,6 +191,8 @@ impl From<&model::Job> for Job {
             constraints: job.constraints.clone(),
             affinities: job.affinities.clone(),
             spreads: job.spreads.clone(),
+            depends_on: (!job.depends_on.is_empty()).then(|| job.depends_on.clone()),
+            forced_time: (job.forced_ns != 0).then_some(job.forced_ns),
             periodic: job.periodic.clone(),
             parameterized_job: job.parameterized_job.clone(),
             multiregion: job.multiregion.as_deref().cloned(),

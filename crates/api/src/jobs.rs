@@ -16,6 +16,9 @@ shape! {
         "EnforceIndex" enforce_index: Flag,
         /// The priority of the evaluation, from 1 to 100. With 0, it is the job's.
         "EvalPriority" eval_priority: i64,
+        /// If true, even an unchanged job gets a new version that replaces all allocations, and batch work runs
+        /// again. Nomad does not have this.
+        "Force" force: bool = empty,
         /// The job. Required.
         "Job" job: Option<Job>,
         /// The index that `EnforceIndex` expects. 0 means that the job must not exist.
@@ -82,6 +85,7 @@ shape! {
         "Periodic" periodic: bool,
         /// The priority of the job.
         "Priority" priority: i64,
+        "QueuePosition" queue_position: Option<u64> = empty,
         "Status" status: String,
         "StatusDescription" status_description: String,
         "Stop" stop: bool,
@@ -150,6 +154,7 @@ impl JobStub {
             multiregion: job.multiregion.as_deref().cloned(),
             kind: job.kind.to_string(),
             priority: job.priority,
+            queue_position: None,
             stop: job.stop,
             status: job.reported_status().as_str().to_owned(),
             status_description: job.status_description.clone(),

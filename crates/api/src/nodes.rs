@@ -55,10 +55,10 @@ shape! {
     Node {
         /// What the agent found on the machine. Constraints read them as `${attr.NAME}`.
         "Attributes" attributes: BTreeMap<String, String>,
-        /// Always null.
-        "CSIControllerPlugins" csi_controller_plugins: Option<Value> as Option<()>,
-        /// Always null.
-        "CSINodePlugins" csi_node_plugins: Option<Value> as Option<()>,
+        /// The CSI plugins that run here as controllers, by id.
+        "CSIControllerPlugins" csi_controller_plugins: Option<BTreeMap<String, model::csi::PluginInfo>>,
+        /// The CSI plugins that mount volumes here, by id.
+        "CSINodePlugins" csi_node_plugins: Option<BTreeMap<String, model::csi::PluginInfo>>,
         /// The cgroup below which the node runs tasks.
         "CgroupParent" cgroup_parent: String,
         /// A hash that nodes share if constraints cannot tell them apart, except by unique attributes.
@@ -252,6 +252,8 @@ impl From<&model::Node> for Node {
             events: node.events.iter().map(event).collect(),
             drivers: drivers(node),
             host_volumes: host_volumes(node),
+            csi_controller_plugins: Some(node.csi_controllers.clone()).filter(|all| !all.is_empty()),
+            csi_node_plugins: Some(node.csi_nodes.clone()).filter(|all| !all.is_empty()),
             cgroup_parent: node.cgroup_parent.clone(),
             node_max_allocs: node.max_allocs.into(),
             create_index: node.create_index,

@@ -13,6 +13,9 @@ shape! {
     PlanRequest as "JobPlanRequest" {
         /// If true, the answer says how the job differs from the stored one.
         "Diff" diff: bool,
+        /// If true, even an unchanged job gets a new version that replaces all allocations, and batch work runs
+        /// again. Nomad does not have this.
+        "Force" force: bool = empty,
         /// The job. Its id must be that in the path.
         "Job" job: Option<Job>,
         /// If true, failed `soft-mandatory` policies only warn. Needs the capability `sentinel-override`.

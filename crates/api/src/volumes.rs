@@ -1,4 +1,4 @@
-//! Types of the volumes API: dynamic host volumes, and enough of CSI volumes to validate and reject a registration.
+//! Types of the API for dynamic host volumes.
 
 use model::node::DynamicVolume;
 use model::openapi_schema::{Described, SchemaRegistry};
@@ -41,23 +41,4 @@ shape! {
     }
     /// The result of deleting a host volume.
     HostVolumeDeleted { "Index" index: u64 }
-    /// CSI volumes to register. Drover refuses them.
-    VolumesRequest as "CsiVolumesRequest" {
-        /// The volumes.
-        "Volumes" volumes: Vec<Volume>,
-    }
-    /// A CSI volume.
-    Volume as "CsiVolume" {
-        /// The id of the volume.
-        "ID" id: String,
-        /// The CSI plugin that provides it.
-        "PluginID" plugin_id: String,
-        /// The ways in which jobs may use it.
-        "RequestedCapabilities" requested_capabilities: Vec<Value> as Vec<Capability>,
-    }
-    /// One way in which jobs may use a CSI volume.
-    Capability as "CsiCapability" like model::node::volume::VolumeCapability {
-        "AccessMode" access_mode: String,
-        "AttachmentMode" attachment_mode: String,
-    }
 }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use model::id::{EvalId, NodeId};
 use model::{EvalStatus, Evaluation, Trigger};
+use state::VOLUMES_CLASS;
 
 use crate::redelivery::RedeliveryQueue;
 
@@ -98,6 +99,14 @@ impl BlockedEvals {
         }
     }
 
+    /// Records the index of the last change that may let a job have a CSI volume.
+    pub fn note_volumes(&mut self, index: u64) {
+        if index > self.freed.get(VOLUMES_CLASS).copied().unwrap_or(0) {
+            self.freed.insert(VOLUMES_CLASS.to_owned(), index);
+            self.wake(|eval| !eval.waits_for_node() && may_fit(eval, VOLUMES_CLASS));
+        }
+    }
+
     /// Wakes the evaluations that wait for a removed node, so that they can complete.
     pub fn node_removed(&mut self, node: NodeId) {
         self.freed_nodes.remove(&node);
@@ -142,5 +151,5 @@ fn waits_for_quota(eval: &Evaluation) -> bool {
 fn may_fit(eval: &Evaluation, class: &str) -> bool {
     waits_for_quota(eval)
         || eval.escaped_computed_class
-        || eval.class_eligibility.get(class).copied().unwrap_or(true)
+        || eval.class_eligibility.get(class).copied().unwrap_or(class != VOLUMES_CLASS)
 }

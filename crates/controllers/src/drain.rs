@@ -1,10 +1,13 @@
 //! Drains nodes: decides which allocations migrate now and which drains are complete.
 //!
 //! Services migrate at the pace of their `migrate` block, counted across the cluster. Batch and sysbatch work may run until
-//! the deadline, and system jobs stop last. At the deadline everything that remains is stopped.
+//! the deadline, and system jobs stop last. At the deadline everything that remains is stopped. CSI
+//! plugins wait for the allocations with volumes, also then. The moves of a rebalancing share that pace.
 
 mod group;
 mod health;
+mod moves;
+mod plugins;
 #[cfg(test)]
 mod tests;
 
@@ -12,7 +15,7 @@ use std::collections::BTreeSet;
 
 use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, JobType, Node};
-use state::State;
+use state::{MoveSteps, State};
 
 /// The drain progress for the leader to write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -21,6 +24,8 @@ pub struct Drains {
     pub allocs: Vec<AllocId>,
     /// Nodes whose drain is over.
     pub nodes: Vec<NodeId>,
+    /// The steps of surges and of a rebalancing.
+    pub moves: MoveSteps,
 }
 
 /// The nodes that are being drained.
@@ -57,13 +62,15 @@ impl Drainer {
     /// Decides the next step, for at most `max` allocations.
     pub fn decide(&self, state: &State, now_ns: i64, max: usize) -> Drains {
         let mut drains = Drains::default();
-        let mut jobs = BTreeSet::new();
+        let (mut jobs, mut needed) = (BTreeSet::new(), BTreeSet::new());
         for node in self.nodes.iter().filter_map(|id| state.node(*id)) {
             let Some(drain) = &node.drain else { continue };
-            let left: Vec<&Allocation> = state.left_on(node).collect();
+            let mut left: Vec<&Allocation> = state.left_on(node).collect();
+            let plugins = plugins::take_needed(&mut left, drain, now_ns);
+            needed.extend(plugins.iter().map(|alloc| alloc.id));
             if drain.forced(now_ns) {
                 drains.allocs.extend(left.iter().filter(|alloc| stays(alloc)).map(|alloc| alloc.id));
-                drains.nodes.push(node.id);
+                drains.nodes.extend(plugins.is_empty().then_some(node.id));
             } else if left.is_empty() {
                 drains.nodes.push(node.id);
             } else if left.iter().all(|alloc| alloc.job.kind == JobType::System) {
@@ -73,11 +80,13 @@ impl Drainer {
                 jobs.extend(services.map(|alloc| alloc.job_key()));
             }
         }
+        jobs.extend(state.moving_allocs().map(|alloc| alloc.job_key()));
         for job in &jobs {
-            if drains.allocs.len() > max {
+            if drains.allocs.len() + drains.moves.begin.len() > max {
                 break;
             }
-            drains.allocs.extend(self.of_service(state, job, now_ns));
+            let drained = of_service(state, job, now_ns, &mut drains.moves);
+            drains.allocs.extend(drained.into_iter().filter(|id| !needed.contains(id)));
         }
         if drains.allocs.len() > max {
             // A drain may complete only together with all of the node's remaining allocations.
@@ -86,16 +95,32 @@ impl Drainer {
         }
         drains
     }
+}
 
-    fn of_service(&self, state: &State, key: &JobKey, now_ns: i64) -> Vec<AllocId> {
-        // The scheduler stops the allocations of stopped jobs and removed groups.
-        let Some(job) = state.job(key).filter(|job| !job.stop) else {
-            return Vec::new();
-        };
-        let allocs: Vec<&Allocation> = state.allocs_of_job(key).map(|alloc| &**alloc).collect();
-        let of_group = |group| group::leaving(state, job, group, &allocs, now_ns);
-        job.task_groups.iter().flat_map(of_group).collect()
-    }
+/// Returns the allocations that leave draining nodes now, and adds the job's other steps.
+fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -> Vec<AllocId> {
+    // The scheduler stops the allocations of stopped jobs.
+    let Some(job) = state.job(key).filter(|job| !job.stop) else {
+        return Vec::new();
+    };
+    let allocs: Vec<&Allocation> = state.allocs_of_job(key).map(|alloc| &**alloc).collect();
+    let known = steps.cancel.len();
+    moves::settle(state, job, &allocs, now_ns, steps);
+    let cancelled: BTreeSet<AllocId> = steps.cancel[known..].iter().copied().collect();
+    let is_drained = |alloc: &Allocation| state.is_on_draining_node(alloc);
+    let is_due = |alloc: &Allocation| {
+        is_drained(alloc)
+            || !cancelled.contains(&alloc.id) && moves::target(state, job, alloc) == moves::Target::Free
+    };
+    let leaving =
+        job.task_groups.iter().flat_map(|own| group::leaving(state, job, own, &allocs, &is_due, now_ns));
+    // The scheduler keeps a removed group while the new version waits.
+    let spared = allocs.iter().filter(|own| job.hold.is_some() && job.group(&own.task_group).is_none());
+    let spared = spared.filter(|own| stays(own) && is_drained(own)).map(|own| own.id);
+    let (drained, asked): (Vec<_>, Vec<_>) =
+        leaving.chain(spared).partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
+    steps.begin.extend(asked);
+    drained
 }
 
 /// True for an allocation that has not been asked to leave its node.

@@ -71,6 +71,8 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
             && old(job.submit_time_ns, job.job_modify_index, thresholds.job_ns)
             && state.allocs_of_job(key).all(|alloc| old_alloc(alloc))
             && state.evals_of_job(key).all(|eval| old_eval(eval))
+            // As in Nomad, a tag keeps its version, and so the job.
+            && state.job_versions(key).iter().all(|version| version.version_tag.is_none())
     });
     for (key, ..) in finished.take(COLLECT_MAX) {
         collect.jobs.push(key.clone());

@@ -5,6 +5,7 @@
 //! stated otherwise.
 
 pub mod autopilot;
+pub mod autoscale;
 pub mod blocked_evals;
 pub mod deployment;
 pub mod directory;
@@ -19,3 +20,4 @@ pub mod plan_check;
 mod redelivery;
 pub mod replica;
 pub mod turns;
+pub mod volumes;

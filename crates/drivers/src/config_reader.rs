@@ -70,6 +70,11 @@ impl ConfigReader {
         Ok(ConfigReader { at: at.to_owned(), config: config.clone() })
     }
 
+    /// For options that a driver has made from those of a job, which it has already checked by their names.
+    pub(crate) fn unchecked(at: &str, config: BTreeMap<String, Value>) -> Self {
+        ConfigReader { at: at.to_owned(), config }
+    }
+
     /// Drops options that are not `known` and returns them as errors to report.
     pub fn lenient(at: &str, config: &BTreeMap<String, Value>, known: &[&str]) -> (Self, Vec<ConfigError>) {
         let (config, others): (BTreeMap<_, _>, BTreeMap<_, _>) =

@@ -1,9 +1,10 @@
 //! The `docker` driver. Each task is a container, identified by its name and labels.
 //!
 //! The engine keeps output and exit code while the agent is down, so containers need no supervisor. A container is
-//! removed once its exit is stored.
+//! removed once its exit is stored. With other settings it is the `podman` driver.
 
 mod address;
+mod assigned_devices;
 mod bridge;
 mod capabilities;
 mod create_request;
@@ -27,6 +28,7 @@ mod option_walk;
 mod pause_image;
 mod pinned_mounts;
 pub mod plugin_config;
+mod podman;
 mod ports;
 mod pull_errors;
 mod registry_auth;
@@ -43,8 +45,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bollard::models::ContainerInspectResponse;
-use futures::FutureExt;
 use futures::future::BoxFuture;
+use futures::{FutureExt, TryFutureExt};
 use model::node::DriverInfo;
 use model::{AllocId, NodeId};
 use serde_json::Value;
@@ -63,6 +65,7 @@ use image_pull::{Images, PullTimeouts};
 use log_driver::LineEnds;
 use plugin_config::Settings;
 use removal::Removal;
+use task_options::Options;
 
 pub(crate) const NAME: &str = "docker";
 /// Grace period when all containers of the node are stopped.
@@ -139,19 +142,33 @@ impl Docker {
         labels.is_some_and(|labels| labels::are_own(labels, &self.node_id.to_string()))
     }
 
+    fn options(&self, config: &BTreeMap<String, Value>, alloc: AllocId) -> Result<Options, ConfigError> {
+        read_options(self.settings.is_podman, config, alloc)
+    }
+
+    fn options_of(&self, task: &TaskConfig) -> Result<Options, StartFailure> {
+        self.options(&task.config, task.owner.alloc_id)
+            .map_err(|error| StartFailure::fatal(error.to_string()))
+    }
+
+    fn worded(&self, failure: StartFailure) -> StartFailure {
+        StartFailure { message: self.settings.worded(failure.message), ..failure }
+    }
+
     fn policy(&self, task: &TaskConfig) -> ContainerPolicy {
         ContainerPolicy {
             collect_logs: self.settings.collect_logs,
             keep: !self.settings.container_gc,
-            line_ends: task_options::read(&task.config)
+            is_podman: self.settings.is_podman,
+            line_ends: self
+                .options_of(task)
                 .map_or(LineEnds::Kept, |options| log_driver::line_ends(&options, &self.settings)),
         }
     }
 
     /// Ensures that the engine has the task's image.
     async fn fetch(&self, task: &TaskConfig, progress: &Progress) -> Result<(), StartFailure> {
-        let options =
-            task_options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
+        let options = self.options_of(task)?;
         let failed = |why: String| StartFailure::recoverable(why);
         for warning in without_effect::warnings(task, &options).unwrap_or_default() {
             report(progress, &warning);
@@ -163,7 +180,9 @@ impl Docker {
         if !archive.is_empty() {
             return image_pull::load(&self.engine, task, archive).await.map_err(failed);
         }
-        if present && !forced && image_pull::parts(&options.image).1 != "latest" {
+        // Nomad's plugin for Podman does not look for a newer `latest`.
+        if present && !forced && (self.settings.is_podman || image_pull::parts(&options.image).1 != "latest")
+        {
             return Ok(());
         }
         report(progress, "Downloading image");
@@ -185,7 +204,8 @@ impl Docker {
             }
             pulled => {
                 pulled.map_err(failed)?;
-                if before.is_none_or(|id| self.collection.has(&id))
+                if !self.settings.is_podman
+                    && before.is_none_or(|id| self.collection.has(&id))
                     && let Some(id) = image_pull::find(&self.engine, &options.image).await.map_err(failed)?
                 {
                     self.collection.add(id, &options.image);
@@ -198,7 +218,7 @@ impl Docker {
 
 impl Driver for Docker {
     fn name(&self) -> &'static str {
-        NAME
+        if self.settings.is_podman { podman::NAME } else { NAME }
     }
 
     fn fingerprint(&self, now_ns: i64) -> BoxFuture<'_, DriverInfo> {
@@ -217,7 +237,7 @@ impl Driver for Docker {
     }
 
     fn validate(&self, config: &BTreeMap<String, Value>) -> Result<(), ConfigError> {
-        task_options::read(config).map(drop)
+        self.options(config, AllocId::default()).map(drop)
     }
 
     fn prepare<'a>(
@@ -225,11 +245,19 @@ impl Driver for Docker {
         task: &'a TaskConfig,
         progress: &'a Progress,
     ) -> BoxFuture<'a, Result<(), StartFailure>> {
-        self.fetch(task, progress).boxed()
+        self.fetch(task, progress).map_err(|failure| self.worded(failure)).boxed()
     }
 
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<Arc<dyn TaskHandle>, StartFailure>> {
-        async move { self.launch(&task).await.map(|container| container as Arc<dyn TaskHandle>) }.boxed()
+        async move {
+            let mut task = task;
+            if task.dns.servers.is_empty() {
+                task.dns.servers.clone_from(&self.settings.dns_servers);
+            }
+            let container = self.launch(&task).await.map_err(|failure| self.worded(failure))?;
+            Ok(container as Arc<dyn TaskHandle>)
+        }
+        .boxed()
     }
 
     fn exec(&self, task: TaskConfig, exec: ExecCommand) -> BoxFuture<'_, Result<ExecProcess, HandleError>> {
@@ -288,4 +316,12 @@ impl Docker {
         });
         futures::future::try_join_all(ended).await.map(drop).map_err(|error| explain(&error))
     }
+}
+
+pub(crate) fn read_options(
+    is_podman: bool,
+    config: &BTreeMap<String, Value>,
+    alloc: AllocId,
+) -> Result<Options, ConfigError> {
+    if is_podman { podman::task_options::read(config, alloc) } else { task_options::read(config) }
 }

@@ -60,7 +60,7 @@ impl Isolation {
     pub(super) fn launch(&self, task: &TaskConfig, settings: &Settings) -> Result<Launch, StartFailure> {
         let granted = self.capabilities.granted(DEFAULT_CAPABILITIES, &settings.allow_caps);
         let bidirectional = task.mounts.iter().find(|mount| mount.propagation == "bidirectional");
-        if let Some(mount) = bidirectional {
+        if let Some(mount) = bidirectional.filter(|_| !task.is_csi_plugin) {
             let why = format!("volume at {}: bidirectional propagation is not supported", mount.target);
             return Err(StartFailure::fatal(why));
         }
@@ -73,13 +73,19 @@ impl Isolation {
             }
             asked => Ok(asked.unwrap_or(by_default)),
         };
+        if let Some(needed) = task.devices.for_runtime.iter().find(|edit| !edit.is_for_images_only()) {
+            return Err(StartFailure::fatal(format!(
+                "outside of a container, the task's devices lack {needed}"
+            )));
+        }
         let root = OwnRoot {
             task_dir: task.dirs.task.clone(),
             shared: task.dirs.shared.clone(),
             scratch: task.dirs.control.join(SCRATCH),
             fill: settings.fill.clone(),
             hidden: settings.hidden.clone(),
-            mounts: task.mounts.clone(),
+            mounts: task.devices.mounts.iter().chain(&task.mounts).cloned().collect(),
+            devices: task.devices.nodes.clone(),
             own_pids: is_own("pid_mode", self.own_pids, settings.own_pids)?,
             own_ipc: is_own("ipc_mode", self.own_ipc, settings.own_ipc)?,
             capabilities: plugin_config::bits(&granted.map_err(StartFailure::fatal)?),
@@ -88,6 +94,7 @@ impl Isolation {
             env: task.env.clone(),
             work_dir: PathBuf::from("/").join(&self.work_dir),
             user: task.user.clone(),
+            gids: task.devices.gids.clone(),
             root: RootSpec::Own(Box::new(root)),
             ..Launch::default()
         })
@@ -103,7 +110,7 @@ pub(super) fn info(name: &str, now_ns: i64) -> DriverInfo {
     DriverInfo { health_description: why, update_time_ns: now_ns, ..DriverInfo::default() }
 }
 
-fn read(config: &BTreeMap<String, Value>) -> Result<(Launch, Isolation), ConfigError> {
+pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<(Launch, Isolation), ConfigError> {
     let reader = ConfigReader::open(NAME, config, &[OPTIONS, ISOLATION].concat(), &[])?;
     let program = Launch {
         command: reader.required_text("command")?,

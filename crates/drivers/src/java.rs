@@ -25,7 +25,7 @@ pub(crate) struct Java {
     installed: InstalledProgram,
 }
 
-fn read(config: &BTreeMap<String, Value>) -> Result<(Vec<String>, Isolation), ConfigError> {
+pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<(Vec<String>, Isolation), ConfigError> {
     let reader = ConfigReader::open(NAME, config, &[OPTIONS, ISOLATION].concat(), &[])?;
     let mut args = reader.texts("jvm_options")?;
     let (jar, class, class_path) =

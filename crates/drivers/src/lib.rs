@@ -14,6 +14,8 @@ mod clock;
 pub mod cni;
 mod config_reader;
 pub mod denied_users;
+mod device_edits;
+pub mod device_settings;
 mod dns;
 pub mod docker;
 pub mod exec;
@@ -30,6 +32,7 @@ mod port_map;
 pub mod qemu;
 pub mod raw_exec;
 pub mod supervised;
+mod unsupported_option;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -47,9 +50,12 @@ use tokio::sync::mpsc;
 use workdir::TaskDirs;
 
 pub use config_reader::ConfigError;
+pub use device_edits::{DeviceEdits, RuntimeEdit};
 pub use dns::{Dns, machine_resolvers};
 pub use offered::{DriverSettings, Drivers, JavaOptions, NodeFacts, QemuOptions};
+pub use supervisor::wire::DeviceNode;
 pub use supervisor::{ExitResult, Mount};
+pub use unsupported_option::unsupported_option;
 
 use crate::exec_process::ExecProcess;
 
@@ -75,10 +81,14 @@ pub struct TaskConfig {
     pub user: String,
     /// CPU, memory and cores that the task was given.
     pub resources: TaskResources,
+    /// What the task needs in order to use the devices among its resources.
+    pub devices: DeviceEdits,
     /// Cores to pin the task to; empty means all.
     pub cores: Vec<u16>,
     pub dirs: TaskDirs,
     pub mounts: Vec<Mount>,
+    /// The task is a CSI plugin. It may share mounts with the machine, and a container gets the machine's `/dev`.
+    pub is_csi_plugin: bool,
     pub dns: Dns,
     /// The allocation's ports that the task may use.
     pub ports: Vec<AllocatedPort>,

@@ -64,6 +64,7 @@ impl NameFile {
             target: format!("/etc/{}", self.name),
             read_only: true,
             propagation: String::new(),
+            from_plugin: false,
         })
     }
 }

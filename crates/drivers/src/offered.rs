@@ -21,6 +21,8 @@ pub struct DriverSettings<'a> {
     /// The program that is run as `<exe> supervisor <spec.json>`.
     pub supervisor_exe: &'a Path,
     pub docker: &'a docker::plugin_config::Settings,
+    /// `None` unless the operator asks for the driver.
+    pub podman: Option<&'a docker::plugin_config::Settings>,
     pub raw_exec_enabled: bool,
     pub raw_exec: &'a raw_exec::plugin_config::Settings,
     pub exec: &'a exec::plugin_config::Settings,
@@ -84,6 +86,9 @@ impl Drivers {
         });
         if let Some(docker) = &docker {
             add(Arc::clone(docker) as Arc<dyn Driver>);
+        }
+        if let Some(settings) = options.podman {
+            add(Arc::new(docker::Docker::new(settings.clone(), options.state_dir, node.id, node.cpu_mhz)));
         }
         let hierarchies = Arc::new(Hierarchies::prepare(options.cgroup_parent));
         let context = supervised::SupervisorContext { exe: options.supervisor_exe.to_owned(), hierarchies };

@@ -25,6 +25,14 @@ pub(crate) fn note(at: &str, known: &[&str]) {
         .with_borrow_mut(|accepted| accepted.extend(known.iter().map(|option| format!("{blocks}{option}"))));
 }
 
+/// Reads options that are not a task's.
+pub(crate) fn unnoted<T>(read: impl FnOnce() -> T) -> T {
+    let before = ACCEPTED.take();
+    let result = read();
+    ACCEPTED.set(before);
+    result
+}
+
 /// An option's path, a value other than its default, a text that the value puts into the description of the task, and
 /// the other options that it needs.
 pub(crate) type Case = (String, Value, String, Value);

@@ -43,7 +43,7 @@ pub struct Qemu {
     installed: InstalledProgram,
 }
 
-struct Config {
+pub(crate) struct Config {
     emulator: String,
     image: String,
     interface: String,
@@ -54,7 +54,7 @@ struct Config {
     args: Vec<String>,
 }
 
-fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
+pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
     let reader = ConfigReader::open(NAME, config, OPTIONS, &[])?;
     let or = |option: &str, usual: &str| -> Result<String, ConfigError> {
         Ok(Some(reader.text(option)?).filter(|text| !text.is_empty()).unwrap_or_else(|| usual.to_owned()))

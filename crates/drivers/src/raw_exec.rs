@@ -30,7 +30,7 @@ const GROUPS: &str = "/sys/fs/cgroup";
 
 pub struct RawExec(pub Settings);
 
-struct Config {
+pub(crate) struct Config {
     command: String,
     args: Vec<String>,
     work_dir: String,
@@ -41,7 +41,7 @@ struct Config {
     groups: Option<Cgroups>,
 }
 
-fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
+pub(crate) fn read(config: &BTreeMap<String, Value>) -> Result<Config, ConfigError> {
     let reader = ConfigReader::open(NAME, config, OPTIONS, &[])?;
     Ok(Config {
         command: reader.required_text("command")?,

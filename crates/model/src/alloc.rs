@@ -1,6 +1,7 @@
 //! An allocation: one instance of a task group on one node, with its desired and its reported state.
 
 mod empty;
+mod pacing;
 mod standing;
 mod task_event;
 pub mod task_state;
@@ -10,6 +11,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use pacing::{AskedMove, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};
 pub use task_state::{TaskRunState, TaskState};
 
@@ -167,6 +169,7 @@ pub struct Allocation {
     pub preempted_by: AllocId,
     /// Changes of the client status to or from `unknown`, oldest first.
     pub status_changes: Rare<StatusChange>,
+    pub pacing: Option<Box<Pacing>>,
     pub create_index: u64,
     pub modify_index: u64,
     /// Index of the last change by the servers. The client agent acts when this changes.
@@ -174,7 +177,7 @@ pub struct Allocation {
     pub create_time_ns: i64,
     pub modify_time_ns: i64,
     /// W3C traceparent of the request that caused it; empty when nothing is traced.
-    pub trace: String,
+    pub trace: Box<str>,
 }
 
 impl Allocation {
@@ -227,6 +230,8 @@ pub struct AllocUpdate {
     pub health_timestamp_ns: i64,
     /// All current service registrations; `None` leaves them unchanged.
     pub services: Option<Vec<ServiceRegistration>>,
+    /// `None` until a template with `change_mode = "rolling"` has changed.
+    pub restart: Option<RestartReport>,
     /// Time of the report, ns since 1970.
     pub modify_time_ns: i64,
 }

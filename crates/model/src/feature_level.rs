@@ -17,8 +17,12 @@ impl FeatureLevel {
     pub const PROMISES: FeatureLevel = FeatureLevel(1);
     /// Other regions, multiregion jobs and Sentinel policies are stored.
     pub const REGIONS: FeatureLevel = FeatureLevel(2);
+    /// CSI volumes and the nodes' plugins are stored.
+    pub const STORAGE: FeatureLevel = FeatureLevel(3);
+    /// Jobs wait for others and in queues, and allocations surge, rebalance and restart in turns.
+    pub const PACING: FeatureLevel = FeatureLevel(4);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::REGIONS;
+    pub const KNOWN: FeatureLevel = FeatureLevel::PACING;
 
     /// Checks that this program can work with data of this level.
     ///

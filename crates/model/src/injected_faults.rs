@@ -68,6 +68,18 @@ pub enum Bug {
     FinishedWorkCollected,
     /// A collection removes a service whose allocations have all failed.
     WantedServiceCollected,
+    /// A volume is attached to a node although it is not detached from another yet.
+    AttachedBeforeDetach,
+    /// A volume is detached without asking its node.
+    DetachedWhileMounted,
+    /// A job counts as healthy for those that depend on it as soon as its tasks run.
+    DependencyOnlyRuns,
+    /// A stopped child gives up its place in the queue while its tasks still run.
+    QueuePlaceFreedEarly,
+    /// A surging allocation stops as soon as its replacement runs.
+    SurgeEndsEarly,
+    /// A round of restarts goes on after an unhealthy one.
+    RoundIgnoresVerdict,
 }
 
 impl Bug {
@@ -91,7 +103,7 @@ impl Bug {
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 14] = [
+    pub const OF_SCHEDULING: [Bug; 20] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -106,6 +118,12 @@ impl Bug {
         Bug::DistinctPropertyIgnored,
         Bug::FinishedWorkCollected,
         Bug::WantedServiceCollected,
+        Bug::AttachedBeforeDetach,
+        Bug::DetachedWhileMounted,
+        Bug::DependencyOnlyRuns,
+        Bug::QueuePlaceFreedEarly,
+        Bug::SurgeEndsEarly,
+        Bug::RoundIgnoresVerdict,
     ];
 
     /// The bug of that name, as [`fmt::Display`] writes it.

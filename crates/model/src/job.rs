@@ -18,6 +18,7 @@ pub mod limits;
 mod mesh;
 pub mod multiregion;
 pub mod network;
+mod pace;
 pub mod periodic;
 pub mod scaling;
 pub mod schedule;
@@ -29,6 +30,7 @@ pub mod ui;
 pub mod update;
 pub mod validate;
 pub mod volume;
+mod waiting;
 pub mod warnings;
 mod without_consul;
 
@@ -49,7 +51,7 @@ pub use group::{
 };
 pub use identity::{Consul, Secret, VAULT_IDENTITY, Vault, WorkloadIdentity};
 pub use index_conflict::IndexConflict;
-pub use keyword::{ChangeMode, DelayFunction, SecretProvider, ServiceProvider};
+pub use keyword::{ChangeMode, DelayFunction, DependencyCondition, SecretProvider, ServiceProvider};
 pub use multiregion::Multiregion;
 pub use network::{Cni, Dns};
 pub use periodic::{ParameterizedJob, PeriodicConfig, PeriodicSchedule};
@@ -61,6 +63,7 @@ pub use template::{Artifact, ChangeScript, Template, WaitConfig};
 pub use ui::{JobUi, UiLink, VersionTag};
 pub use update::UpdateStrategy;
 pub use volume::{CsiPluginConfig, MountOptions, VolumeMount, VolumeRequest};
+pub use waiting::{Dependency, Hold};
 
 use crate::id::{JobKey, RolloutId};
 use crate::wire::{Blob, List};
@@ -154,6 +157,12 @@ pub struct Job {
     pub constraints: List<Constraint>,
     pub affinities: List<Affinity>,
     pub spreads: List<Spread>,
+    /// The jobs that all groups wait for.
+    pub depends_on: Vec<Dependency>,
+    /// What this version still waits for.
+    pub hold: Option<Box<Hold>>,
+    /// When a user last forced the job to run again, ns since 1970; 0 for never. A change replaces all allocations.
+    pub forced_ns: i64,
     pub periodic: Option<PeriodicConfig>,
     pub parameterized_job: Option<ParameterizedJob>,
     pub multiregion: Option<Box<Multiregion>>,
@@ -241,6 +250,7 @@ impl Job {
             modify_index: 0,
             job_modify_index: 0,
             version_tag: None,
+            hold: None,
             rollout_id: RolloutId::NIL,
             ..job.clone()
         };

@@ -9,6 +9,7 @@ pub mod alloc;
 mod by_name;
 pub mod codec;
 pub mod cron;
+pub mod csi;
 pub mod deployment;
 pub mod eval;
 pub mod feature_level;

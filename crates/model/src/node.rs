@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::csi::PluginInfo;
 use crate::eval::named;
 use crate::feature_level::FeatureLevel;
 use crate::id::NodeId;
@@ -131,6 +132,10 @@ pub struct Node {
     pub dynamic_volumes: BTreeMap<String, DynamicVolume>,
     /// Claims on the node's sticky volumes, maintained by the servers.
     pub volume_claims: Vec<VolumeClaim>,
+    /// The CSI plugins that run here as controllers, by id. A monolith is in both lists.
+    pub csi_controllers: BTreeMap<String, PluginInfo>,
+    /// The CSI plugins that mount volumes here, by id.
+    pub csi_nodes: BTreeMap<String, PluginInfo>,
     /// Maximum number of concurrent allocations; 0 for no limit.
     pub max_allocs: u32,
     /// How cgroups are mounted: `v1`, `v2`, `hybrid` or empty.

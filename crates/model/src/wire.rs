@@ -15,11 +15,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
 /// Defines a struct, its serialized field names and its schema from one list of fields. [`crate::describe`] says what
-/// the comments, `as` and `like` do.
+/// the comments, `as` and `like` do. An optional field marked `= empty` is left out while it is `None`.
 macro_rules! wire {
     ($(
         $(#[doc = $doc:literal])* $name:ident $(as $public:literal)? $(like $like:ty)? {
-            $($(#[doc = $about:literal])* $wire:literal $field:ident: $ty:ty),* $(,)?
+            $($(#[doc = $about:literal])* $wire:literal $field:ident: $ty:ty $(= $omit:ident)?),* $(,)?
         }
     )+) => {
         $(
@@ -30,11 +30,17 @@ macro_rules! wire {
                 $(
                     $(#[doc = $about])*
                     #[serde(rename = $wire)]
+                    $(
+                        #[doc = concat!("Left out while ", stringify!($omit), ".")]
+                        #[serde(skip_serializing_if = "Option::is_none")]
+                    )?
                     pub $field: $ty,
                 )*
             }
             crate::describe! {
-                $(#[doc = $doc])* $name $(as $public)? $(like $like)? { $($(#[doc = $about])* $wire: $ty = true,)* }
+                $(#[doc = $doc])* $name $(as $public)? $(like $like)? {
+                    $($(#[doc = $about])* $wire: $ty = stringify!($($omit)?).is_empty(),)*
+                }
             }
         )+
     };

@@ -1,18 +1,20 @@
 //! The metrics of this process: counters, gauges and summaries under Nomad's names.
 //!
 //! Events are recorded through a handle that is looked up once; using it is a few atomic operations without a lock.
-//! Whatever can be read from the state or the kernel is read by a [`Collector`], and only for a scrape. Nothing is pushed.
+//! Whatever can be read from the state or the kernel is read by a [`Collector`], and only for a scrape or a push.
 
 mod json;
 mod process;
 mod prometheus;
 mod scrape;
 mod statics;
+mod statsd;
 mod summary;
 
 pub use process::Process;
 pub use scrape::{Collector, Labels, Scrape, job_labels};
 pub use statics::{Events, Timer, Timing};
+pub use statsd::{Dialect, Measurement, StatsdLines};
 
 use parking_lot::RwLock;
 

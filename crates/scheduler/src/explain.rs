@@ -8,10 +8,12 @@ mod funnel;
 mod nearest;
 mod next_attempt;
 mod outcome;
+mod paced;
+mod volumes;
 mod waiting;
 mod wording;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::Seed;
 use model::metric::NodeScore;
@@ -30,6 +32,8 @@ pub use drivers::missing_drivers;
 pub use failure::{Failure, failures};
 pub use next_attempt::{NextAttempt, NoAttempt};
 pub use outcome::{failed_deployment, halted};
+pub use paced::{Notice, dependencies, paced};
+pub use volumes::volume_waits;
 pub use waiting::{awaits_promotion, deployment_wait, drain_waits};
 
 /// One filter step and its node counts.
@@ -59,7 +63,7 @@ pub struct GroupExplanation {
     pub name: String,
     /// The desired count. For a system job, it depends on the feasible nodes.
     pub wanted: i64,
-    /// Allocations that are alive.
+    /// Allocations that are alive. One that surges counts as one with its replacement.
     pub alive: i64,
     /// Completed allocations of a batch job.
     pub done: i64,
@@ -84,12 +88,18 @@ pub fn explain(state: &State, job: &Job) -> Vec<GroupExplanation> {
 
 fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> GroupExplanation {
     let key = job.key();
-    let alive = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
+    let alive = state.allocs_of_job(&key).filter(|own| {
+        let is_relieved = own.surges() && state.relief_of(own).is_some_and(|relief| !relief.terminal());
+        own.task_group == group.name && !own.terminal() && !is_relieved
+    });
     let alive = i64::try_from(alive.count()).unwrap_or(i64::MAX);
     let done = state.allocs_of_job(&key).filter(|own| {
         let finished =
             own.client_status == ClientStatus::Complete && own.desired_status == DesiredStatus::Run;
-        own.task_group == group.name && own.job_create_index == job.create_index && finished
+        // A new version of a batch job is new work.
+        let counts =
+            own.job_create_index == job.create_index && (job.kind != JobType::Batch || own.is_of(job));
+        own.task_group == group.name && counts && finished
     });
     let done = if batch(job) { i64::try_from(done.count()).unwrap_or(i64::MAX) } else { 0 };
     let mut funnel = Funnel::of_ready_nodes(state);
@@ -98,7 +108,11 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let lacks_drivers = told.contains_key(MISSING_DRIVERS);
     let mut stack = Stack::new(state, job, &[], seed);
     stack.enter_group(group);
-    let choice = stack.select(group, &PlacementHints::default()).ok();
+    // With `per_alloc`, the nodes depend on which allocation is missing.
+    let live = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
+    let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).collect();
+    let index = (0..group.count.unsigned_abs()).find(|index| !taken.contains(index)).unwrap_or(0);
+    let choice = stack.select(group, &PlacementHints { index, ..PlacementHints::default() }).ok();
     let (found, over_quota) =
         (choice.is_some(), choice.and_then(|choice| quota_rule(state, job, group, &choice.given)));
     let best =

@@ -164,8 +164,9 @@ impl<'a> PlanBuilder<'a> {
         // Fall back to the job's newest deployment, which the CLI monitors after the evaluation.
         let newest =
             || self.state.latest_deployment(&self.plan.job).map_or(DeploymentId::NIL, |newest| newest.id);
-        let own = self.deployment_id;
-        self.eval.deployment_id = if own.is_nil() { newest() } else { own };
+        // The success of an earlier version would pass for that of one which waits.
+        let (own, waits) = (self.deployment_id, self.job.is_some_and(|job| job.hold.is_some()));
+        self.eval.deployment_id = if own.is_nil() && !waits { newest() } else { own };
         // Block only for queued allocations. A new feasible node triggers its own evaluation.
         let failed = self.eval.queued_allocations.values().any(|&queued| queued > 0);
         let limited = self.eval.failed_tg_allocs.values().any(|metric| !metric.quota_exhausted.is_empty());

@@ -115,6 +115,13 @@ impl GroupChanges {
         });
     }
 
+    /// Takes back what a group that waits may not do. Its totals stay, for a deployment that another group begins.
+    fn hold_back(&mut self) {
+        self.in_place.clear();
+        self.updates.ignore += std::mem::take(&mut self.updates.in_place_update);
+        self.rolls_out = false;
+    }
+
     /// Stops an allocation that gets no replacement.
     pub(crate) fn stop_needless(
         &mut self,
@@ -148,10 +155,12 @@ impl<'a> ReconcileInput<'a> {
         self.deployment.is_some_and(|deployment| deployment.awaits_turn)
     }
 
-    /// True for an allocation that the version does not want, and that stays until this region's turn. One that has
-    /// been replaced while its node was away does not: it would run beside its successor.
+    /// True for an allocation that the version does not want, and that stays until this region's turn, or whose group
+    /// a waiting version has removed. One that has been replaced while its node was away does not stay: it would run
+    /// beside its successor.
     pub(crate) fn spares(&self, alloc: &Allocation) -> bool {
-        self.awaits_turn()
+        let is_removed = |job: &Job| job.hold.is_some() && job.group(&alloc.task_group).is_none();
+        (self.awaits_turn() || self.job.is_some_and(is_removed))
             && self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
             && !alloc.desired_transition.should_migrate()
             && alloc.next_allocation.is_nil()
@@ -185,12 +194,16 @@ pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
                 group.update.as_ref().map_or(0, |update| update.canary).clamp(0, canaries_left);
             canaries_left -= canaries_max;
             let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
-            changes.push(match job.kind {
+            let mut own = match job.kind {
                 JobType::System | JobType::Sysbatch => {
                     kind::system::reconcile(input, job, group, &allocs, &mut staying)
                 }
                 _ => group::reconcile(input, job, group, &allocs, &mut staying, canaries_max),
-            });
+            };
+            if job.holds(group) {
+                own.hold_back();
+            }
+            changes.push(own);
         }
     }
     // What is left belongs to groups that the job does not have (any more).

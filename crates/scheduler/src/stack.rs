@@ -4,6 +4,7 @@
 mod attribute_groups;
 mod candidates;
 mod cluster_view;
+mod csi_volumes;
 mod feasible_nodes;
 mod group_metrics;
 mod group_placement;
@@ -20,9 +21,11 @@ use std::collections::BTreeMap;
 
 use model::id::{AllocId, NodeId, Seed};
 use model::resources::Assigned;
-use model::{AllocMetric, Job, Plan, TaskGroup};
+use model::resources::used::Used;
+use model::{AllocMetric, AllocatedResources, Job, Node, Plan, TaskGroup};
 use state::State;
 
+use crate::feasible::device::Devices;
 use cluster_view::ClusterView;
 use feasible_nodes::FeasibleNodes;
 use group_placement::GroupPlacement;
@@ -62,6 +65,17 @@ pub enum Refused {
     Exhausted,
 }
 
+/// The resources that one more allocation of the group would get on a node that has `used` in use.
+pub(crate) fn fit(
+    group: &TaskGroup,
+    devices: &Devices<'_>,
+    node: &Node,
+    used: &Used,
+) -> Option<AllocatedResources> {
+    let given = request::GroupRequest::of(group, false, true).assign(node, used, devices, 0).ok()?;
+    Some(AllocatedResources::of_group(group, &given))
+}
+
 /// Chooses nodes for one job.
 pub struct Stack<'a> {
     cluster: ClusterView<'a>,
@@ -96,7 +110,8 @@ impl<'a> Stack<'a> {
         self.current = None;
         let Some(group) = self.cluster.job().group(&group.name) else { return };
         let nodes = FeasibleNodes::new(&self.cluster, group);
-        self.escaped |= nodes.checker().escapes_class();
+        // What a volume waits for may happen on any node.
+        self.escaped |= nodes.checker().escapes_class() || group.csi_claims(0).next().is_some();
         for (index, class) in self.cluster.classes().iter().enumerate() {
             *self.eligible.entry(class.name.to_owned()).or_default() |=
                 nodes.reason_against_class(index).is_none();

@@ -4,6 +4,7 @@
 //! of `Tx`, which keep indexes, tallies, summaries, dirty rows and events consistent.
 
 mod alloc;
+mod attachment;
 mod auto_revert;
 mod children;
 mod collect;
@@ -12,6 +13,7 @@ mod deployment_view;
 mod eval;
 mod feature_level;
 mod first_level;
+mod holds;
 mod job;
 mod job_operation;
 mod node;
@@ -19,6 +21,7 @@ mod node_evals;
 mod operation;
 mod periodic_launch;
 mod plan;
+mod restarts;
 mod restore;
 mod root_key;
 mod service;
@@ -76,6 +79,10 @@ impl State {
         let existing = self.job(&job.key()).cloned();
         let mut tx = Tx::begin(self, now_ns, "");
         let outcome = tx.apply_registration(job.clone(), eval.clone(), existing.as_deref(), false, None);
+        // A plan shows what the version will do once it has waited.
+        if let Some(held) = tx.state.job(&job.key()).filter(|job| job.hold.is_some()) {
+            tx.put_job(Job { hold: None, ..Job::clone(held) });
+        }
         tx.finish(outcome);
         Ok(())
     }
@@ -106,6 +113,10 @@ struct Tx<'a> {
     freed: Vec<AllocId>,
     /// Deployments whose counters changed in place. May contain duplicates.
     recounted: Vec<DeploymentId>,
+    /// Jobs of which a child has changed its status. May contain duplicates.
+    parents: Vec<JobKey>,
+    /// How many evaluations have got an id that `apply` has derived.
+    unforeseen: u64,
     replaced: bool,
 }
 
@@ -124,6 +135,8 @@ impl<'a> Tx<'a> {
             with_ended_evals: Vec::new(),
             freed: Vec::new(),
             recounted: Vec::new(),
+            parents: Vec::new(),
+            unforeseen: 0,
             replaced: false,
         }
     }
@@ -164,12 +177,7 @@ impl<'a> Tx<'a> {
     fn finish(mut self, outcome: Outcome) -> Applied {
         self.cap_terminal_evals();
         self.release_withheld();
-        let mut touched = std::mem::take(&mut self.touched);
-        touched.sort_unstable();
-        touched.dedup();
-        for key in touched {
-            self.settle_job_status(&key);
-        }
+        self.settle_jobs();
         self.put_recounted();
         self.settle_absent_nodes();
         self.dirty.push(RowKey::meta());
@@ -280,6 +288,7 @@ impl<'a> Tx<'a> {
             });
         }
         self.follow_alloc(old.as_deref(), &alloc);
+        self.follow_claims(old.as_deref(), &alloc);
         if matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown) && self.promises() {
             self.absent.push(alloc.node_id);
         }
@@ -325,7 +334,8 @@ impl<'a> Tx<'a> {
         }
         let node = Arc::new(node);
         self.ensure_node_pool(&node.node_pool);
-        self.state.store_node(node.clone());
+        let old = self.state.store_node(node.clone());
+        self.follow_plugins(old.as_deref(), Some(&node));
         self.dirty.push(RowKey::node(node.id));
         self.touch_table(Table::Nodes);
         self.events.push(Event::Node(node));
@@ -333,15 +343,37 @@ impl<'a> Tx<'a> {
 
     // ----- derived state -----
 
+    /// Recomputes the status of the touched jobs, and ends the waits that their changes allow. That touches more jobs.
+    fn settle_jobs(&mut self) {
+        while !self.touched.is_empty() || !self.parents.is_empty() {
+            let mut touched = std::mem::take(&mut self.touched);
+            touched.sort_unstable();
+            touched.dedup();
+            touched.iter().for_each(|key| self.settle_job_status(key));
+            touched.append(&mut self.parents);
+            for key in touched {
+                self.admit_children(&key);
+                self.release_dependents(&key);
+                self.grant_restarts(&key);
+            }
+        }
+    }
+
     /// Recomputes a job's status from its allocations, deployments and evaluations.
     fn settle_job_status(&mut self, key: &JobKey) {
         let Some(job) = self.state.job(key) else { return };
         let tally = self.state.jobs.tally(key);
+        // A child with a place in a queue keeps it until its tasks have ended.
+        let is_ending = || {
+            self.state.queue_limit(job).is_some()
+                && !injected_faults::is_active(Bug::QueuePlaceFreedEarly)
+                && self.state.allocs_of_job(key).any(|alloc| alloc.occupies())
+        };
         let status = if job.launches_children() {
             if job.stop { JobStatus::Dead } else { JobStatus::Running }
-        } else if tally.allocs_live > 0 || tally.deployments_active > 0 {
+        } else if tally.allocs_live > 0 || tally.deployments_active > 0 || is_ending() {
             JobStatus::Running
-        } else if tally.evals_live > 0 && !job.stop {
+        } else if (tally.evals_live > 0 && !self.stays_finished(job) || job.hold.is_some()) && !job.stop {
             JobStatus::Pending
         } else if job.stop || tally.evals > 0 || tally.allocs > 0 {
             JobStatus::Dead

@@ -11,6 +11,7 @@ use model::{Deployment, Evaluation, FeatureLevel};
 use crate::state::State;
 use crate::table::by_creation::{ByCreation, Created};
 use crate::table::capacity::Capacity;
+use crate::table::job_links::JobLinks;
 use crate::table::jobs::Tally;
 
 impl State {
@@ -22,7 +23,29 @@ impl State {
         self.check_references()?;
         self.check_records()?;
         self.check_deployments()?;
+        self.check_volumes()?;
+        self.check_links()?;
         self.check_tallies()
+    }
+
+    fn check_links(&self) -> Result<(), String> {
+        let mut links = JobLinks::default();
+        self.jobs().for_each(|(key, job, _)| links.note(key, job, true));
+        if links != *self.jobs.links {
+            return Err("the indexes of dependencies and queues differ from a recount".to_owned());
+        }
+        Ok(())
+    }
+
+    fn check_volumes(&self) -> Result<(), String> {
+        if self.reindexed_csi() != *self.csi {
+            return Err("the indexes of claims and plugins differ from a recount".to_owned());
+        }
+        let mut used = self.claimed_volumes().chain(self.attachments().map(|(key, ..)| key));
+        match used.find(|key| self.csi_volume(key).is_none_or(|volume| volume.deleting)) {
+            Some(key) => Err(format!("volume {} is in use, and is gone or being deleted", key.id)),
+            None => Ok(()),
+        }
     }
 
     /// Checks the invariants that loaded rows can violate. Loading ensures the rest: it recomputes tallies and rejects

@@ -10,6 +10,7 @@
 //! controllers carries its tenure, and `apply` refuses it in any other tenure.
 
 pub mod acl;
+pub mod csi;
 pub mod job_operation;
 mod level;
 pub mod operation;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::csi::Volume;
 use model::id::{JobKey, NodeId};
 use model::{Allocation, Deployment, Evaluation, Job, Node, NodePool, ServiceRegistration};
 
@@ -42,4 +43,10 @@ pub enum Event {
     Acl { object: model::acl::Object, deleted: bool },
     /// A service was registered, changed or deregistered.
     Service { registration: Arc<ServiceRegistration>, deleted: bool },
+    /// A CSI volume was registered, changed or removed.
+    Volume { volume: Arc<Volume>, deleted: bool },
+    /// A claim on a CSI volume or its attachment has changed on this node.
+    VolumeUse { volume: Arc<Volume>, node: NodeId },
+    /// A CSI plugin's instance on this node has come, changed or gone.
+    Plugin { id: String, node: NodeId },
 }

@@ -154,4 +154,7 @@ pub enum Refusal {
     /// The action `what` does not apply to an active deployment with this status.
     #[error("can't {what} deployment that is {status}")]
     DeploymentHasStatus { what: String, status: String },
+    /// A CSI volume is unknown, in use, or in the way.
+    #[error("{why}")]
+    Volume { why: String },
 }

@@ -24,6 +24,8 @@
 //! | 64 | job sources | as tag 1 |
 //! | 65 | scaling events | namespace NUL id |
 //! | 66 | last launches of periodic jobs | namespace NUL id |
+//! | 72 | CSI volumes | namespace NUL id |
+//! | 73 | their attachments | namespace NUL id NUL node id (16 bytes) |
 //! | 96 | parts of a snapshot that is being restored | number (u64, big-endian) |
 //!
 //! Job versions sort before the rows that refer to them. Ids are random, so keys start with the create index: rows
@@ -31,6 +33,7 @@
 
 mod acl;
 mod cluster;
+mod csi;
 pub mod load;
 mod of_job;
 mod restore;
@@ -156,6 +159,8 @@ impl RowKey {
             of_job::SCALING_EVENTS => "Scaling Events",
             of_job::LAUNCH => "Periodic Launches",
             acl::FIRST..=acl::BOOTSTRAP => self.acl_table().map_or("ACL Bootstrap", |(_, name)| name),
+            csi::VOLUME => "CSI Volumes",
+            csi::ATTACHMENT => "CSI Attachments",
             restore::PART => "Restore Parts",
             _ => return None,
         })
@@ -285,6 +290,7 @@ impl State {
             }
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.row_of_job(key),
             acl::FIRST..=acl::BOOTSTRAP => self.acl_row(key),
+            csi::VOLUME | csi::ATTACHMENT => self.csi_row(key),
             restore::PART => self.row_of_restore(key),
             _ => self.cluster_row(key),
         }
@@ -322,6 +328,7 @@ impl State {
             .chain(self.cluster_keys())
             .chain(self.acl_keys())
             .chain(self.keys_of_jobs())
+            .chain(self.csi_keys())
             .chain(self.keys_of_restore())
     }
 
@@ -330,16 +337,23 @@ impl State {
         match key.tag() {
             of_job::SUBMISSION | of_job::SCALING_EVENTS | of_job::LAUNCH => self.load_row_of_job(key, value),
             acl::FIRST..=acl::BOOTSTRAP => self.load_acl_row(&key, value),
+            csi::VOLUME | csi::ATTACHMENT => self.load_csi_row(&key, value),
             restore::PART => self.load_row_of_restore(&key, value),
             _ => self.load_cluster_row(key, value),
         }
     }
 
     fn meta(&self) -> Meta {
+        // Servers that know no volumes must write the same bytes.
+        let tables = if self.has_level(FeatureLevel::STORAGE) {
+            crate::Table::ALL.len()
+        } else {
+            crate::Table::Volumes.number()
+        };
         Meta {
             index: self.index,
             tenure: self.tenure,
-            table_index: self.table_index.to_vec(),
+            table_index: self.table_index[..tables].to_vec(),
             room_freed: self.room_freed.iter().map(|(class, index)| (class.clone(), *index)).collect(),
             restored_index: self.restored_index,
             epoch: self.epoch,

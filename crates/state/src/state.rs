@@ -2,7 +2,10 @@
 
 mod capacity;
 mod cluster;
+pub(crate) mod csi;
+pub(crate) mod dependencies;
 pub(crate) mod difference;
+pub(crate) mod pacing;
 pub(crate) mod progress;
 mod quota;
 mod retention;
@@ -49,6 +52,7 @@ pub struct State {
     pub(crate) services: Services,
     /// Behind one pointer, because every command clones the state and few change these tables.
     pub(crate) acl: Arc<crate::table::acl::Acl>,
+    pub(crate) csi: Arc<crate::table::csi::Csi>,
     /// The index at which each node class last gained capacity. It is replicated so that a new leader unblocks only the
     /// evaluations that missed it.
     pub(crate) room_freed: OrdMap<String, u64>,
@@ -255,6 +259,10 @@ impl State {
         let ignored = |alloc: &Allocation| node.drain.as_ref().is_some_and(|drain| drain.ignores(&alloc.job));
         let allocs = self.allocs.of_node(node.id).map(|alloc| &**alloc);
         allocs.filter(move |alloc| !alloc.client_status.terminal() && !ignored(alloc))
+    }
+
+    pub fn is_on_draining_node(&self, alloc: &Allocation) -> bool {
+        self.node(alloc.node_id).is_some_and(|node| node.drain.is_some())
     }
 
     /// Allocations that an evaluation made, by id.

@@ -5,6 +5,8 @@ pub mod allocs;
 pub(crate) mod by_creation;
 pub mod capacity;
 pub(crate) mod cluster;
+pub(crate) mod csi;
+pub(crate) mod job_links;
 pub mod jobs;
 pub mod named;
 pub mod nodes;
@@ -33,11 +35,13 @@ pub enum Table {
     Services,
     /// All objects of access control.
     Acl,
+    /// CSI volumes with their claims and attachments, and the plugins that nodes report.
+    Volumes,
 }
 
 impl Table {
     /// Every table, in the order of its number.
-    pub const ALL: [Table; 13] = [
+    pub const ALL: [Table; 14] = [
         Table::Jobs,
         Table::JobSummaries,
         Table::Evals,
@@ -51,6 +55,7 @@ impl Table {
         Table::Variables,
         Table::Services,
         Table::Acl,
+        Table::Volumes,
     ];
 
     /// The table's position in per-table arrays.

@@ -17,6 +17,7 @@ mod host_parts;
 mod mounts;
 mod new_root;
 mod root;
+mod shared_mounts;
 
 use std::fs::File;
 use std::io::Write;
@@ -87,7 +88,7 @@ fn prepare(path: &Path) -> Result<Command, String> {
             unshare(CloneFlags::CLONE_NEWUTS).and_then(|()| nix::unistd::sethostname(&launch.hostname));
         named.map_err(|error| format!("cannot set the hostname {:?}: {error}", launch.hostname))?;
     }
-    let account = Account::find(&launch.user, &launch.root)?;
+    let account = Account::find(&launch.user, &launch.gids, &launch.root)?;
     account.take_streams();
     if !matches!(launch.root, RootSpec::Host) {
         umask(ISOLATED_UMASK);

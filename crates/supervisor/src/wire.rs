@@ -56,6 +56,9 @@ pub struct Launch {
     pub task_dir: PathBuf,
     /// Empty for the supervisor's user.
     pub user: String,
+    /// Further groups of the user of an isolated task.
+    #[serde(default)]
+    pub gids: Vec<u32>,
     /// The cgroups to join.
     #[serde(default)]
     pub joins: Cgroups,
@@ -101,6 +104,9 @@ pub struct OwnRoot {
     pub hidden: Vec<PathBuf>,
     /// Volumes.
     pub mounts: Vec<Mount>,
+    /// Devices beyond the standard ones.
+    #[serde(default)]
+    pub devices: Vec<DeviceNode>,
     /// Use a private PID namespace.
     pub own_pids: bool,
     /// Use a private IPC namespace.
@@ -119,6 +125,20 @@ pub struct Mount {
     pub read_only: bool,
     /// `private`, `host-to-task` or `bidirectional`; empty for `private`.
     pub propagation: String,
+    /// A CSI plugin controls `source`, so no link in it is followed. It may be a block device.
+    #[serde(default)]
+    pub from_plugin: bool,
+}
+
+/// A device of the machine that a task may use.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeviceNode {
+    /// Path on the host.
+    pub source: PathBuf,
+    /// Absolute path in the task.
+    pub target: PathBuf,
+    /// Some of `r`, `w` and `m`, as the devices cgroup has them.
+    pub permissions: String,
 }
 
 /// Log files of a task.

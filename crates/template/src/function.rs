@@ -16,7 +16,7 @@ mod escape;
 pub(crate) mod extra_file;
 mod key;
 mod math;
-mod parse;
+pub(crate) mod parse;
 mod reading;
 mod refused;
 pub(crate) mod scratch;

@@ -15,6 +15,7 @@ mod run;
 mod source;
 mod syntax;
 mod value;
+mod yaml_document;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,6 +28,7 @@ pub use message::shown as redacted;
 pub use remote::{Backends, ConsulRead, Remote, Secrets, VaultRead};
 pub use source::{Instance, Lookup, Query, Source, Variable};
 use value::Value;
+pub use yaml_document::yaml_to_json;
 
 /// A template error, in Go's wording.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]

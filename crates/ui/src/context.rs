@@ -27,6 +27,10 @@ pub struct Context<'a> {
     pub now_ns: i64,
     /// False while this server knows no leader with a majority, and its snapshot may be old.
     pub has_leader: bool,
+    /// Why the last scheduled backup failed; empty if it did not.
+    pub backup_failure: &'a str,
+    /// Says what the autoscaler does about a job's groups.
+    pub autoscaler_status: &'a dyn Fn(&Job) -> Vec<String>,
     pub regions: &'a Regions,
     pub preferences: Preferences,
     pub answers: &'a Answers,

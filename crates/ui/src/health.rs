@@ -15,7 +15,10 @@ pub(crate) enum Health {
     Degraded,
     Restarting,
     Unplaced,
+    WaitsForVolume,
     DeploymentFailed,
+    /// A dependency, a surge or a rolling restart does not go on by itself. See [`crate::overview::JobRow::health_in`].
+    Stalled,
     /// Another region has failed. The snapshot does not tell, so only the list of jobs finds that out.
     Blocked,
     Paused,
@@ -36,6 +39,10 @@ impl Health {
         summary: &JobSummary,
         worst: impl FnOnce() -> Option<&'a Allocation>,
     ) -> Health {
+        let has_volumes = job.task_groups.iter().any(|group| group.csi_claims(0).next().is_some());
+        if has_volumes && !reason::volume_waits(state, job).is_empty() {
+            return Health::WaitsForVolume;
+        }
         if job.stop || job.launches_children() {
             return if job.stop { Health::Stopped } else { Health::Running };
         }
@@ -95,7 +102,9 @@ impl Health {
             Health::Degraded => "degraded",
             Health::Restarting => "restarting",
             Health::Unplaced => "not placed",
+            Health::WaitsForVolume => "waits for a volume",
             Health::DeploymentFailed => "deployment failed",
+            Health::Stalled => "stalled",
             Health::Blocked => "blocked",
             Health::Paused => "paused",
             Health::NeedsPromotion => "needs promotion",

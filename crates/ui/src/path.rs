@@ -62,7 +62,11 @@ fn choose(cx: &Context) -> Result<Page, Interrupt> {
         ["variables", "var", path @ ..] => variable::page(cx, &path.join("/")),
         ["storage"] | ["storage", "volumes"] => storage::list(cx),
         ["storage", "volumes", "dynamic", id] => storage::volume(cx, id),
-        ["storage", "volumes" | "plugins", ..] => Ok(storage::csi()),
+        ["storage", "volumes", "csi", id] | ["storage", "volumes", id] => storage::csi_volumes::page(cx, id),
+        ["storage", "plugins"] => storage::plugins::list(cx),
+        ["storage", "plugins", id] | ["storage", "plugins", id, "allocations"] => {
+            storage::plugins::page(cx, id)
+        }
         ["csi", ..] => Err(Interrupt::Redirect(cx.url.with(&[]).replacen("csi", "storage", 1))),
         ["access-control", ..] => {
             Err(Interrupt::Redirect(cx.url.with(&[]).replacen("access-control", "administration", 1)))

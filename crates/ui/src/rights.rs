@@ -16,6 +16,8 @@ pub(crate) enum Need<'a> {
     AgentRead,
     OperatorRead,
     SentinelRead,
+    PluginList,
+    PluginRead,
     Management,
 }
 
@@ -50,6 +52,8 @@ impl Rights {
             Need::AgentRead => granted.cluster(Scope::Agent, Capability::Read),
             Need::OperatorRead => granted.cluster(Scope::Operator, Capability::Read),
             Need::SentinelRead => granted.cluster(Scope::Sentinel, Capability::Read),
+            Need::PluginList => granted.cluster(Scope::Plugin, Capability::List),
+            Need::PluginRead => granted.cluster(Scope::Plugin, Capability::Read),
             Need::Management => granted.is_management(),
         }
     }

@@ -42,6 +42,11 @@ impl Dir {
         Ok(Dir { handle: open(path, flags, Mode::empty())?, rules: Rules::NoLinks })
     }
 
+    /// Opens whatever is at an absolute path of the machine; `ELOOP` if any name in it is a link.
+    pub fn find_without_links(path: &Path) -> io::Result<Found> {
+        Dir::open_trusted("/".as_ref())?.find(path.strip_prefix("/").map_err(io::Error::other)?)
+    }
+
     /// Resolves paths and links as a process would that has this directory as its root.
     pub fn into_root(self) -> Self {
         self.with(Rules::Root)

@@ -4,6 +4,7 @@
 //! never gives the kernel a path into them. It opens one name at a time, and works on the handles.
 
 mod alloc_dir;
+mod csi_dirs;
 mod dir;
 pub mod durable_file;
 mod found;
@@ -19,6 +20,7 @@ mod users;
 mod write;
 
 pub use alloc_dir::AllocDir;
+pub use csi_dirs::{CsiDirs, dir_name};
 pub use dir::Dir;
 pub use found::Found;
 pub use pins::{PinOptions, Pins};

@@ -14,15 +14,33 @@ pub fn points() -> Vec<PathBuf> {
     lines.filter_map(|line| Some(unescaped(line.split(|byte| *byte == b' ').nth(1)?))).collect()
 }
 
-/// Unmounts everything below `dir`. Failures surface when the directory is removed.
-pub fn detach_below(dir: &Path) {
-    let Ok(dir) = dir.canonicalize() else { return };
-    let below: Vec<PathBuf> =
-        points().into_iter().filter(|place| place.starts_with(&dir) && *place != dir).collect();
+pub(crate) fn at_or_below(path: &Path) -> Vec<PathBuf> {
+    points().into_iter().filter(|place| place.starts_with(path)).collect()
+}
+
+/// True if the mount on which a path lies passes new mounts on to its peers. The path must have no link.
+pub(crate) fn is_shared(path: &Path) -> bool {
+    let mounts = std::fs::read("/proc/self/mountinfo").unwrap_or_default();
+    let read = |line: &[u8]| {
+        let mut fields = line.split(|byte| *byte == b' ').skip(4);
+        let place = unescaped(fields.next()?);
+        let is_shared = fields.take_while(|field| *field != b"-").any(|field| field.starts_with(b"shared:"));
+        path.starts_with(&place).then(|| (place.iter().count(), is_shared))
+    };
+    let above = mounts.split(|byte| *byte == b'\n').filter_map(read);
+    above.max_by_key(|(depth, _)| *depth).is_some_and(|(_, is_shared)| is_shared)
+}
+
+/// Unmounts everything below `dir`. Returns false if a mount is left. It may be a volume with a user's data, so the
+/// directory must then not be removed.
+pub fn detach_below(dir: &Path) -> bool {
+    let Ok(dir) = dir.canonicalize() else { return true };
+    let below = || at_or_below(&dir).into_iter().filter(|place| *place != dir);
     // Reverse order, because later mounts may be nested in earlier ones.
-    for place in below.iter().rev() {
-        let _ = umount2(place, MntFlags::MNT_DETACH | MntFlags::UMOUNT_NOFOLLOW);
+    for place in below().rev() {
+        let _ = umount2(&place, MntFlags::MNT_DETACH | MntFlags::UMOUNT_NOFOLLOW);
     }
+    below().next().is_none()
 }
 
 /// Decodes the kernel's octal escapes in a mount path.

@@ -87,18 +87,23 @@ impl Pins<'_> {
         if found.place().as_os_str().is_empty() || kind.is_block_device() || kind.is_char_device() {
             return Err(Errno::EXDEV.into());
         }
+        self.add_found(&found, &self.task.alloc.path().join(found.place()), options)
+    }
+
+    /// Like [`Pins::add`], for a file that has been found at the absolute path `place`, also outside of the allocation.
+    pub fn add_found(&mut self, found: &Found, place: &Path, options: PinOptions) -> io::Result<PathBuf> {
         self.count += 1;
         let name = self.count.to_string();
-        symlinkat(&self.task.alloc.path().join(found.place()), &self.links.handle, name.as_str())?;
+        symlinkat(place, &self.links.handle, name.as_str())?;
         if let Some(mounts) = &self.mounts {
-            let at = mount_point(mounts, &name, &found)?;
+            let at = mount_point(mounts, &name, found)?;
             if options.shared {
                 bind(&found.path(), &at, MsFlags::MS_BIND)?;
             } else {
                 let staging = mounts.dir(STAGING)?;
                 bind(
                     &found.path(),
-                    &mount_point(&staging, &name, &found)?,
+                    &mount_point(&staging, &name, found)?,
                     MsFlags::MS_BIND | MsFlags::MS_REC,
                 )?;
                 let staged = staging.entry(&name)?;

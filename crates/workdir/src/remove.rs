@@ -18,6 +18,10 @@ impl Dir {
         self.unlink(name.as_ref(), UnlinkatFlags::NoRemoveDir)
     }
 
+    pub(crate) fn remove_empty_dir(&self, name: impl AsRef<Path>) -> io::Result<()> {
+        self.unlink(name.as_ref(), UnlinkatFlags::RemoveDir)
+    }
+
     /// Removes an entry with everything below it. A missing one is not an error.
     ///
     /// # Errors

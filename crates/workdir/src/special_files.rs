@@ -2,12 +2,13 @@
 
 use std::fs::FileType;
 use std::io;
-use std::os::fd::OwnedFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::os::unix::net::{UnixListener, UnixStream};
 
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl, open};
+use nix::sys::socket::{AddressFamily, SockFlag, SockType, UnixAddr, connect, socket};
 use nix::sys::stat::Mode;
 use nix::unistd::mkfifoat;
 
@@ -27,6 +28,15 @@ impl Dir {
     /// Connects to a socket. Blocks while its queue is full.
     pub fn connect(&self, name: &str) -> io::Result<UnixStream> {
         UnixStream::connect(self.special(name, FileType::is_socket)?.path())
+    }
+
+    /// Like [`Dir::connect`], but fails while the queue is full. The stream does not block either.
+    pub fn connect_at_once(&self, name: &str) -> io::Result<UnixStream> {
+        let (found, flags) =
+            (self.special(name, FileType::is_socket)?, SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC);
+        let stream = socket(AddressFamily::Unix, SockType::Stream, flags, None)?;
+        connect(stream.as_raw_fd(), &UnixAddr::new(&found.path())?)?;
+        Ok(stream.into())
     }
 
     /// Makes a named pipe for the agent's user, and returns its read end and its write end. It replaces any file of

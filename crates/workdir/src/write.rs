@@ -71,7 +71,7 @@ impl Dir {
         self.entry(name)?.into_dir()
     }
 
-    fn make_dir(&self, name: &Path, mode: u32) -> io::Result<()> {
+    pub(crate) fn make_dir(&self, name: &Path, mode: u32) -> io::Result<()> {
         match mkdirat(&self.handle, self.checked(name)?, Mode::from_bits_truncate(mode)) {
             Err(Errno::EEXIST) => return Ok(()),
             made => made?,

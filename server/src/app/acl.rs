@@ -1,6 +1,7 @@
 //! Validates and writes the objects of access control. `access` decides with them.
 
 mod auth_methods;
+mod import;
 mod one_time;
 mod policies;
 pub(crate) mod secrets;

@@ -58,6 +58,7 @@ impl Jobs<'_> {
         caller.may_mount(&job)?;
         self.app.access().accepts_jobs_from(caller)?;
         caller.accessor_id().clone_into(&mut job.nomad_token_id);
+        job.forced_ns = self.forced_time(&job, request.force);
         let preserved = Preserved { counts: request.preserve_counts, resources: request.preserve_resources };
         let failed =
             self.app.policies().judge_registration(caller, &job, preserved, request.policy_override)?;
@@ -65,6 +66,7 @@ impl Jobs<'_> {
             limit_submission(request.submission, self.app.options.limits.source_max);
         let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
         warnings.extend(too_large);
+        warnings.extend(self.dependency_warnings(&job));
         if job.multiregion.is_none() {
             warnings.extend(self.region_warnings(&job));
         }
@@ -84,7 +86,25 @@ impl Jobs<'_> {
         // A dry run shows no change that only comes from who asks.
         job.nomad_token_id =
             self.app.state().job(&job.key()).map(|old| old.nomad_token_id.clone()).unwrap_or_default();
+        job.forced_ns = self.forced_time(&job, false);
         Ok(job)
+    }
+
+    /// The `forced_ns` of a new version. Without `force` it is that of the present one, so that nothing is replaced.
+    pub(super) fn forced_time(self, job: &Job, force: bool) -> i64 {
+        let before_ns = self.app.state().job(&job.key()).map_or(0, |old| old.forced_ns);
+        if force { self.app.clock.now_ns().max(before_ns + 1) } else { before_ns }
+    }
+
+    /// What this version would wait for in other jobs if it were registered now.
+    pub(super) fn dependency_warnings(self, job: &Job) -> Vec<String> {
+        let state = self.app.state();
+        let Some(mut hold) = state.dependency_hold(job, None) else { return Vec::new() };
+        // An unchanged job gets no new version, and waits only for what it waited for.
+        if let Some(old) = state.job(&job.key()).filter(|old| old.same_specification(job)) {
+            hold = old.hold.as_deref().cloned().unwrap_or_default();
+        }
+        scheduler::explain::dependencies(&state, job, &hold).into_iter().map(|notice| notice.text).collect()
     }
 
     /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
@@ -126,13 +146,19 @@ impl Jobs<'_> {
         Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
     }
 
-    /// Fills in defaults, and a multiregion job's values for this region. `namespace` overrides the job's own.
+    /// Fills in defaults, scaled counts, and a multiregion job's values for this region. `namespace` overrides the
+    /// job's own.
     fn canonicalize(self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+        let scaled = self.scaled_counts(Some(&job));
         let mut job = self.app.options.limits.with_priority(job).in_region(self.app.regions().own());
         if let Some(namespace) = namespace {
             job.namespace = Some(namespace.to_owned());
         }
-        job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))
+        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
+        if !scaled.is_empty() {
+            scaled.keep(self.app.state().job(&job.key()).map(|current| &**current), &mut job);
+        }
+        Ok(job)
     }
 
     /// Sets the job's region, validates the job and adds its implied constraints.
@@ -161,6 +187,10 @@ impl Jobs<'_> {
         let is_user = caller.rights.anything_in(Scope::Namespace, "*");
         let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
         lines.extend(self.own_faults(job));
+        // The cycle shows other jobs. `apply` refuses it for every caller.
+        if caller.rights.namespace(&job.namespace, &[Capability::ReadJob]) {
+            lines.extend(self.app.state().dependency_cycle(job));
+        }
         lines
     }
 

@@ -10,6 +10,15 @@ use crate::error::ApiError;
 use crate::keystore::snapshot_key::SnapshotKey;
 
 impl Keys<'_> {
+    /// The key in `server.snapshot_key_file`, if that is set.
+    pub(crate) fn snapshot_key(self) -> Result<Option<SnapshotKey>, ApiError> {
+        let Some(path) = &self.app.options.snapshot_key_file else { return Ok(None) };
+        let key =
+            std::fs::read(path).map_err(|error| error.to_string()).and_then(|text| SnapshotKey::new(&text));
+        key.map(Some)
+            .map_err(|why| ApiError::Server(format!("server.snapshot_key_file {}: {why}", path.display())))
+    }
+
     /// The root keys of a state that this server holds, sealed with each of the operator's keys.
     pub(crate) fn seal_root_keys(self, state: &State, keys: &[SnapshotKey]) -> io::Result<Vec<String>> {
         let held = state.root_keys().filter_map(|root_key| self.app.keystore.get(&root_key.id));

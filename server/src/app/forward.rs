@@ -26,8 +26,14 @@ const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
 /// Larger bodies use their own gRPC call, so that they do not block the shared connection.
 const SMALL_BODY_MAX: usize = 64 << 10;
 /// The headers that are forwarded.
-const FORWARDED_HEADERS: [&str; 5] =
-    [api::snapshot::KEY_HEADER, "x-nomad-token", "authorization", "content-type", "accept-encoding"];
+const FORWARDED_HEADERS: [&str; 6] = [
+    api::snapshot::KEY_HEADER,
+    api::csi::SECRETS_HEADER,
+    "x-nomad-token",
+    "authorization",
+    "content-type",
+    "accept-encoding",
+];
 /// The further headers that the web interface reads.
 const BROWSER_HEADERS: [&str; 5] = ["cookie", "host", "origin", "x-forwarded-host", "x-forwarded-proto"];
 
@@ -46,11 +52,14 @@ pub(crate) async fn forward_to_any(
     request: &Request,
 ) -> Result<Response, ApiError> {
     let mut failure = ApiError::NoLeader;
-    for server in servers {
-        match forward_to_address(peers, server, request, 0).await {
+    for server in peers.working_first(servers) {
+        let result = forward_to_address(peers, server, request, 0).await;
+        peers.note_outcome(server, result.is_err());
+        match result {
             Ok(ForwardResult::Answer(response)) => return Ok(response),
             Ok(ForwardResult::NoEffect) => {}
             // A proxy in front of a dead server accepts the connection and then breaks it. A read may be sent again.
+            // A write may not, but the next one tries that server last.
             Err(error) if request.method == Method::GET => failure = error,
             Err(error) => return Err(error),
         }
@@ -224,4 +233,41 @@ async fn read_response(
     let first = futures::stream::once(async move { Ok(first.body) });
     response.body = Body::Stream(first.chain(rest).boxed());
     Ok(ForwardResult::Answer(response))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use tokio::io::AsyncReadExt;
+
+    use super::*;
+
+    /// Reads from each connection and then closes it, as a proxy in front of a dead server does.
+    async fn breaking() -> (String, Arc<AtomicUsize>) {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let (address, accepted) = (listener.local_addr().unwrap().to_string(), Arc::new(AtomicUsize::new(0)));
+        let count = accepted.clone();
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                count.fetch_add(1, Ordering::SeqCst);
+                let _ = stream.read(&mut [0; 1]).await;
+            }
+        });
+        (address, accepted)
+    }
+
+    #[tokio::test]
+    async fn a_server_that_breaks_connections_does_not_keep_requests_from_the_next() {
+        for (method, requests) in [(Method::GET, 1), (Method::PUT, 2)] {
+            let ((first, _), (second, reached)) = (breaking().await, breaking().await);
+            let (peers, servers) = (Peers::new(transport::Transport::default()), [first, second]);
+            let request = Request::new(method.clone(), "/v1/jobs", http::HeaderMap::new(), Bytes::new(), 0);
+            for _ in 0..requests {
+                assert!(forward_to_any(&peers, &servers, &request).await.is_err());
+            }
+            assert!(reached.load(Ordering::SeqCst) > 0, "{method} never reaches the second server");
+        }
+    }
 }

@@ -24,7 +24,7 @@ pub(crate) struct Health {
     unanswered: Notify,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct ProbeResult {
     /// The server's last report; all zero if it has never answered.
     pub(crate) condition: Condition,
@@ -45,8 +45,8 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
         let (mut reports, mut round) = (BTreeMap::new(), BTreeMap::new());
         for (server, answer) in servers.iter().zip(answers) {
             let mut seen = app.seen(server.id);
-            let mut fault = answer.err();
-            seen.reports = answer.ok().map(|report| report.is_some()).or(seen.reports);
+            let mut fault = answer.as_ref().err().copied();
+            seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
             if let Ok(Some(condition)) = answer {
                 let Condition { applied, last_contact_ms, disk_full, .. } = condition;
                 // With long raft timeouts, the normal gap between heartbeats would exceed the threshold.
@@ -101,6 +101,17 @@ impl App {
             last_contact_ms: self.last_contact_ms(),
             disk_full: self.raft.is_disk_full(),
             serf_port: self.options.serf_port.into(),
+            backup_failure: self.leader.backup_failure.lock().clone(),
+        }
+    }
+
+    /// Why the leader's last scheduled backup failed; empty if it did not. A follower knows from its probes.
+    pub(crate) fn backup_failure(&self) -> String {
+        match self.working_leader() {
+            Some(leader) if leader.id != self.raft.server_id() => {
+                self.seen(leader.id).condition.backup_failure
+            }
+            _ => self.leader.backup_failure.lock().clone(),
         }
     }
 
@@ -113,7 +124,7 @@ impl App {
         let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
         let unprobed =
             ProbeResult { condition: Condition::default(), fault, reports: None, since_ns: self.started_ns };
-        self.health.round.load().get(&server).copied().unwrap_or(unprobed)
+        self.health.round.load().get(&server).cloned().unwrap_or(unprobed)
     }
 
     /// True if the server answered the last probe.

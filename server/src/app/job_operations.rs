@@ -42,7 +42,9 @@ impl Jobs<'_> {
             let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
             let submission =
                 self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
-            let warnings = warnings_text(&[job.warnings(self.oversubscribes()), failed].concat());
+            let warnings = warnings_text(
+                &[job.warnings(self.oversubscribes()), failed, self.dependency_warnings(&job)].concat(),
+            );
             let command = Command::RegisterJob {
                 job: Box::new(job),
                 eval: Box::new(eval),
@@ -180,7 +182,8 @@ impl Jobs<'_> {
         if request.count.is_some() && busy {
             return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
         }
-        let warnings = warnings_text(&self.app.policies().judge_scaling(caller, job, &group, &request)?);
+        let warnings = self.app.policies().judge_scaling(caller, job, &group, &request)?;
+        let warnings = warnings_text(&[warnings, self.dependency_warnings(job)].concat());
         // A new count makes a version that is deployed at once, without the other regions.
         let is_held = state.deployments_of_job(&key).any(|own| own.is_of(job) && own.awaits_turn);
         if request.count.is_some() && is_held {

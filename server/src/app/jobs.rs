@@ -11,7 +11,7 @@ use super::admission::Registration;
 use crate::app::access::Caller;
 use crate::error::ApiError;
 
-/// Maximum number of attempts to register with `preserve_resources` while the job changes concurrently.
+/// Maximum number of attempts to register a job that keeps resources or counts while it changes concurrently.
 const PRESERVE_TRIES: u32 = 8;
 
 /// The result of a write to a job.
@@ -43,6 +43,7 @@ impl Jobs<'_> {
     ) -> Result<JobWriteResult, ApiError> {
         let RegisterRequest { preserve_counts, preserve_resources, .. } = request;
         let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
+        let scaled = self.scaled_counts(request.job.as_ref());
         let Registration { job, submission, eval_priority, warnings } =
             self.admit_registration(caller, request, path_id, namespace)?;
         self.app.require_level_for(&job).await?;
@@ -58,15 +59,16 @@ impl Jobs<'_> {
             preserve_counts,
             submission,
         };
-        if !preserve_resources {
+        if !preserve_resources && scaled.is_empty() {
             let committed = self.app.propose(command(job, enforce_index)).await?;
             return written(committed.index, committed.outcome, warnings);
         }
-        // Enforcing the index ensures that the resources come from the version being replaced.
+        // Enforcing the index ensures that resources and counts come from the version being replaced.
         for _ in 0..PRESERVE_TRIES {
             let current = self.app.state().job(&job.key()).cloned();
             let index = enforce_index.unwrap_or(current.as_ref().map_or(0, |job| job.job_modify_index));
-            let job = with_resources_of(current.as_deref(), job.clone());
+            let mut job = with_resources_of(current.as_deref().filter(|_| preserve_resources), job.clone());
+            scaled.keep(current.as_deref(), &mut job);
             let committed = self.app.propose(command.clone()(job, Some(index))).await?;
             match committed.outcome {
                 Outcome::Refused(
@@ -75,7 +77,10 @@ impl Jobs<'_> {
                 outcome => return written(committed.index, outcome, warnings),
             }
         }
-        Err(ApiError::Server(format!("job \"{}\" kept changing while its resources were preserved", job.id)))
+        Err(ApiError::Server(format!(
+            "job \"{}\" kept changing while its resources or counts were preserved",
+            job.id
+        )))
     }
 
     /// Stops or purges a job. An unknown job is not an error.

@@ -15,6 +15,12 @@ pub(crate) struct Acls<'a> {
     pub(super) app: &'a App,
 }
 
+/// CSI volumes, and the calls to their plugins.
+#[derive(Clone, Copy)]
+pub(crate) struct Csi<'a> {
+    pub(super) app: &'a App,
+}
+
 /// The signed identities of tasks and nodes.
 #[derive(Clone, Copy)]
 pub(crate) struct Identities<'a> {
@@ -64,6 +70,10 @@ impl App {
 
     pub(crate) fn acls(&self) -> Acls<'_> {
         Acls { app: self }
+    }
+
+    pub(crate) fn csi(&self) -> Csi<'_> {
+        Csi { app: self }
     }
 
     pub(crate) fn identities(&self) -> Identities<'_> {

@@ -23,12 +23,28 @@ pub(crate) struct Peers {
     channels: Mutex<BTreeMap<String, Channel>>,
     /// Connections for small forwarded writes.
     connections: PeerConnections,
+    /// The addresses whose last request broke off, the most recent last.
+    broken: Mutex<Vec<String>>,
 }
 
 impl Peers {
     pub(crate) fn new(transport: Transport) -> Peers {
         let connections = PeerConnections::new(transport.clone(), Topic::Relay);
-        Peers { transport, channels: Mutex::default(), connections }
+        Peers { transport, channels: Mutex::default(), connections, broken: Mutex::default() }
+    }
+
+    /// Records whether a request to `address` has broken off.
+    pub(crate) fn note_outcome(&self, address: &str, broke: bool) {
+        let mut broken = self.broken.lock();
+        broken.retain(|known| known != address);
+        broken.extend(broke.then(|| address.to_owned()));
+    }
+
+    /// The same addresses, with those whose last request broke off at the end.
+    pub(crate) fn working_first<'a>(&self, addresses: &'a [String]) -> Vec<&'a String> {
+        let (broken, mut addresses) = (self.broken.lock(), Vec::from_iter(addresses));
+        addresses.sort_by_key(|address| broken.iter().position(|known| known == *address));
+        addresses
     }
 
     /// The connection for small writes to `address`.

@@ -59,14 +59,21 @@ impl Jobs<'_> {
         request: PlanRequest,
         namespace: Option<&str>,
     ) -> Result<PlanResponse, ApiError> {
-        let job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
+        let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
+        job.forced_ns = self.forced_time(&job, request.force);
         caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
         let failed = self.app.policies().judge_plan(caller, &job, request.policy_override)?;
         let snapshot = self.app.state();
         let key: JobKey = job.key();
         let existing = snapshot.job(&key).cloned();
         let warnings = warnings_text(
-            &[job.warnings(self.oversubscribes()), failed, self.region_warnings(&job)].concat(),
+            &[
+                job.warnings(self.oversubscribes()),
+                failed,
+                self.dependency_warnings(&job),
+                self.region_warnings(&job),
+            ]
+            .concat(),
         );
         let next_launch = next_launch(&job, self.app.clock.now_ns());
         let shown = api::job::Job::from(&job);

@@ -182,6 +182,8 @@ mod tests {
             token_gc_ns: 0,
             serf_port: 0,
             snapshot_key_file: None,
+            snapshot_schedule: None,
+            autoscaling: Default::default(),
             limits: crate::Limits::default(),
             scheduler: model::SchedulerConfiguration::initial(),
             keystore_dir: dir.join("keys"),

@@ -1,11 +1,11 @@
-//! Migrates allocations off draining nodes.
+//! Migrates allocations off draining nodes, and makes the moves of surges and of a rebalancing.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use controllers::drain::{Drainer, Drains};
-use state::{Command, Event, Operation, State};
+use state::{Command, Event, MoveSteps, Operation, State};
 
 use crate::app::App;
 
@@ -44,7 +44,7 @@ async fn follow(app: &Arc<App>, tenure: u64) {
                     }
                 }
             }
-            _ = interval.tick(), if drainer.count() > 0 => {
+            _ = interval.tick(), if drainer.count() > 0 || app.state().moving_allocs().next().is_some() => {
                 let before = app.clock.ticks();
                 let drains = drainer.decide(&app.state(), app.clock.now_ns(), MOVES_MAX);
                 // A decision reads every job on the draining nodes, and the scheduler needs this thread too.
@@ -57,7 +57,20 @@ async fn follow(app: &Arc<App>, tenure: u64) {
 
 /// Proposes the next migrations. A failure is retried on the next tick.
 async fn advance(app: &App, tenure: u64, drains: Drains) {
-    if drains == Drains::default() {
+    if drains.moves != MoveSteps::default() {
+        let operation = Operation::AdvanceMoves { tenure, steps: drains.moves.clone() };
+        match app.propose(Command::Operate { operation }).await {
+            Ok(_) if !drains.moves.cancel.is_empty() => {
+                tracing::info!(
+                    allocs = drains.moves.cancel.len(),
+                    "moves are given up, and their allocations stay"
+                );
+            }
+            Ok(_) => {}
+            Err(error) => tracing::debug!(%error, "failed to advance moves; will retry"),
+        }
+    }
+    if drains.allocs.is_empty() && drains.nodes.is_empty() {
         return;
     }
     let (before, decided) = (app.state(), drains.clone());

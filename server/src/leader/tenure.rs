@@ -150,7 +150,10 @@ impl<'a> Tenure<'a> {
         tenure.work.spawn(super::locks::run(app.clone(), number));
         tenure.work.spawn(super::periodic::run(app.clone(), number));
         tenure.work.spawn(super::drainer::run(app.clone(), number));
+        tenure.work.spawn(super::volumes::run(app.clone(), number));
         tenure.work.spawn(super::autopilot::run(app.clone()));
+        tenure.work.spawn(super::autoscaler::run(app.clone()));
+        tenure.work.spawn(super::backups::run(app.clone()));
         tenure.work.spawn(super::replication::run(app.clone()));
         tenure.work.spawn(super::turns::run(app.clone(), number, tenure.turns.subscribe()));
         let mut interval = tokio::time::interval(TICK);
@@ -224,6 +227,7 @@ impl<'a> Tenure<'a> {
     fn on_batch(&mut self, batch: &Batch) {
         self.seen = batch.state.clone();
         self.blocked.note_quotas(batch.state.table_index(state::Table::Namespaces));
+        self.blocked.note_volumes(batch.state.volumes_freed_index());
         for (index, event) in &batch.events {
             match event {
                 Event::Eval(eval) => self.on_eval(eval),
@@ -251,6 +255,9 @@ impl<'a> Tenure<'a> {
                 | Event::NodePool { .. }
                 | Event::Acl { .. }
                 | Event::Service { .. }
+                | Event::Volume { .. }
+                | Event::VolumeUse { .. }
+                | Event::Plugin { .. }
                 | Event::Tenure(_) => {}
             }
         }

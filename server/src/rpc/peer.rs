@@ -14,7 +14,7 @@ use proto::status::RpcError;
 use proto::v1::server_server::Server;
 use proto::v1::{
     AliveBatch, AliveReply, ConverseInput, Header, HttpChunk, HttpRequest, Payload, RegisterNodeRequest,
-    RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput, WriteReply,
+    RootKeyMaterial, RootKeyRequest, RootKeyStored, UpdateAllocsRequest, UploadInput, VolumeCall, WriteReply,
 };
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
@@ -222,6 +222,12 @@ impl Server for PeerService {
         let secrets = self.app.keystore.get(&request.into_inner().key_id);
         let file = secrets.map(|secrets| secrets.file().to_vec().into()).unwrap_or_default();
         Ok(Response::new(RootKeyMaterial { file }))
+    }
+
+    async fn call_about_volume(&self, request: Request<VolumeCall>) -> Result<Response<Payload>, Status> {
+        let VolumeCall { node_id, body } = request.into_inner();
+        let answer = self.app.csi().send_here(node_id.parse().map_err(malformed("node id"))?, body).await;
+        Ok(Response::new(Payload { body: answer.map_err(Status::unavailable)? }))
     }
 
     async fn store_root_key(

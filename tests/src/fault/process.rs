@@ -13,6 +13,8 @@ pub enum Signal {
     Terminate,
     /// SIGHUP.
     Reload,
+    /// SIGKILL.
+    Kill,
 }
 
 /// Sends a signal.
@@ -25,6 +27,7 @@ pub fn send(pid: u32, signal: Signal) -> anyhow::Result<()> {
         Signal::Continue => "-CONT",
         Signal::Terminate => "-TERM",
         Signal::Reload => "-HUP",
+        Signal::Kill => "-KILL",
     };
     let sent = Command::new("kill").arg(name).arg(pid.to_string()).status()?;
     ensure!(sent.success(), "process {pid} could not be sent {name}");

@@ -7,6 +7,9 @@ mod disconnects;
 mod doubles;
 mod finality;
 mod hangs;
+mod holds;
+mod moves;
+mod restarts;
 mod success;
 mod turn;
 
@@ -26,6 +29,10 @@ use crate::machine::Machine;
 
 /// How long the leader may take to do what is due, with late commands and reports.
 const PATIENCE_NS: i64 = 12 * SECOND_NS;
+
+/// The promises that stories about volumes are judged by.
+const WITH_VOLUMES: [&str; 5] =
+    ["OneWriter", "DetachComesLast", "NoVolumeSticks", "VolumeDataStays", "Capacity"];
 
 /// A broken promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,6 +60,8 @@ type Version = (String, u64, u64);
 #[derive(Default)]
 pub(crate) struct Checker {
     breach: Option<Breach>,
+    /// A plugin that fails may hold up any allocation, so the promises about time and pace do not apply.
+    pub(crate) volumes_only: bool,
     allocs: BTreeMap<AllocId, Arc<Allocation>>,
     pub(crate) deployments: BTreeMap<DeploymentId, Arc<Deployment>>,
     /// When an operator stopped each of these allocations, or forced its replacement, ns.
@@ -62,6 +71,10 @@ pub(crate) struct Checker {
     availability: availability::Ledger,
     finality: finality::Ledger,
     convergence: convergence::Ledger,
+    holds: holds::Ledger,
+    moves: moves::Ledger,
+    /// The allocations whose agents last reported an unhealthy restart.
+    sick: BTreeSet<AllocId>,
     /// The allocations that were canaries at some time.
     canaries: BTreeSet<AllocId>,
     /// The jobs whose canaries have waited for an operator, if only for a moment, since this was last emptied.
@@ -74,7 +87,9 @@ impl Checker {
     }
 
     pub(crate) fn broken(&mut self, promise: &'static str, rule: &'static str, subject: String) {
-        self.breach.get_or_insert(Breach { promise, rule, subject });
+        if !self.volumes_only || WITH_VOLUMES.contains(&promise) {
+            self.breach.get_or_insert(Breach { promise, rule, subject });
+        }
     }
 
     pub(crate) fn asked_to_stop(&mut self, state: &State, job: &JobKey) {
@@ -102,6 +117,7 @@ impl Checker {
         machines: &[Machine],
         now_ns: i64,
     ) {
+        self.note_holds(state, events);
         for event in events {
             match event {
                 Event::Alloc { alloc, .. } => {
@@ -112,6 +128,9 @@ impl Checker {
                     self.note_availability(state, before.as_deref(), alloc, machines);
                     self.note_finality(state, before.as_deref(), alloc);
                     self.note_convergence(state, before.as_deref(), alloc);
+                    self.start_has_waited(state, before.as_deref(), alloc);
+                    self.move_was_asked(state, before.as_deref(), alloc, now_ns);
+                    self.turn_is_due(state, before.as_deref(), alloc);
                     if before.is_none() {
                         self.replacement_follows_policy(alloc, now_ns);
                     }

@@ -16,7 +16,7 @@ const UNSETTLED_S: usize = 25;
 const QUIET_S: usize = 9;
 
 impl World {
-    pub(crate) fn end(&mut self) -> Result<(), Breach> {
+    pub(crate) fn bring_nodes_back(&mut self) {
         self.say("the nodes return");
         for name in self.machines.iter().map(|machine| machine.node.name.clone()).collect::<Vec<_>>() {
             self.step(&format!("back {name}"));
@@ -25,12 +25,23 @@ impl World {
         for name in unready.map(|node| node.name.clone()).collect::<Vec<_>>() {
             self.step(&format!("undrain {name}"));
         }
+    }
+
+    pub(crate) fn end(&mut self) -> Result<(), Breach> {
+        self.bring_nodes_back();
+        self.calm_outside();
         let quiet = self.settle(false)?;
         self.checker.after_healing(&self.state, &self.machines, quiet);
         self.checker.verdict()?;
 
         self.deploy_good_versions();
         self.settle(true)?;
+        if self.checker.has_moved() && self.rebalance() {
+            self.settle(true)?;
+            if self.rebalance() {
+                self.checker.broken("RebalanceSettles", "a second run moves more", String::new());
+            }
+        }
         self.checker.at_the_end(&self.state, &self.machines);
 
         for step in ["gc", "leader", "eval a", "eval b", "wait 2"] {
@@ -57,6 +68,11 @@ impl World {
             self.step(&format!("stop {id}"));
             self.step("wait 1");
         }
+        // A parent may have launched one more child meanwhile.
+        let children = self.state.jobs().filter(|(_, job, _)| !job.stop && !job.parent_id.is_empty());
+        for id in children.map(|(_, job, _)| job.id.clone()).collect::<Vec<_>>() {
+            self.step(&format!("stop {id}"));
+        }
         let distinct = |job: &&Job| job.task_groups[0].constraints.iter().any(|own| own.operand != "!=");
         let needs = |job: &Job| {
             job.task_groups[0].count + job.task_groups[0].update.as_ref().map_or(0, |own| own.canary)
@@ -65,9 +81,17 @@ impl World {
         for number in 0..counted.filter(distinct).map(needs).max().unwrap_or(0).max(1) {
             self.step(&format!("node spare{number} cpu=3000"));
         }
+        // A job that needs room on every node may never find it, and would hold the good version back.
+        let will_run: Vec<_> = jobs
+            .iter()
+            .filter(|job| !job.launches_children() && matches!(job.kind, JobType::Service | JobType::Batch))
+            .map(|job| job.id.clone())
+            .collect();
         for mut job in jobs.into_iter().filter(|job| !periodic(&job)) {
+            job.depends_on.retain(|own| will_run.contains(&own.job));
             self.say(&format!("a good version of {}", job.id));
             for group in &mut job.task_groups {
+                group.depends_on.retain(|own| will_run.contains(&own.job));
                 group.tasks[0].env.extend([("run".into(), "good".into()), ("release".into(), "last".into())]);
                 if let Some(update) = group.update.as_mut().filter(|update| update.progress_deadline_ns > 0) {
                     update.progress_deadline_ns = 60 * crate::SECOND_NS;

@@ -1,7 +1,9 @@
 //! Makes a story from a seed: some nodes, jobs with random policies, and things that happen to them.
 
+mod pacing;
 mod regions;
 
+pub use pacing::invent_pacing;
 pub use regions::invent_regions;
 
 use crate::random::Random;

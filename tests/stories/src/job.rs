@@ -1,8 +1,8 @@
 //! A job from the words of a `job` step, such as `a count=3 canary=1 run=crash`. Times are in seconds.
 
 use model::job::{
-    Affinity, Constraint, Disconnect, MigrateStrategy, ParameterizedJob, ReschedulePolicy, Resources,
-    UpdateStrategy,
+    Affinity, ChangeMode, Constraint, Dependency, Disconnect, MigrateStrategy, ParameterizedJob,
+    ReschedulePolicy, Resources, Spread, Template, UpdateStrategy, VolumeRequest,
 };
 use model::wire::Ns;
 use model::{Job, JobType, PeriodicConfig, Task, TaskGroup};
@@ -18,7 +18,7 @@ pub(crate) fn job<'a>(id: &str, words: impl Iterator<Item = &'a str>) -> Job {
     let (namespace, datacenters, node_pool) = ("default".into(), vec!["dc1".into()], "default".into());
     let mut job = Job { namespace, id: id.into(), priority: 50, datacenters, node_pool, ..Job::default() };
     let mut group = plain_group();
-    let mut groups = 1;
+    let (mut groups, mut second_needs) = (1, Vec::new());
     for word in words {
         let (key, value) = word.split_once('=').unwrap_or((word, ""));
         match key {
@@ -27,6 +27,9 @@ pub(crate) fn job<'a>(id: &str, words: impl Iterator<Item = &'a str>) -> Job {
             "groups" => groups = number(value),
             "periodic" => job.periodic = Some(every_twenty_seconds()),
             "parameterized" => job.parameterized_job = Some(ParameterizedJob::default()),
+            "max_running" => job.parameterized_job.get_or_insert_default().max_running = Some(number(value)),
+            "needs" => job.depends_on.push(dependency(value)),
+            "second_needs" => second_needs.push(dependency(value)),
             _ => set(&mut group, key, value),
         }
     }
@@ -39,7 +42,13 @@ pub(crate) fn job<'a>(id: &str, words: impl Iterator<Item = &'a str>) -> Job {
     if matches!(job.kind, JobType::System | JobType::Sysbatch) {
         group.reschedule_policy = None;
     }
-    let second = (groups > 1).then(|| TaskGroup { name: "h".into(), count: 1, ..group.clone() });
+    let second = (groups > 1).then(|| TaskGroup {
+        name: "h".into(),
+        count: 1,
+        depends_on: second_needs,
+        scaling: None,
+        ..group.clone()
+    });
     job.task_groups = [group].into_iter().chain(second).collect();
     job
 }
@@ -92,6 +101,14 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "auto_revert" => update.auto_revert = true,
         "deadline" => update.progress_deadline_ns = seconds(),
         "migrate" => group.migrate.get_or_insert_default().max_parallel = number(value),
+        "autoscale" => group.scaling = Some(crate::scaling::policy()),
+        "surge" => group.migrate.get_or_insert_default().surge = true,
+        "rolling" => {
+            group.tasks[0]
+                .templates
+                .push(Template { change_mode: Some(ChangeMode::Rolling), ..Template::default() });
+        }
+        "spread" => group.spreads.push(Spread { attribute: "${meta.rack}".into(), ..Spread::default() }),
         "restarts" => group.restart_policy.attempts = number(value),
         "reschedule" => {
             let policy = group.reschedule_policy.get_or_insert_default();
@@ -108,10 +125,24 @@ fn set(group: &mut TaskGroup, key: &str, value: &str) {
         "stop_after" => disconnect(group).stop_on_client_after = Some(Ns(seconds())),
         "replace" => disconnect(group).replace = Some(value == "true"),
         "reconcile" => disconnect(group).reconcile = Some(value.into()),
+        "volume" | "reads" => {
+            let (source, access_mode) =
+                value.split_once(':').map(|(id, mode)| (id.into(), mode.into())).unwrap_or_default();
+            let (kind, attachment_mode, read_only) = ("csi".into(), "file-system".into(), key == "reads");
+            let request =
+                VolumeRequest { kind, source, access_mode, attachment_mode, read_only, ..Default::default() };
+            group.volumes.insert("data".into(), request);
+        }
         "cpu" => group.tasks[0].resources.cpu = number(value),
         "release" | "run" | "shutdown" => drop(group.tasks[0].env.insert(key.into(), value.into())),
         other => panic!("no word of a job: {other}"),
     }
+}
+
+/// From `JOB:CONDITION`.
+fn dependency(text: &str) -> Dependency {
+    let (job, condition) = text.split_once(':').unwrap_or((text, "healthy"));
+    Dependency { job: job.into(), condition: condition.into() }
 }
 
 fn disconnect(group: &mut TaskGroup) -> &mut Disconnect {

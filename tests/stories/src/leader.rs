@@ -9,7 +9,7 @@ use controllers::periodic::PeriodicJobs;
 use controllers::{evaluations, plan_check};
 use model::NodeStatus;
 use model::node::NodeEvent;
-use state::{Command, Event, JobOperation, Operation, State};
+use state::{Command, Event, JobOperation, MoveSteps, Operation, State};
 
 use crate::world::World;
 
@@ -52,6 +52,7 @@ impl Leader {
     }
 
     pub(crate) fn follow(&mut self, state: &State, events: &[Event], now_ns: i64) {
+        self.blocked.note_volumes(state.volumes_freed_index());
         for event in events {
             match event {
                 Event::Eval(eval) => {
@@ -100,6 +101,7 @@ impl World {
                 let command = effect.command(tenure, self.seed());
                 self.propose(command);
             }
+            self.lead_volumes();
             if let Some(delivery) = self.leader.broker.deliver(now_ms) {
                 self.schedule(delivery);
             } else if index == self.state.index() {
@@ -125,12 +127,17 @@ impl World {
             let seed = self.seed();
             self.apply(Command::SetNodeStatus { tenure, node_id, status, event: NodeEvent::default(), seed });
         }
-        let Drains { allocs, nodes } = self.leader.drainer.decide(&self.state, self.now_ns, 1_024);
+        let Drains { allocs, nodes, moves } = self.leader.drainer.decide(&self.state, self.now_ns, 1_024);
+        self.checker.before_moves(&self.state, &moves, &self.machines);
         if !allocs.is_empty() || !nodes.is_empty() {
             self.checker.before_drain(&self.state, &allocs, &self.machines, self.now_ns);
             let operation = Operation::AdvanceDrains { tenure, allocs, nodes, seed: self.seed() };
             self.propose(Command::Operate { operation });
         }
+        if moves != MoveSteps::default() {
+            self.propose(Command::Operate { operation: Operation::AdvanceMoves { tenure, steps: moves } });
+        }
+        self.autoscale();
         for launch in self.leader.periodic.tick(self.now_ns, 16) {
             let (job, launch_ns, eval_id) = (launch.job, launch.launch_ns, self.seed().eval_id(0));
             let operation = JobOperation::LaunchPeriodic { tenure: Some(tenure), job, launch_ns, eval_id };
@@ -174,6 +181,6 @@ impl World {
     }
 }
 
-fn ms(time_ns: i64) -> u64 {
+pub(crate) fn ms(time_ns: i64) -> u64 {
     (time_ns / 1_000_000).unsigned_abs()
 }

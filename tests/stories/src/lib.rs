@@ -1,8 +1,11 @@
 //! Tells generated stories to the real state, scheduler and controllers, and checks the promises of
 //! `docs/promises.md` after every command.
 //!
-//! A story is text, one step on a line; `step.rs` lists the steps. Nodes and the clock are modelled, and there is no
-//! raft. A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps.
+//! A story is text, one step on a line; `step.rs` and `pacing.rs` list the steps. Nodes and the clock are modelled,
+//! and there is no raft.
+//!
+//! A story whose first line is `regions N` has several clusters; `federation.rs` lists its steps. One whose
+//! first line is `volumes` is judged by the promises about volumes; `storage.rs` lists its steps.
 
 mod check;
 mod ending;
@@ -11,15 +14,19 @@ mod invent;
 mod job;
 mod leader;
 mod machine;
+mod pacing;
 mod process;
 mod random;
+mod scaling;
 mod shrink;
 mod step;
+mod storage;
 mod world;
 
 pub use check::Breach;
-pub use invent::{invent, invent_regions};
+pub use invent::{invent, invent_pacing, invent_regions};
 pub use shrink::shrink;
+pub use storage::invent_volumes;
 
 use world::World;
 
@@ -39,9 +46,10 @@ pub fn tell(story: &str, verbose: bool) -> Result<(), Breach> {
         return federation::tell(job::number(count).unsigned_abs() as usize, lines.skip(1), verbose);
     }
     let mut world = World::new(verbose);
+    world.checker.volumes_only = lines.next_if_eq(&"volumes").is_some();
     for line in lines {
         world.step(line);
         world.checker.verdict()?;
     }
-    world.end()
+    if world.checker.volumes_only { world.end_with_volumes() } else { world.end() }
 }

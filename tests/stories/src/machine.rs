@@ -49,6 +49,7 @@ impl Machine {
                 ("cpu", mhz) => node.resources.cpu_shares = number(mhz),
                 ("rack", rack) => drop(node.meta.insert("rack".into(), rack.into())),
                 ("old-agent", _) => old_agent = true,
+                ("csi", _) => crate::storage::install_plugin(&mut node),
                 (other, _) => panic!("no word of a node: {other}"),
             }
         }
@@ -92,12 +93,18 @@ impl World {
         if connected {
             self.follow_servers(at);
         }
+        let unmounted = self.mount_volumes(at);
         let Machine { processes, node, old_agent, silent_since_ns, .. } = &mut self.machines[at];
         let busy: Vec<AllocId> =
             processes.iter().filter(|(_, own)| !own.ended()).map(|(id, _)| *id).collect();
         for process in processes.values_mut().filter(|process| !process.ended()) {
-            let waits = busy.contains(&process.alloc.previous_allocation)
+            let waits = unmounted.contains(&process.alloc.id)
+                || busy.contains(&process.alloc.previous_allocation)
                 || process.alloc.preempted_allocations.iter().any(|id| busy.contains(id));
+            if let Some(secret) = self.outside.secrets.get(&process.alloc.job_id).filter(|_| connected) {
+                process.render(*secret);
+            }
+            process.take_turn(self.now_ns, &node.name);
             process.run(self.now_ns, waits, *silent_since_ns, &mut self.flaked);
             process.judge(self.now_ns, &node.name, *old_agent);
         }
@@ -105,9 +112,10 @@ impl World {
         if connected && news && !self.is_late() {
             let Machine { id, processes, node, old_agent, .. } = &mut self.machines[at];
             let changed = processes.values_mut().filter(|process| process.has_news());
-            let updates =
+            let updates: Vec<_> =
                 changed.map(|process| process.report(self.now_ns, &node.name, *old_agent)).collect();
             let (node_id, seed) = (*id, self.seed());
+            self.checker.before_reports(&updates);
             self.apply(Command::UpdateAllocs { node_id, updates, seed });
         }
     }

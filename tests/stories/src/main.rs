@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use clap::Parser;
 use model::injected_faults::{self, Bug};
-use stories::{Breach, invent, invent_regions, shrink, tell};
+use stories::{Breach, invent, invent_pacing, invent_regions, invent_volumes, shrink, tell};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -34,6 +34,12 @@ struct Arguments {
     /// Tell stories of several regions.
     #[arg(long)]
     regions: bool,
+    /// Tell stories about CSI volumes.
+    #[arg(long, conflicts_with = "regions")]
+    volumes: bool,
+    /// Tell stories with dependencies, queues, surges, rebalancing, rolling restarts, autoscaling and backups.
+    #[arg(long, conflicts_with_all = ["regions", "volumes"])]
+    pacing: bool,
     /// Tell the story in this file, and print its course.
     #[arg(long)]
     file: Option<std::path::PathBuf>,
@@ -60,6 +66,14 @@ fn find_planted(arguments: &Arguments) -> bool {
     for bug in Bug::OF_SCHEDULING {
         assert!(injected_faults::plant(Some(bug)), "this package asks for the feature `planted`");
         let mut seeds = arguments.first..arguments.first + arguments.seeds;
+        let invent = match bug {
+            Bug::AttachedBeforeDetach | Bug::DetachedWhileMounted => invent_volumes,
+            Bug::DependencyOnlyRuns
+            | Bug::QueuePlaceFreedEarly
+            | Bug::SurgeEndsEarly
+            | Bug::RoundIgnoresVerdict => invent_pacing,
+            _ => invent,
+        };
         match seeds.find_map(|seed| Some((seed, tell(&invent(seed), false).err()?))) {
             Some((seed, breach)) => println!("{bug}: found by seed {seed}: {breach}"),
             None => {
@@ -74,7 +88,12 @@ fn find_planted(arguments: &Arguments) -> bool {
 fn tell_many(arguments: &Arguments) -> bool {
     let (start, next, told) = (Instant::now(), AtomicU64::new(0), AtomicU64::new(0));
     let found: Mutex<BTreeMap<&str, Vec<(u64, Breach)>>> = Mutex::default();
-    let invent = if arguments.regions { invent_regions } else { invent };
+    let invent = match arguments {
+        Arguments { regions: true, .. } => invent_regions,
+        Arguments { volumes: true, .. } => invent_volumes,
+        Arguments { pacing: true, .. } => invent_pacing,
+        _ => invent,
+    };
     let work = || {
         while arguments.time.is_none_or(|seconds| start.elapsed().as_secs() < seconds) {
             let number = next.fetch_add(1, Ordering::Relaxed);

@@ -3,6 +3,8 @@
 //! The job's word `run` says what the task does: `good` runs, `crash` ends at once, `late` ends after its healthy
 //! verdict, `flaky` ends the first time only, and `deaf` and `deaf-on-NODE` run but fail their check.
 
+mod turn;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -33,12 +35,15 @@ pub(crate) struct Process {
     /// The servers' last list had it.
     pub(crate) listed: bool,
     pub(crate) unreported: bool,
+    /// Its end is reported only after its volumes are unmounted.
+    pub(crate) has_mounts: bool,
     phase: Phase,
     task: TaskState,
     /// The deployment that the verdict is for, and since when the agent has watched, ns.
     watched: Option<(DeploymentId, i64)>,
     healthy: Option<bool>,
     judged_again: bool,
+    turns: turn::Turns,
 }
 
 impl Process {
@@ -48,11 +53,13 @@ impl Process {
             alloc,
             listed: true,
             unreported: false,
+            has_mounts: false,
             phase,
             task,
             watched: None,
             healthy: None,
             judged_again: false,
+            turns: turn::Turns::default(),
         }
     }
 
@@ -67,11 +74,14 @@ impl Process {
     /// True if the task runs and would pass its check.
     pub(crate) fn answers(&self, node: &str) -> bool {
         let run = self.setting("run");
-        self.alive() && run != "deaf" && run.strip_prefix("deaf-on-") != Some(node)
+        self.alive()
+            && !self.turns.in_use.is_wrong
+            && run != "deaf"
+            && run.strip_prefix("deaf-on-") != Some(node)
     }
 
     pub(crate) fn has_news(&self) -> bool {
-        self.unreported && self.listed
+        self.unreported && self.listed && !(self.ended() && self.has_mounts)
     }
 
     fn setting(&self, key: &str) -> &str {
@@ -99,6 +109,10 @@ impl Process {
         (self.phase, self.unreported) = (Phase::Waiting(now_ns + SECOND_NS), true);
         (self.task.state, self.task.last_restart_ns) = (TaskRunState::Pending, now_ns);
         self.task.restarts += 1;
+    }
+
+    pub(crate) fn fail(&mut self, now_ns: i64) {
+        self.end(ClientStatus::Failed, now_ns);
     }
 
     fn end(&mut self, status: ClientStatus, now_ns: i64) {
@@ -131,6 +145,7 @@ impl Process {
                 };
                 (self.phase, self.unreported) = (Phase::Running(now_ns + life_s * SECOND_NS), true);
                 (self.task.state, self.task.started_at_ns) = (TaskRunState::Running, now_ns);
+                self.turns.in_use = self.turns.rendered;
             }
             Phase::Running(end_ns) if now_ns >= end_ns => self.crash(now_ns),
             Phase::Running(_) if batch && now_ns >= self.task.started_at_ns + BATCH_WORK_NS => {
@@ -174,6 +189,7 @@ impl Process {
             task_states: [("t".to_owned(), self.task.clone())].into(),
             healthy: self.healthy,
             judged_again: self.judged_again,
+            restart: self.turns.report,
             deployment_id: self.watched.map(|(id, _)| id).unwrap_or_default(),
             // The servers read the checks only where an agent gives no verdict.
             services: old_agent.then(|| vec![self.registration(node)]),

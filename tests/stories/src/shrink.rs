@@ -15,7 +15,8 @@ pub fn shrink(story: &str, breach: &Breach) -> String {
 
 /// Every story that is one cut simpler, the larger cuts first.
 fn simpler(lines: &[String]) -> Vec<Vec<String>> {
-    let steps = (0..lines.len()).rev().filter(|at| !lines[*at].starts_with("regions "));
+    let steps =
+        (0..lines.len()).rev().filter(|at| !lines[*at].starts_with("regions ") && lines[*at] != "volumes");
     let without_line = steps.map(|at| [&lines[..at], &lines[at + 1..]].concat());
     let mut candidates: Vec<Vec<String>> = without_line.collect();
     let described = |line: &&String| ["job ", "node ", "rollout "].iter().any(|verb| line.starts_with(verb));
@@ -24,7 +25,7 @@ fn simpler(lines: &[String]) -> Vec<Vec<String>> {
         .iter()
         .filter(described)
         .flat_map(|line| line.split(' ').skip(2))
-        .filter(|word| !word.starts_with("type="))
+        .filter(|word| !["type=", "volume=", "reads=", "csi"].iter().any(|kept| word.starts_with(kept)))
     {
         let cut = |line: &String| line.split(' ').filter(|own| *own != word).collect::<Vec<_>>().join(" ");
         candidates.push(lines.iter().map(cut).collect());

@@ -26,7 +26,16 @@ impl World {
             "delays" => self.delays = Some(Random::new(number(name).unsigned_abs())),
             "leader" => self.elect(),
             "gc" => self.collect(name == "allocs"),
-            "job" => self.register(job(name, words)),
+            "volume" | "break" | "mend" | "controller" | "delete" => {
+                self.change_storage(verb, name, words.next().unwrap_or_default())
+            }
+            "job" => {
+                // As in the servers' admission, a version that is not forced keeps the time of the last one that was.
+                let forced_ns = self.state.job(&JobKey::new("default", name)).map_or(0, |old| old.forced_ns);
+                self.register(Job { forced_ns, ..job(name, words) });
+            }
+            "rebalance" => drop(self.rebalance()),
+            "backup" => self.go_on_from_backup(),
             "node" => {
                 let id = NodeId(self.seed().0);
                 self.machines.push(Machine::new(id, name, words));
@@ -55,12 +64,17 @@ impl World {
 
     pub(crate) fn register_copy(&mut self, job: Job) {
         self.checker.asked_to_run(&job.id);
+        let key = job.key();
         let eval = Box::new(self.eval(&job, Trigger::JobRegister));
         let (job, enforce_index, submission) = (Box::new(job), None, None);
         self.apply(Command::RegisterJob { job, eval, enforce_index, preserve_counts: false, submission });
+        // An unchanged job gets no version, and waits for nothing new.
+        if let Some(job) = self.state.job(&key).filter(|job| job.job_modify_index == self.state.index()) {
+            self.checker.after_registration(&self.state, job);
+        }
     }
 
-    fn eval(&mut self, job: &Job, triggered_by: Trigger) -> Evaluation {
+    pub(crate) fn eval(&mut self, job: &Job, triggered_by: Trigger) -> Evaluation {
         let (id, namespace, job_id) = (self.seed().eval_id(0), job.namespace.clone(), job.id.clone());
         let (kind, priority) = (job.kind.clone(), job.priority);
         Evaluation { id, namespace, job_id, kind, priority, triggered_by, ..Evaluation::default() }
@@ -116,6 +130,7 @@ impl World {
             "resume" => DeploymentAction::Resume,
             "fail" => DeploymentAction::Fail,
             "unblock" => DeploymentAction::Unblock,
+            "force" | "dispatch" | "secret" | "load" => return self.change_paced(verb, job, number),
             "stop-alloc" | "crash" | "reschedule" => return self.change_allocs(verb, job, number),
             _ => return self.rewrite_job(verb, job, number, deployment.is_some()),
         };

@@ -11,7 +11,9 @@ use crate::SECOND_NS;
 use crate::check::Checker;
 use crate::leader::{Leader, Proposal};
 use crate::machine::Machine;
+use crate::pacing::Outside;
 use crate::random::Random;
+use crate::storage::Storage;
 
 const START_NS: i64 = 1_000_020 * SECOND_NS;
 
@@ -21,6 +23,8 @@ pub(crate) struct World {
     pub(crate) leader: Leader,
     pub(crate) machines: Vec<Machine>,
     pub(crate) checker: Checker,
+    pub(crate) storage: Storage,
+    pub(crate) outside: Outside,
     /// The leader's commands that are applied only after whatever happens next.
     pub(crate) late: Vec<Proposal>,
     /// Decides which commands and reports are late. Without it, none is.
@@ -40,6 +44,8 @@ impl World {
             now_ns: START_NS,
             machines: Vec::new(),
             checker: Checker::default(),
+            storage: Storage::default(),
+            outside: Outside::default(),
             late: Vec::new(),
             delays: None,
             flaked: BTreeSet::new(),
@@ -60,6 +66,7 @@ impl World {
     pub(crate) fn elect(&mut self) {
         self.apply(Command::BeginTenure { tenure: self.state.tenure() + 1 });
         self.leader = Leader::new(&self.state, self.now_ns);
+        self.storage.volumes = controllers::volumes::Volumes::new(&self.state);
     }
 
     pub(crate) fn seed(&mut self) -> Seed {
@@ -71,8 +78,14 @@ impl World {
     }
 
     pub(crate) fn apply(&mut self, command: Command) -> Outcome {
-        let applied = self.state.apply(Envelope { trace: String::new(), now_ns: self.now_ns, command });
+        let mut envelope = Envelope { trace: String::new(), now_ns: self.now_ns, command };
+        // Followers apply what the log holds, and the encoding leaves out default values.
+        if matches!(envelope.command, Command::Operate { .. }) {
+            envelope = Envelope::decode(&envelope.encode()).expect("a command can be read back");
+        }
+        let applied = self.state.apply(envelope);
         self.leader.follow(&self.state, &applied.events, self.now_ns);
+        applied.events.iter().for_each(|event| self.storage.volumes.note(&self.state, event));
         if self.verbose {
             applied.events.iter().filter_map(describe).for_each(|line| self.say(&format!("    {line}")));
         }
@@ -87,6 +100,7 @@ impl World {
         for at in 0..self.machines.len() {
             self.run_machine(at);
         }
+        self.check_writers();
         self.checker.after_second(&self.state, &self.machines, self.now_ns);
     }
 
@@ -105,9 +119,10 @@ fn describe(event: &Event) -> Option<String> {
             let verdict =
                 health.healthy.map_or("", |healthy| if healthy { " healthy" } else { " unhealthy" });
             let marked = if alloc.desired_transition.should_migrate() { " marked" } else { "" };
+            let paced = alloc.pacing.as_ref().map(|pacing| format!(" {pacing:?}")).unwrap_or_default();
             let status = format!("{}/{}", alloc.desired_status.as_str(), alloc.client_status.as_str());
             let (name, node, version) = (&alloc.name, &alloc.node_name, alloc.job_version);
-            format!("{} {name}@{node} v{version} {status}{canary}{verdict}{marked}", alloc.id.short())
+            format!("{} {name}@{node} v{version} {status}{canary}{verdict}{marked}{paced}", alloc.id.short())
         }
         Event::Deployment(deployment) => {
             let counts = deployment.task_groups.values();
@@ -116,6 +131,7 @@ fn describe(event: &Event) -> Option<String> {
             let (job, version) = (&deployment.job_id, deployment.job_version);
             format!("deployment {job} v{version} {}: {}", counts.join(" "), deployment.status_description)
         }
+        Event::VolumeUse { volume, node } => format!("volume {} changes on {}", volume.id, node.short()),
         Event::Node(node) => {
             format!("{} is {}, draining: {}", node.name, node.status.as_str(), node.drain.is_some())
         }

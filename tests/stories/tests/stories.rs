@@ -1,6 +1,6 @@
 //! The short stories of mended faults, and a few generated ones. `.ci/run` tells thousands.
 
-use stories::{invent, invent_regions, tell};
+use stories::{invent, invent_pacing, invent_regions, invent_volumes, tell};
 
 #[test]
 fn mended_faults_stay_mended() {
@@ -22,5 +22,19 @@ fn generated_stories_keep_every_promise() {
 fn generated_stories_of_several_regions_keep_every_promise() {
     for seed in 1_000_000..1_000_020 {
         assert_eq!(tell(&invent_regions(seed), false), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn generated_stories_about_volumes_keep_every_promise() {
+    for seed in 1_000_000..1_000_100 {
+        assert_eq!(tell(&invent_volumes(seed), false), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn generated_stories_of_waits_moves_and_restarts_keep_every_promise() {
+    for seed in 1_000_000..1_000_100 {
+        assert_eq!(tell(&invent_pacing(seed), false), Ok(()), "seed {seed}");
     }
 }

@@ -24,6 +24,7 @@ const BY_PATH: &[&str] = &[
     "client-agent/src/api/stats/host.rs",
     "client-agent/src/api/stats/processes.rs",
     "client-agent/src/node/access.rs",
+    "client-agent/src/node/devices/files.rs",
     "client-agent/src/node/fingerprint.rs",
     "client-agent/src/node/identity.rs",
     "client-agent/src/node/store.rs",

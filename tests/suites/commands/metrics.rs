@@ -72,3 +72,41 @@ fn the_telemetry_block_selects_the_metrics() {
     let page = agent.get("/v1/metrics");
     assert!(["Counters", "Gauges", "Samples"].iter().all(|kind| page[kind][0]["Name"].is_string()), "{page}");
 }
+
+#[test]
+fn metrics_are_pushed_to_statsd_statsite_and_dogstatsd() {
+    use std::io::{BufRead, BufReader};
+    use std::net::{TcpListener, UdpSocket};
+
+    let [statsd, datadog] = [(); 2].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+    let statsite = TcpListener::bind("127.0.0.1:0").unwrap();
+    let config = format!(
+        r#"name = "n1"
+           telemetry {{
+             use_node_name = true  collection_interval = "100ms"  circonus_check_id = ""  disable_hostname = ""
+             statsd_address = "localhost:{}"  statsite_address = "{}"
+             datadog_address = "{}"  datadog_tags = ["env:test"]
+             filter_default = false  prefix_filter = ["+nomad.nomad.job_summary.running"]
+           }}"#,
+        statsd.local_addr().unwrap().port(),
+        statsite.local_addr().unwrap(),
+        datadog.local_addr().unwrap()
+    );
+    let agent = Agent::with_node(&["-dev"], &config);
+    agent.submit(&job("web", "service", "exec sleep 600", ""));
+    let flat = "nomad.nomad.job_summary.running.web.default.g.n1:1|g";
+    let tagged =
+        "nomad.nomad.job_summary.running:1|g|#env:test,host:n1,job:web,namespace:default,task_group:g";
+    for (socket, line) in [(statsd, flat), (datadog, tagged)] {
+        socket.set_nonblocking(true).unwrap();
+        let mut datagram = [0; 2000];
+        eventually(line, || {
+            socket
+                .recv(&mut datagram)
+                .is_ok_and(|length| datagram[..length] == *format!("{line}\n").as_bytes())
+        });
+    }
+    let stream = statsite.accept().unwrap().0;
+    stream.set_read_timeout(Some(tests::eventually::TIMEOUT)).unwrap();
+    assert!(BufReader::new(stream).lines().take(1000).any(|line| line.unwrap() == flat));
+}

@@ -26,8 +26,22 @@ const WITHOUT_EXAMPLE: &[(&str, &str)] = &[
     ),
     ("put /v1/client/volume", "Only servers send it."),
     ("delete /v1/client/volume/{volume}", "Only servers send it."),
+    ("put /v1/volumes", NEEDS_PLUGIN),
+    ("get /v1/volume/csi/{volume}", NEEDS_PLUGIN),
+    ("put /v1/volume/csi/{volume}", NEEDS_PLUGIN),
+    ("put /v1/volume/csi/{volume}/create", NEEDS_PLUGIN),
+    ("delete /v1/volume/csi/{volume}", NEEDS_PLUGIN),
+    ("delete /v1/volume/csi/{volume}/delete", NEEDS_PLUGIN),
+    ("delete /v1/volume/csi/{volume}/detach", NEEDS_PLUGIN),
+    ("get /v1/volumes/external", NEEDS_PLUGIN),
+    ("get /v1/volumes/snapshot", NEEDS_PLUGIN),
+    ("put /v1/volumes/snapshot", NEEDS_PLUGIN),
+    ("delete /v1/volumes/snapshot", NEEDS_PLUGIN),
+    ("get /v1/plugin/csi/{plugin}", NEEDS_PLUGIN),
     ("put /ui/{rest}", "Only browsers send it."),
 ];
+
+const NEEDS_PLUGIN: &str = "It needs a running CSI plugin. The commands `volume` and `plugin` send it.";
 
 fn repository(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)

@@ -86,6 +86,7 @@ fn requests() -> Vec<(&'static str, Value)> {
         ("PUT /v1/search", json!({ "Context": "all", "Prefix": "wa" })),
         ("PUT /v1/search/fuzzy", json!({ "Context": "all", "Text": "walk" })),
         ("PUT /v1/operator/whatif", json!({ "Drain": "{node}" })),
+        ("PUT /v1/operator/rebalance", json!({ "Moves": [] })),
         ("PUT /v1/operator/autopilot/configuration", json!({ "CleanupDeadServers": true })),
         ("GET /v1/operator/autopilot/health", none()),
         ("GET /v1/operator/keyring/keys", none()),

@@ -4,10 +4,12 @@
 
 mod acl;
 mod autopilot;
+mod autoscaling;
 mod backup;
 mod clocks;
 mod collection;
 mod connections;
+mod csi;
 mod damaged;
 mod equal_queries;
 mod feature_level;
@@ -27,6 +29,7 @@ mod regions;
 mod replace;
 mod restore;
 mod rolling;
+mod scheduled_backups;
 mod secured;
 mod tasks;
 mod tls;

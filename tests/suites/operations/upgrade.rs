@@ -123,6 +123,10 @@ async fn too_early(cluster: &Cluster, leader: usize, older: &BTreeSet<usize>, ba
         let refusal = cluster.put(asked, "/v1/jobs", &never_replaced("refused")).await.unwrap_err();
         assert!(refusal.to_string().contains(&remedy), "{refusal}");
     }
+    let task = serde_json::json!({ "Name": "t", "Driver": "raw_exec", "Config": { "command": "true" } });
+    let waiting = serde_json::json!({ "ID": "waits", "DependsOn": [{ "Job": "db" }], "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+    let refusal = cluster.put(leader, "/v1/jobs", &serde_json::json!({ "Job": waiting })).await.unwrap_err();
+    assert!(refusal.to_string().contains(&remedy), "{refusal}");
 }
 
 async fn replicas_are_equal_at(cluster: &Cluster, level: FeatureLevel) {

@@ -69,6 +69,7 @@ async fn job_wait_ends_with_an_error_when_the_job_fails() {
     let rules = update(r#"min_healthy_time = "1m""#);
     site.run(&service("web").with(rules).with(NO_RESTART).with(NEVER).runs("sleep 1; exit 3")).await;
     site.prints("job wait web", 1, "The deployment of version 0 failed").await;
+    site.prints("job stop web", 0, "Monitoring deployment").await;
 }
 
 #[tokio::test]
@@ -90,4 +91,12 @@ async fn the_event_of_a_purge_says_deleted_and_that_of_a_stop_does_not() {
         deleted = ends.map(|event| event["Payload"]["Deleted"] == true).collect();
     }
     assert_eq!(deleted, [false, true]);
+}
+
+#[test]
+fn a_command_fails_when_its_output_cannot_be_written() {
+    let full = std::fs::File::create("/dev/full").unwrap();
+    let ended = std::process::Command::new(crate::BIN).arg("version").stdout(full).output().unwrap();
+    let said = String::from_utf8_lossy(&ended.stderr);
+    assert!(ended.status.code() == Some(1) && said.contains("Error writing the output"), "{ended:?}");
 }

@@ -31,6 +31,7 @@ pub(crate) struct JobFile {
     kind: &'static str,
     job_blocks: String,
     group_blocks: String,
+    task_blocks: String,
     count: u64,
     script: String,
     release: u64,
@@ -41,8 +42,17 @@ pub(crate) fn service(id: &'static str) -> JobFile {
 }
 
 pub(crate) fn of_type(kind: &'static str, id: &'static str) -> JobFile {
-    let (job_blocks, group_blocks) = (String::new(), String::new());
-    JobFile { id, kind, job_blocks, group_blocks, count: 1, script: "exec sleep 3600".to_owned(), release: 0 }
+    let (job_blocks, group_blocks, task_blocks) = Default::default();
+    JobFile {
+        id,
+        kind,
+        job_blocks,
+        group_blocks,
+        task_blocks,
+        count: 1,
+        script: "exec sleep 3600".to_owned(),
+        release: 0,
+    }
 }
 
 impl JobFile {
@@ -54,6 +64,11 @@ impl JobFile {
     /// Adds a block to the job.
     pub(crate) fn with_on_job(&self, block: impl AsRef<str>) -> JobFile {
         JobFile { job_blocks: format!("{}{}\n", self.job_blocks, block.as_ref()), ..self.clone() }
+    }
+
+    /// Adds a block to the task.
+    pub(crate) fn with_on_task(&self, block: impl AsRef<str>) -> JobFile {
+        JobFile { task_blocks: format!("{}{}\n", self.task_blocks, block.as_ref()), ..self.clone() }
     }
 
     pub(crate) fn count(&self, count: u64) -> JobFile {
@@ -71,7 +86,9 @@ impl JobFile {
     }
 
     pub(crate) fn text(&self) -> String {
-        let JobFile { id, kind, job_blocks, group_blocks, count, script, release } = self;
+        let JobFile { id, kind, job_blocks, group_blocks, task_blocks, count, script, release } = self;
+        let small_logs = block("logs", "max_files = 1, max_file_size = 1");
+        let logs = if task_blocks.contains("logs {") { "" } else { &small_logs };
         let script = json!(script);
         format!(
             r#"job "{id}" {{
@@ -88,10 +105,8 @@ impl JobFile {
         args    = ["-c", {script}]
       }}
       env {{ RELEASE = "{release}" }}
-      logs {{
-        max_files     = 1
-        max_file_size = 1
-      }}
+      {logs}
+      {task_blocks}
       resources {{
         cpu    = 20
         memory = 32

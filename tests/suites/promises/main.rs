@@ -10,6 +10,7 @@ mod disconnects;
 mod drains;
 mod job_file;
 mod launches;
+mod pacing;
 mod reasons;
 mod seen;
 mod site;

@@ -1,9 +1,8 @@
 //! A cluster of one server and some client agents, and what an operator does with it.
 
+mod command;
 mod jobs;
 mod nodes;
-
-use std::process::Stdio;
 
 use serde_json::Value;
 use tests::cluster::{Cluster, Setup, Times};
@@ -60,12 +59,8 @@ impl Site {
     /// Runs a command line, whose words are separated by single blanks, in the cluster's directory. Returns the exit
     /// status and both outputs.
     pub(crate) async fn command(&self, line: &str) -> (i32, String) {
-        let mut command = tokio::process::Command::new(BIN);
-        command.args(line.split(' ')).env("NOMAD_ADDR", self.cluster.address(0));
-        command.current_dir(self.cluster.dir()).stdin(Stdio::null()).kill_on_drop(true);
-        let output = tokio::time::timeout(tests::eventually::TIMEOUT, command.output()).await;
-        let output = output.unwrap_or_else(|_| panic!("{line} does not end")).unwrap();
-        (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+        let (exit, out, err) = self.begin(line).end().await;
+        (exit, out + &err)
     }
 
     /// Asserts a command line's exit status and that its output contains `part`.

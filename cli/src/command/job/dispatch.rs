@@ -2,10 +2,11 @@
 
 use super::of_kind;
 use crate::args::{General, Watch};
+use crate::attach::{self, Refusal};
 use crate::command::shared::job_file;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use crate::http::path_segment;
+use crate::http::{ApiClient, path_segment};
 use crate::{monitor, output};
 use api::job_actions::DispatchRequest;
 use clap::Args;
@@ -22,6 +23,9 @@ struct JobDispatch {
     general: General,
     #[command(flatten)]
     watch: Watch,
+    /// Print the output of the job's tasks, and exit with their status
+    #[arg(long)]
+    attach: bool,
     /// Metadata for the dispatched job. May be repeated
     #[arg(long, value_name = "key=value")]
     meta: Vec<String>,
@@ -51,6 +55,9 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
+    if args.attach && args.watch.detach {
+        return Err(Refusal::Detached.into());
+    }
     let prefix = args.arguments.first().map_or("", String::as_str);
     let body = DispatchRequest {
         meta: meta(&args.meta)?,
@@ -61,6 +68,9 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
     };
     let client = client(&args.general)?;
     let stub = of_kind(&client, prefix, "parameterized", |job| job.parameterized_job).await?;
+    if args.attach && stub.periodic {
+        return Err(Refusal::Periodic.into());
+    }
     let client = client.in_namespace(&stub.namespace);
     let token = args.idempotency_token.as_deref().filter(|token| !token.is_empty());
     let query: Vec<_> = token.map(|token| ("idempotency_token", token)).into_iter().collect();
@@ -70,17 +80,29 @@ async fn run(args: &JobDispatch, console: Console) -> Result<u8, Failure> {
         .await
         .map_err(|e| Failure::because("Failed to dispatch job", &e))?;
     let text = |name: &str| answer[name].as_str().unwrap_or_default().to_owned();
-    let eval = text("EvalID");
-    let mut pairs = vec![("Dispatched Job ID", text("DispatchedJobID"))];
+    let (eval, child) = (text("EvalID"), text("DispatchedJobID"));
+    let mut pairs = vec![("Dispatched Job ID", child.clone())];
     if !eval.is_empty() {
         pairs.push(("Evaluation ID", output::id(&eval, args.watch.verbose).to_owned()));
     }
+    if args.attach {
+        console.error(output::key_values(&pairs));
+        return attach::follow(&client, console, &child, None, args.watch.verbose).await;
+    }
+    let place = queue_position(&client, &child).await;
+    pairs.extend(place.map(|place| ("Queue Position", place.to_string())));
     console.line(output::key_values(&pairs));
     if args.watch.detach || eval.is_empty() {
         return Ok(0);
     }
     console.line("");
     monitor::evaluation(&client, console, &eval, args.watch.verbose).await
+}
+
+/// The child's place in its parent's queue. A token that may only dispatch does not learn it.
+async fn queue_position(client: &ApiClient, child: &str) -> Option<u64> {
+    let (job, _) = client.get::<Value>(&format!("/v1/job/{}", path_segment(child)), &[]).await.ok()?;
+    job["QueuePosition"].as_u64()
 }
 
 fn meta(given: &[String]) -> Result<Dict, Failure> {

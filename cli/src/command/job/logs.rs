@@ -5,17 +5,15 @@ use crate::command::shared::alloc_target::{fetch_alloc, tasks};
 use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::find;
 use crate::http::{ApiClient, HttpError, path_segment};
-use crate::{find, output};
+use crate::output::{self, Prefixed};
 use api::allocations::AllocStub;
 use clap::Args;
 use futures::StreamExt;
 
 /// Maximum number of tasks to read.
 const TASKS_MAX: usize = 256;
-
-/// Lines longer than this many bytes are split.
-const LINE_MAX: usize = 64 << 10;
 
 #[derive(Debug, Args)]
 struct JobLogs {
@@ -130,7 +128,7 @@ impl Source {
         let chunks = client.stream(&path, &query).await.map_err(|e| failed(&e))?;
         let mut chunks = std::pin::pin!(chunks);
         let mut tail = args.part.tail.then(|| Tail::of(lines));
-        let mut text = Prefixed { prefix: &self.prefix, open: Vec::new() };
+        let mut text = Prefixed::new(&self.prefix);
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk.map_err(|e| failed(&e))?;
             match &mut tail {
@@ -149,64 +147,5 @@ impl Source {
         }
         console.write(&text.end());
         Ok(())
-    }
-}
-
-/// Buffers output into complete lines and prefixes each.
-struct Prefixed<'a> {
-    prefix: &'a str,
-    open: Vec<u8>,
-}
-
-impl Prefixed<'_> {
-    /// Appends bytes and returns the completed lines.
-    fn push(&mut self, bytes: &[u8]) -> Vec<u8> {
-        let mut out = Vec::new();
-        for byte in bytes {
-            self.open.push(*byte);
-            if *byte == b'\n' {
-                self.flush(&mut out);
-            } else if self.open.len() >= LINE_MAX {
-                self.open.push(b'\n');
-                self.flush(&mut out);
-            }
-        }
-        out
-    }
-
-    /// The last line, if it has no line feed.
-    fn end(mut self) -> Vec<u8> {
-        let mut out = Vec::new();
-        if !self.open.is_empty() {
-            self.open.push(b'\n');
-            self.flush(&mut out);
-        }
-        out
-    }
-
-    fn flush(&mut self, out: &mut Vec<u8>) {
-        out.extend_from_slice(self.prefix.as_bytes());
-        out.append(&mut self.open);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_line_gets_the_prefix() {
-        let mut text = Prefixed { prefix: "[5760a811 t] ", open: Vec::new() };
-        assert_eq!(text.push(b"one\ntw"), b"[5760a811 t] one\n");
-        assert_eq!(text.push(b"o\nthree"), b"[5760a811 t] two\n");
-        assert_eq!(text.end(), b"[5760a811 t] three\n");
-    }
-
-    #[test]
-    fn an_overlong_line_is_split() {
-        let mut text = Prefixed { prefix: "", open: Vec::new() };
-        let out = text.push(&vec![b'x'; LINE_MAX + 1]);
-        assert_eq!((out.len(), out.last()), (LINE_MAX + 1, Some(&b'\n')));
-        assert_eq!(text.end(), b"x\n");
     }
 }

@@ -24,6 +24,9 @@ struct JobPlan {
     /// Display the diff against the registered job. Default true
     #[arg(long)]
     diff: Option<bool>,
+    /// Plan what `job run -force` would do
+    #[arg(long)]
+    force: bool,
     /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
     #[arg(long)]
     policy_override: bool,
@@ -86,8 +89,11 @@ async fn plan(
     failed: &str,
 ) -> Result<PlanResponse, Failure> {
     let path = format!("/v1/job/{}/plan", path_segment(job_file::field(job, "ID").unwrap_or_default()));
-    let body =
+    let mut body =
         json!({ "Diff": args.diff.unwrap_or(true), "Job": job, "PolicyOverride": args.policy_override });
+    if args.force {
+        body["Force"] = json!(true);
+    }
     let (answer, _) =
         client.put::<_, Value>(&path, &[], &body).await.map_err(|e| Failure::because(failed, &e))?;
     decode(failed, &answer)
@@ -124,6 +130,9 @@ fn run_flags(args: &JobPlan) -> String {
     let General { address, region, namespace, .. } = &args.general;
     for (name, value) in [("address", address), ("region", region), ("namespace", namespace)] {
         flags.extend(value.as_deref().map(|value| format!("-{name}={} ", shell::word(value))));
+    }
+    if args.force {
+        flags.push_str("-force ");
     }
     if args.source.json {
         flags.push_str("-json ");

@@ -1,6 +1,7 @@
 //! `job run`: run a new job or update an existing one.
 
 use crate::args::{General, Source};
+use crate::attach::{self, Refusal};
 use crate::command::shared::{Raw, hint, job_client, job_file, multiregion, now_ns, parse_index, print_raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
@@ -16,6 +17,9 @@ use serde_json::{Value, json};
 struct JobRun {
     #[command(flatten)]
     general: General,
+    /// Print the output of a batch job's tasks, and exit with their status
+    #[arg(long)]
+    attach: bool,
     /// Register the job only if its JobModifyIndex matches. With 0, the job must not exist yet
     #[arg(long, value_name = "index")]
     check_index: Option<String>,
@@ -25,6 +29,9 @@ struct JobRun {
     /// Priority of the evaluation, 1 to 100. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<i32>,
+    /// Make a new version that replaces all allocations, or runs a batch job again, even if the job is unchanged
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     source: Source,
     /// Print the job as JSON instead of submitting it
@@ -81,6 +88,9 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
             .map_err(|e| Failure::new(format!("Error getting job struct: {e}")))?;
         return print_raw(console, &Raw::Json, &json!({ "Job": job }));
     }
+    if args.attach {
+        check_attach(args, &job)?;
+    }
     let client = job_client(&args.general, &job)?;
     let (id, regions) =
         (job_file::field(&job, "ID").unwrap_or_default().to_owned(), multiregion::regions(&job));
@@ -98,7 +108,11 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     let answer: RegisterResponse = api::json::from_value(&answer)
         .map_err(|e| Failure::new(format!("Error submitting job: decoding the response: {e}")))?;
     if !answer.warnings.is_empty() {
-        console.line(format!("Job Warnings:\n{}\n", crate::output::listed(&answer.warnings)));
+        let warnings = format!("Job Warnings:\n{}\n", crate::output::listed(&answer.warnings));
+        if args.attach { console.error(warnings) } else { console.line(warnings) }
+    }
+    if args.attach {
+        return attach::follow(&client, console, &id, Some(answer.eval_create_index), args.verbose).await;
     }
     if !left.is_empty() {
         let (path, names) = (format!("/v1/job/{}", path_segment(&id)), left.join(", "));
@@ -119,12 +133,27 @@ async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
     monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
 }
 
+fn check_attach(args: &JobRun, job: &Value) -> Result<(), Refusal> {
+    let kind = job_file::field(job, "Type").unwrap_or("service");
+    let refusals = [
+        (args.detach, Refusal::Detached),
+        (!matches!(kind, "batch" | "sysbatch"), Refusal::NeverEnds(kind.to_owned())),
+        (job_file::has(job, "Periodic"), Refusal::Periodic),
+        (job_file::has(job, "ParameterizedJob"), Refusal::Parameterized),
+        (!multiregion::regions(job).is_empty(), Refusal::Multiregion),
+    ];
+    refusals.into_iter().find(|(applies, _)| *applies).map_or(Ok(()), |(_, refusal)| Err(refusal))
+}
+
 fn request(args: &JobRun, job: Value, submission: Value) -> Result<Value, Failure> {
     let mut body = json!({ "Job": job, "Submission": submission });
     if let Some(text) = args.check_index.as_deref().filter(|text| !text.is_empty()) {
         let index = parse_index("check-index", text)?;
         body["EnforceIndex"] = json!(true);
         body["JobModifyIndex"] = json!(index);
+    }
+    if args.force {
+        body["Force"] = json!(true);
     }
     body["PreserveCounts"] = json!(args.preserve_counts);
     body["PreserveResources"] = json!(args.preserve_resources);
@@ -141,7 +170,7 @@ fn submit_error(error: &HttpError) -> Failure {
 }
 
 async fn ui_hint(args: &JobRun, client: &ApiClient) -> Option<Hint> {
-    if args.output {
+    if args.output || args.attach {
         return None;
     }
     // Standard input has been read already, and cannot be read again.

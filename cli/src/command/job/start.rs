@@ -39,13 +39,52 @@ async fn run(args: &JobStart, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new(format!("Job {:?} has not been stopped", stub.id)));
     }
     job["Stop"] = json!(false);
+    let (versions, _) =
+        client.get::<Value>(&format!("{path}/versions"), &[]).await.map_err(|e| failed(&e))?;
+    let last_run =
+        versions["Versions"].as_array().into_iter().flatten().find(|version| version["Stop"] != true);
+    let is_scaled = restore_scaling(&mut job, last_run.unwrap_or(&Value::Null));
     let (answer, _) =
         client.put::<_, Value>("/v1/jobs", &[], &json!({ "Job": job })).await.map_err(|e| failed(&e))?;
     if let Some(warnings) = answer["Warnings"].as_str().filter(|_| stub.multiregion.is_some()) {
         console.line(format!("Job Warnings:\n{}\n", crate::output::listed(warnings)));
     }
-    console.error(
-        "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
-    );
+    if !is_scaled {
+        console.error(
+            "All scaling policies for this job were disabled when it was stopped, resubmit it to enable them again.",
+        );
+    }
     monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "Job start successful\n").await
+}
+
+/// Enables the groups' scaling policies that a stop has disabled. Returns true if any policy is enabled then: an
+/// imported job has never run here, and has its policies as they were.
+fn restore_scaling(job: &mut Value, last_run: &Value) -> bool {
+    let earlier = last_run["TaskGroups"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let was_enabled = |group: &Value| {
+        earlier.iter().any(|own| own["Name"] == group["Name"] && own["Scaling"]["Enabled"] == true)
+    };
+    let groups = job["TaskGroups"].as_array_mut().into_iter().flatten();
+    let mut is_scaled = false;
+    for group in groups.filter(|group| group["Scaling"].is_object()) {
+        if was_enabled(group) {
+            group["Scaling"]["Enabled"] = json!(true);
+        }
+        is_scaled |= group["Scaling"]["Enabled"] == true;
+    }
+    is_scaled
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_enabled_policy_counts_whether_restored_or_not() {
+        let job = |enabled: bool| json!({"TaskGroups": [{"Name": "g", "Scaling": {"Enabled": enabled}}]});
+        assert!(restore_scaling(&mut job(true), &Value::Null));
+        assert!(restore_scaling(&mut job(false), &job(true)));
+        assert!(!restore_scaling(&mut job(false), &job(false)));
+        assert!(!restore_scaling(&mut json!({"TaskGroups": [{"Name": "g"}]}), &Value::Null));
+    }
 }

@@ -5,8 +5,9 @@ use crate::command::shared::{Raw, hint, multiregion, now_ns, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
 use crate::http::{ApiClient, Query, path_segment};
-use crate::{find, reasons, view};
+use crate::{find, output, reasons, view};
 use api::deployments::Deployment;
+use api::explain::JobExplanation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
 use clap::Args;
@@ -136,6 +137,14 @@ async fn print_one(
         console
             .line(format!("\n{}", view::job::sections(console, &job, summary.as_ref(), children.as_deref())));
         return Ok(0);
+    }
+    if view::job::may_wait(&job) {
+        let explanation = get_optional::<JobExplanation>(&client, &format!("{path}/explain"), "job").await?;
+        let waits: Vec<_> =
+            explanation.iter().flat_map(|job| &job.waits).map(|wait| output::visible(wait)).collect();
+        if !waits.is_empty() {
+            console.line(format!("\n{}\n{}", console.heading("Waiting"), waits.join("\n")));
+        }
     }
     let mut details = view::job::Details {
         summary: get_optional::<JobSummary>(&client, &format!("{path}/summary"), "job summary").await?,

@@ -38,7 +38,7 @@ pub(super) fn command() -> Command {
         .arity(Arity::one("<job>"))
 }
 
-fn seconds_or_duration(text: &str) -> Result<Duration, GoError> {
+pub(in crate::command) fn seconds_or_duration(text: &str) -> Result<Duration, GoError> {
     if let Ok(seconds) = text.parse() {
         return Ok(Duration::from_secs(seconds));
     }

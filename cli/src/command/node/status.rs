@@ -170,7 +170,14 @@ async fn print_one(
     }
     let node: Node =
         api::json::from_value(&answer).map_err(|e| Failure::new(format!("Error querying node info: {e}")))?;
-    console.line(view::node::block(&node, args.short));
+    let mut volumes = Vec::new();
+    if node.csi_node_plugins.is_some() {
+        // A token that reads nodes need not list volumes.
+        let query = [("type", "csi"), ("node_id", id)];
+        let found = client.in_namespace("*").get::<Vec<api::csi::VolumeStub>>("/v1/volumes", &query).await;
+        volumes.extend(found.into_iter().flat_map(|(found, _)| found).map(|volume| volume.id));
+    }
+    console.line(view::node::block(&node, &volumes, args.short));
     let allocs = allocations(client, id).await?;
     if !args.short {
         console.line(format!("\n{}\n{}", console.heading("Node Events"), view::node::events(&node)));
@@ -185,6 +192,9 @@ async fn print_one(
             console.heading("Allocated Resources"),
             view::node::allocated(&node, &allocs)
         ));
+        if let Some(devices) = view::node::devices(&node, &allocs, args.verbose) {
+            console.line(format!("\n{}\n{devices}", console.heading("Devices")));
+        }
     }
     if args.stats {
         print_stats(client, console, id).await;

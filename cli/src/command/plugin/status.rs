@@ -1,11 +1,13 @@
 //! `plugin status`: display the status of plugins.
 
+use super::view;
 use crate::args::ListArgs;
-use crate::command::shared::{Raw, print_raw, raw};
+use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::http::path_segment;
+use api::csi::Plugin;
 use clap::Args;
-use serde_json::Value;
 
 #[derive(Debug, Args)]
 struct PluginStatus {
@@ -14,10 +16,10 @@ struct PluginStatus {
     /// The plugin type; only csi is valid
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
-    /// Accepted for compatibility; has no effect
+    /// Display only the summary
     #[arg(long)]
     short: bool,
-    /// Accepted for compatibility; has no effect
+    /// Also display capabilities and topologies
     #[arg(long)]
     verbose: bool,
     /// ID or prefix; without one, plugins are listed.
@@ -28,7 +30,6 @@ struct PluginStatus {
 pub(super) fn command() -> Command {
     Command::new("status", "Display the status of plugins", run)
         .usage("[options] [<plugin>]")
-        .note("Drover has no CSI plugins, so the list is always empty.")
         .example("-type=csi")
         .arity(Arity::at_most(1, "This command takes either no arguments or one: <plugin>"))
 }
@@ -39,20 +40,19 @@ async fn run(args: &PluginStatus, console: Console) -> Result<u8, Failure> {
         return Err(Failure::new("Error: -type must be csi or omitted"));
     }
     let client = client(&args.list.general)?;
-    let (found, _) = client
-        .get::<Vec<Value>>("/v1/plugins", &[("type", "csi")])
-        .await
-        .map_err(|e| Failure::because("Error querying CSI plugins", &e))?;
-    if let Some(id) = args.id.as_deref().filter(|id| !id.is_empty()) {
-        let named = |plugin: &Value| plugin["ID"].as_str().is_some_and(|own| own.starts_with(id));
-        let found: Vec<Value> = found.into_iter().filter(named).collect();
-        if found.is_empty() {
-            return Err(Failure::new(format!(
-                "Error querying CSI plugins: No plugins(s) with prefix or ID {id:?} found"
-            )));
+    if let Some(prefix) = args.id.as_deref().filter(|id| !id.is_empty()) {
+        let path = format!("/v1/plugin/csi/{}", path_segment(&super::find(&client, prefix).await?));
+        let (plugin, _) = client
+            .get::<Plugin>(&path, &[])
+            .await
+            .map_err(|e| Failure::because("Error querying plugin", &e))?;
+        if let Some(raw) = &raw {
+            return print_raw(console, raw, &plugin);
         }
-        return print_raw(console, raw.as_ref().unwrap_or(&Raw::Json), &found);
+        view::show(&plugin, args.verbose, args.short, console);
+        return Ok(0);
     }
+    let found = super::list(&client).await?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &found);
     }
@@ -61,5 +61,6 @@ async fn run(args: &PluginStatus, console: Console) -> Result<u8, Failure> {
         console.error("No CSI plugins");
         return Ok(0);
     }
-    print_raw(console, &Raw::Json, &found)
+    console.line(view::table(&found));
+    Ok(0)
 }

@@ -1,11 +1,11 @@
-//! `volume create`: create a host volume on a node.
+//! `volume create`: create a host volume or a CSI volume.
 
 use super::host::{self, VolumeWrite};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
 pub(super) fn command() -> Command {
-    Command::new("create", "Create a host volume on a node", run)
+    Command::new("create", "Create a host volume or a CSI volume", run)
         .usage("[options] <input>")
         .example("uploads.hcl")
         .arity(Arity::one("<input>"))

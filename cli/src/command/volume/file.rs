@@ -1,4 +1,4 @@
-//! Parses host volume specifications, in HCL or HCL's JSON syntax.
+//! Parses volume specifications, in HCL or HCL's JSON syntax.
 
 use crate::command::shared::spec::{self, Examples};
 use crate::console::Failure;
@@ -29,26 +29,38 @@ parameters {
     json: "{\n  \"type\": \"host\",\n  \"name\": \"data\",\n  \"plugin_id\": \"mkdir\"\n}\n",
 };
 
-pub(super) fn only_host(kind: &str) -> Result<(), String> {
+/// A volume of either type.
+#[derive(Debug)]
+pub(super) enum Specification {
+    Host(Box<DynamicVolume>),
+    Csi(Box<api::csi::Volume>),
+}
+
+pub(super) fn is_host(kind: &str) -> Result<bool, String> {
     match kind {
-        "host" => Ok(()),
-        "csi" => Err("CSI volumes are not supported".to_owned()),
-        _ => Err(format!("the type of a volume must be \"host\", not {kind:?}")),
+        "host" | "csi" => Ok(kind == "host"),
+        _ => Err(format!("the type of a volume must be \"host\" or \"csi\", not {kind:?}")),
     }
 }
 
-pub(super) fn read(path: &str) -> Result<DynamicVolume, Failure> {
+pub(super) fn read(path: &str) -> Result<Specification, Failure> {
     let text = spec::text(path).map_err(|why| Failure::new(format!("Failed to read file: {why}")))?;
     parse(&text, path).map_err(|why| Failure::new(format!("Error decoding the volume definition: {why}")))
 }
 
-fn parse(text: &str, path: &str) -> Result<DynamicVolume, String> {
+fn parse(text: &str, path: &str) -> Result<Specification, String> {
     let file = runtime::config::values(text.trim_start_matches('\u{feff}'), path.as_ref())
         .map_err(|error| error.to_string())?;
-    only_host(file["type"].as_str().unwrap_or_default())?;
-    let mut volume = DynamicVolume::default();
+    let mut volume = match is_host(&file["type"].as_str().unwrap_or_default().to_lowercase())? {
+        true => Specification::Host(Box::default()),
+        false => Specification::Csi(Box::default()),
+    };
     for (key, value) in file.as_object().into_iter().flatten() {
-        set(&mut volume, key, value).map_err(|why| format!("{path}: {key}: {why}"))?;
+        let taken = match &mut volume {
+            Specification::Host(volume) => set(volume, key, value),
+            Specification::Csi(volume) => super::csi::file::set(volume, key, value),
+        };
+        taken.map_err(|why| format!("{path}: {key}: {why}"))?;
     }
     Ok(volume)
 }
@@ -67,12 +79,7 @@ fn set(volume: &mut DynamicVolume, key: &str, value: &Value) -> Result<(), Strin
         "capacity_min" => volume.capacity_min_bytes = size(value)?,
         "capacity_max" => volume.capacity_max_bytes = size(value)?,
         "parameters" => volume.parameters.extend(blocks(value)?.into_iter().flatten()),
-        "capability" => {
-            for block in blocks(value)? {
-                let [access_mode, attachment_mode] = fields(block, ["access_mode", "attachment_mode"])?;
-                volume.capabilities.push(VolumeCapability { access_mode, attachment_mode });
-            }
-        }
+        "capability" => volume.capabilities.extend(capabilities(value)?),
         "constraint" => {
             for block in blocks(value)? {
                 let [l_target, operand, r_target] = fields(block, ["attribute", "operator", "value"])?;
@@ -85,7 +92,20 @@ fn set(volume: &mut DynamicVolume, key: &str, value: &Value) -> Result<(), Strin
     Ok(())
 }
 
-fn text(value: &Value) -> Result<String, String> {
+pub(super) fn capabilities(value: &Value) -> Result<Vec<VolumeCapability>, String> {
+    let capability = |block| {
+        let [access_mode, attachment_mode] = fields(block, ["access_mode", "attachment_mode"])?;
+        Ok(VolumeCapability { access_mode, attachment_mode })
+    };
+    blocks(value)?.into_iter().map(capability).collect()
+}
+
+/// The elements of a list, or the one value that stands in its place.
+pub(super) fn repeated(value: &Value) -> &[Value] {
+    value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice)
+}
+
+pub(super) fn text(value: &Value) -> Result<String, String> {
     match value {
         Value::String(text) => Ok(text.clone()),
         Value::Number(_) | Value::Bool(_) => Ok(value.to_string()),
@@ -93,18 +113,18 @@ fn text(value: &Value) -> Result<String, String> {
     }
 }
 
-fn size(value: &Value) -> Result<i64, String> {
+pub(super) fn size(value: &Value) -> Result<i64, String> {
     let bytes = runtime::config::bytes(&text(value)?).and_then(|bytes| bytes.try_into().ok());
     bytes.ok_or_else(|| format!("expected a whole number with a unit, such as \"10GiB\", found {value}"))
 }
 
 /// Reads a block that may be repeated.
-fn blocks(value: &Value) -> Result<Vec<BTreeMap<String, String>>, String> {
+pub(super) fn blocks(value: &Value) -> Result<Vec<BTreeMap<String, String>>, String> {
     let block = |value: &Value| {
         let entries = value.as_object().ok_or("expected a block")?.iter();
         entries.map(|(key, value)| Ok((key.clone(), text(value)?))).collect()
     };
-    value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice).iter().map(block).collect()
+    repeated(value).iter().map(block).collect()
 }
 
 fn fields<const N: usize>(
@@ -125,14 +145,38 @@ mod tests {
     #[test]
     fn blocks_may_repeat_and_errors_name_their_key() {
         let more = "capacity_min = \"1GiB\"\ncapability { access_mode = \"a\" }\ncapability { access_mode = \"b\" }\n";
-        let volume =
-            parse(&format!("\u{feff}{}{more}", EXAMPLES.hcl).replace('\n', "\r\n"), "v.hcl").unwrap();
+        let text = format!("\u{feff}{}{more}", EXAMPLES.hcl).replace('\n', "\r\n");
+        let Ok(Specification::Host(volume)) = parse(&text, "v.hcl") else { panic!("no host volume") };
         assert_eq!(
             (volume.capacity_min_bytes, volume.capabilities.len(), &*volume.parameters["mode"]),
             (1 << 30, 2, "0755")
         );
-        assert_eq!(parse(EXAMPLES.json, "-").unwrap().name, "data");
+        assert!(
+            matches!(parse(EXAMPLES.json, "-"), Ok(Specification::Host(volume)) if volume.name == "data")
+        );
         assert!(parse("type = \"host\"\nnmae = \"x\"", "v.hcl").unwrap_err().starts_with("v.hcl: nmae: "));
-        assert!(parse("type = \"csi\"", "v.hcl").unwrap_err().contains("CSI"));
+    }
+
+    #[test]
+    fn a_csi_volume_has_nested_blocks_and_its_secrets_stay_out_of_errors() {
+        let examples = super::super::csi::file::EXAMPLES;
+        let more = r#"
+            secrets { key = "hush" }
+            topology_request {
+              required {
+                topology { segments { zone = "a" } }
+                topology { segments = { "x.io/zone" = "b", rack = "1" } }
+              }
+            }"#;
+        let Ok(Specification::Csi(volume)) = parse(&format!("{}{more}", examples.hcl), "v.hcl") else {
+            panic!("no CSI volume")
+        };
+        let places: Vec<_> =
+            volume.requested_topologies.unwrap().required.iter().map(ToString::to_string).collect();
+        assert_eq!(places, ["zone=a", "rack=1, x.io/zone=b"]);
+        assert_eq!((volume.requested_capacity_min, &*volume.secrets.unwrap()["key"]), (10 << 30, "hush"));
+        assert!(matches!(parse(examples.json, "-"), Ok(Specification::Csi(volume)) if volume.id == "data"));
+        let error = parse("type = \"csi\"\nsecrets { key = [\"hush\"] }", "v.hcl").unwrap_err();
+        assert_eq!(error, "v.hcl: secrets: expected a block of strings");
     }
 }

@@ -14,7 +14,7 @@ use serde_json::Value;
 pub(super) struct VolumeWrite {
     #[command(flatten)]
     pub(super) general: General,
-    /// Update the volume with this id or prefix
+    /// Update the host volume with this id or prefix
     #[arg(long, value_name = "id")]
     pub(super) id: Option<String>,
     /// Print only the line with the id
@@ -33,7 +33,10 @@ pub(super) struct VolumeWrite {
 
 pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failure> {
     let (client, console) = (client(&args.general)?, Console::of(&args.general));
-    let mut volume = file::read(&args.input)?;
+    let mut volume = match file::read(&args.input)? {
+        file::Specification::Host(volume) => *volume,
+        file::Specification::Csi(volume) => return super::csi::write(args, *volume, create).await,
+    };
     if let Some(prefix) = &args.id {
         volume.id = find(&client, prefix).await?;
     }

@@ -1,6 +1,6 @@
-//! `volume init`: create an example host volume file.
+//! `volume init`: create an example volume file.
 
-use super::file::{EXAMPLES, only_host};
+use super::file::{EXAMPLES, is_host};
 use crate::args::Example;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
@@ -11,19 +11,19 @@ use clap::Args;
 struct VolumeInit {
     #[command(flatten)]
     example: Example,
-    /// Must be host, which is the default
+    /// csi or host. Default host
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
 }
 
 pub(super) fn command() -> Command {
-    Command::new("init", "Create an example host volume file", run)
+    Command::new("init", "Create an example volume file", run)
         .usage("[options] [<filename>]")
         .example("uploads.hcl")
         .arity(Arity::at_most(1, "This command takes no arguments or one: <filename>"))
 }
 
 async fn run(args: &VolumeInit, _console: Console) -> Result<u8, Failure> {
-    only_host(args.kind.as_deref().unwrap_or("host")).map_err(Failure::new)?;
-    spec::write(&args.example, &EXAMPLES)
+    let host = is_host(args.kind.as_deref().unwrap_or("host")).map_err(Failure::new)?;
+    spec::write(&args.example, if host { &EXAMPLES } else { &super::csi::file::EXAMPLES })
 }

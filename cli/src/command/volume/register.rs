@@ -1,11 +1,11 @@
-//! `volume register`: register an existing directory as a host volume.
+//! `volume register`: register a directory or a CSI volume that exists.
 
 use super::host::{self, VolumeWrite};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 
 pub(super) fn command() -> Command {
-    Command::new("register", "Register an existing directory as a host volume", run)
+    Command::new("register", "Register a directory or a CSI volume that exists", run)
         .usage("[options] <input>")
         .example("uploads.hcl")
         .arity(Arity::one("<input>"))

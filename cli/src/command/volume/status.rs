@@ -2,12 +2,15 @@
 //!
 //! As in Nomad, the message for an empty list goes to standard error, after the heading.
 
-use super::{host, volumes};
+use super::{csi, host, volumes};
 use crate::args::ListArgs;
 use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::http::ApiClient;
+use api::csi::{ExternalVolumes, Volume, VolumeStub};
 use clap::Args;
+use std::collections::BTreeSet;
 
 /// A volume type: its API name, its heading and its name in messages.
 type Kind = (&'static str, &'static str, &'static str);
@@ -31,7 +34,7 @@ struct VolumeStatus {
     /// Only volumes of this node pool
     #[arg(long, value_name = "name")]
     node_pool: Option<String>,
-    /// Accepted for compatibility; has no effect
+    /// Display only the summary of a CSI volume
     #[arg(long)]
     short: bool,
     /// Display full information
@@ -83,10 +86,13 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
                 } else if *kind == "host" {
                     console.line(host::table(&found, args.verbose));
                 } else {
-                    print_raw(console, &Raw::Json, &found)?;
+                    list_csi(&client, &csi::stubs(&found), args.verbose, console).await;
                 }
             }
-            (_, id) if found.is_empty() => {
+            // A host volume whose name only begins with the id must not hide a CSI volume that has it.
+            (_, id)
+                if found.is_empty() || *kind == "host" && wanted.is_empty() && is_csi(&client, id).await =>
+            {
                 faults
                     .push(format!("Error listing {name} volumes: no volumes with prefix or ID {id:?} found"));
             }
@@ -95,9 +101,45 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
                     .await;
             }
             (raw, _) => {
-                print_raw(console, raw.as_ref().unwrap_or(&Raw::Json), &found)?;
+                return show_csi(csi::only(&client, &csi::stubs(&found), id)?, raw.as_ref(), args, console)
+                    .await;
             }
         }
     }
     if faults.len() == kinds.len() { Err(Failure::new(faults.join("\n"))) } else { Ok(0) }
+}
+
+async fn is_csi(client: &ApiClient, id: &str) -> bool {
+    client.get::<Volume>(&csi::path_of(id), &[]).await.is_ok()
+}
+
+/// With `verbose`, also what the plugins of these volumes have, as far as they can list it.
+async fn list_csi(client: &ApiClient, volumes: &[VolumeStub], verbose: bool, console: Console) {
+    console.line(csi::view::table(volumes));
+    let with_controller = volumes.iter().filter(|volume| verbose && volume.controller_required);
+    for plugin in with_controller.map(|volume| volume.plugin_id.as_str()).collect::<BTreeSet<_>>() {
+        match client.get::<ExternalVolumes>("/v1/volumes/external", &[("plugin_id", plugin)]).await {
+            Ok((found, _)) => {
+                console.line(format!("\n{}", csi::view::external_table(&found.volumes.unwrap_or_default())))
+            }
+            Err(error) => {
+                console.error(format!("Error querying CSI external volumes for plugin {plugin:?}: {error}"))
+            }
+        }
+    }
+}
+
+async fn show_csi(
+    (client, id): (ApiClient, String),
+    raw: Option<&Raw>,
+    args: &VolumeStatus,
+    console: Console,
+) -> Result<u8, Failure> {
+    let found = client.get::<Volume>(&csi::path_of(&id), &[]).await;
+    let (volume, _) = found.map_err(|e| Failure::because("Error querying volume", &e))?;
+    if let Some(raw) = raw {
+        return print_raw(console, raw, &volume);
+    }
+    csi::view::show(&volume, args.verbose, args.short, console);
+    Ok(0)
 }

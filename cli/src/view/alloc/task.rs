@@ -20,9 +20,10 @@ pub struct Usage {
 pub fn section(alloc: &Allocation, name: &str, state: &TaskState, usage: Option<Usage>) -> String {
     let lifecycle = lifecycle(alloc, name).map(|hook| format!(" ({hook})")).unwrap_or_default();
     format!(
-        "Task {name:?}{lifecycle} is {:?}\nTask Resources:\n{}\n\n{}",
+        "Task {name:?}{lifecycle} is {:?}\nTask Resources:\n{}\n\n{}{}",
         state.state,
         resources(alloc, name, usage),
+        csi_volumes(alloc, name).unwrap_or_default(),
         events(state)
     )
 }
@@ -40,6 +41,20 @@ pub(super) fn lifecycle(alloc: &Allocation, name: &str) -> Option<String> {
     let lifecycle = task.lifecycle.as_ref()?;
     let sidecar = if lifecycle.sidecar { " sidecar" } else { "" };
     Some(format!("{}{sidecar}", lifecycle.hook))
+}
+
+/// The table of the CSI volumes that the task mounts, with an empty line after it.
+fn csi_volumes(alloc: &Allocation, name: &str) -> Option<String> {
+    let group = group(alloc)?;
+    let task = group.tasks.as_ref()?.iter().find(|task| task.name.as_deref() == Some(name))?;
+    let mut rows = vec![["ID", "Read Only"].map(str::to_owned)];
+    for mount in &task.volume_mounts {
+        let volume = group.volumes.get(&mount.volume).filter(|volume| volume.kind == model::csi::KIND);
+        rows.extend(
+            volume.map(|volume| [mount.volume.clone(), (mount.read_only || volume.read_only).to_string()]),
+        );
+    }
+    (rows.len() > 1).then(|| format!("CSI Volumes:\n{}\n\n", output::list(&rows)))
 }
 
 fn resources(alloc: &Allocation, name: &str, usage: Option<Usage>) -> String {

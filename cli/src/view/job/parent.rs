@@ -37,12 +37,13 @@ pub fn sections(
     if let Some(asked) = &job.parameterized_job {
         let payload = if asked.payload.is_empty() { "optional" } else { &asked.payload };
         let names = |names: &[String]| names.join(", ");
-        let block = output::key_values(&[
+        let mut pairs = vec![
             ("Payload", payload.to_owned()),
             ("Required Metadata", names(&asked.meta_required)),
             ("Optional Metadata", names(&asked.meta_optional)),
-        ]);
-        parts.push(format!("{}\n{block}", console.heading("Parameterized Job")));
+        ];
+        pairs.extend(asked.max_running.map(|most| ("Max Running", most.to_string())));
+        parts.push(format!("{}\n{}", console.heading("Parameterized Job"), output::key_values(&pairs)));
     }
     if let Some(summary) = summary {
         let own = summary.children.clone().unwrap_or_default();
@@ -62,16 +63,24 @@ pub fn sections(
             None => "No instances of periodic job found".to_owned(),
         }
     } else {
-        let heading = ["ID", "Status"].map(str::to_owned);
-        let rows = children.iter().map(|child| [child.id.clone(), super::status(&child.status, child.stop)]);
-        format!(
-            "{}\n{}",
-            console.heading(launched),
-            output::list(&std::iter::once(heading).chain(rows).collect::<Vec<_>>())
-        )
+        format!("{}\n{}", console.heading(launched), table(children))
     };
     parts.push(table);
     parts.join("\n\n")
+}
+
+/// The children. Those in the queue come last, in its order, and only they add a column.
+fn table(children: &[JobStub]) -> String {
+    let mut children: Vec<_> = children.iter().collect();
+    children.sort_by_key(|child| child.queue_position);
+    let columns = if children.iter().any(|child| child.queue_position.is_some()) { 3 } else { 2 };
+    let row = |child: &JobStub| {
+        let place = child.queue_position.map(|place| place.to_string()).unwrap_or_default();
+        [child.id.clone(), super::status(&child.status, child.stop), place]
+    };
+    let rows = std::iter::once(["ID", "Status", "Queue Position"].map(str::to_owned))
+        .chain(children.into_iter().map(row));
+    output::list(&rows.map(|row| row[..columns].to_vec()).collect::<Vec<_>>())
 }
 
 #[cfg(test)]

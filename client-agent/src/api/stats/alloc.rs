@@ -22,9 +22,22 @@ use crate::task::config::task_of;
 /// The sample cache is cleared when it exceeds this size.
 const TASKS_MAX: usize = 10_000;
 
-/// The previous sample of each task.
+/// The shortest time over which CPU use is measured, if the task has been sampled for that long. Otherwise a caller
+/// that comes just after another, as the autoscaler may, would see a busy task as idle.
+const WINDOW_MIN_NS: i64 = 500_000_000;
+
+/// The recent samples of each task.
 #[derive(Default)]
-pub(crate) struct Samples(Mutex<BTreeMap<(AllocId, String), Sample>>);
+pub(crate) struct Samples(Mutex<BTreeMap<(AllocId, String), Recent>>);
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Recent {
+    last: Sample,
+    /// The first sample of the present window.
+    opened: Sample,
+    /// The first sample of the window before it.
+    before: Option<Sample>,
+}
 
 #[derive(Debug, Clone, Copy, Default)]
 struct Sample {
@@ -259,17 +272,22 @@ impl Samples {
     /// A task's CPU time at its last sample.
     pub(crate) fn busy_seconds(&self, id: AllocId, task: &str) -> f64 {
         let samples = self.0.lock();
-        let Sample { spent, .. } = samples.get(&(id, task.to_owned())).copied().unwrap_or_default();
-        spent.seconds()
+        samples.get(&(id, task.to_owned())).copied().unwrap_or_default().last.spent.seconds()
     }
 
-    /// Stores a sample and returns the previous one.
+    /// Stores a sample and returns the one to compare it with.
     fn take(&self, id: AllocId, task: &str, now: Sample) -> Option<Sample> {
         let mut samples = self.0.lock();
         if samples.len() >= TASKS_MAX {
             samples.clear();
         }
-        samples.insert((id, task.to_owned()), now)
+        let recent =
+            samples.entry((id, task.to_owned())).or_insert(Recent { last: now, opened: now, before: None });
+        if now.at_ns.abs_diff(recent.opened.at_ns) >= WINDOW_MIN_NS.unsigned_abs() {
+            recent.before = Some(std::mem::replace(&mut recent.opened, now));
+        }
+        recent.last = now;
+        recent.before
     }
 }
 

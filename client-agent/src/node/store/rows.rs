@@ -79,6 +79,34 @@ pub(crate) struct AllocRow {
     pub(crate) began_ns: i64,
     /// `max_run_duration` has been exceeded.
     pub(crate) overtime: bool,
+    pub(crate) rolling: RollingRow,
+}
+
+/// An allocation's part in rolling restarts. `alloc/turn.rs` has its transitions.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub(crate) struct RollingRow {
+    /// Grows with each request for a turn; 0 before the first.
+    pub(crate) wanted: u64,
+    /// The request that the last turn has answered, and its verdict.
+    pub(crate) judged: u64,
+    pub(crate) healthy: bool,
+    /// The sums of the tasks' counts that `wanted` accounts for.
+    pub(crate) changes: u64,
+    pub(crate) changed_starts: u64,
+    pub(crate) turn: Option<Turn>,
+}
+
+/// A turn that is under way.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub(crate) struct Turn {
+    /// The request that it answers.
+    pub(crate) wanted: u64,
+    /// The tasks to restart, each with the generation that has to end.
+    pub(crate) restarts: BTreeMap<String, u64>,
+    /// The sum of the tasks' crashes when it began.
+    pub(crate) crashes: u64,
 }
 
 /// An allocation's health in one deployment, or outside of any.

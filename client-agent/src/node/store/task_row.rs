@@ -33,6 +33,21 @@ pub(crate) struct TaskRow {
     pub(crate) restarting: bool,
     /// The task is being stopped, or is not started, because of its schedule.
     pub(crate) paused: bool,
+    pub(crate) rolling: RollingCounts,
+}
+
+/// What a task contributes to the rolling restarts of its allocation. The counts only grow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub(crate) struct RollingCounts {
+    /// Changes of rolling templates under the running task.
+    pub(crate) changes: u64,
+    /// The task has not started since the last of them.
+    pub(crate) owed: bool,
+    /// Starts for which a rolling template gave another text than before.
+    pub(crate) changed_starts: u64,
+    /// Restarts that counted against the restart policy.
+    pub(crate) crashes: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]

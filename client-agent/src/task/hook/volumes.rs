@@ -15,13 +15,16 @@ pub(super) fn check(preparation: &Preparation, driver: &dyn Driver) -> Result<()
     let failed = |why: String| HookFailure::of_step("volumes", &why);
     if !driver.abilities().mounts {
         let (driver, task) = (driver.name(), &site.task.name);
-        return Err(failed(format!("task driver {driver:?} for {task:?} does not support host volumes")));
+        let is_mounted = |name: &str| site.task.volume_mounts.iter().any(|mount| mount.volume == name);
+        let kind = if site.alloc.csi_claims().any(|claim| is_mounted(claim.name)) { "CSI" } else { "host" };
+        return Err(failed(format!("task driver {driver:?} for {task:?} does not support {kind} volumes")));
     }
     let (scope, node, budget) =
         (preparation.scope(driver), preparation.context.node.now(), Budget::default());
     let variables = scope.over(Variables::of_node(&node, preparation.context.node.region(), &budget));
-    let mounts = volumes::mounts(&site.alloc, &site.task, &variables).map_err(failed)?;
-    match mounts.iter().find(|mount| !mount.source.exists()) {
+    let published = &preparation.context.inputs.csi.mounts;
+    let mounts = volumes::mounts(&site.alloc, &site.task, &variables, published).map_err(failed)?;
+    match mounts.iter().find(|mount| !mount.from_plugin && !mount.source.exists()) {
         Some(mount) => {
             Err(failed(format!("the volume's directory {} does not exist", mount.source.display())))
         }

@@ -11,7 +11,6 @@ use model::{Allocation, Job, Node, TaskGroup};
 use serde_json::{Value, json};
 
 use super::Budget;
-use crate::node::live::LiveNode;
 use crate::task::config::{ConfigInputs, TaskSite, task_config};
 use crate::task::scope::Scope;
 use crate::task::services::{Up, active_services};
@@ -127,8 +126,7 @@ fn exactly_the_listed_texts_are_interpolated() {
     for name in ["", VALUE] {
         node.host_volumes.insert(name.into(), HostVolume { path: format!("/{name}"), ..Default::default() });
     }
-    let node = Arc::new(LiveNode::new(node, String::new(), Default::default()));
-    let inputs = ConfigInputs { node, env: Default::default(), cores: Default::default(), vault: None };
+    let inputs = ConfigInputs::of(node);
     let mut texts = Vec::new();
     walk(&json!({}), "", &mut texts);
     assert!(texts.len() > 300, "{}", texts.len());

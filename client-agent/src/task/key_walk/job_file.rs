@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 const BASE: [(&str, &str); 1] = [("group.task.driver", "\"docker\"")];
 
 /// The label of each block that needs one, by the end of its path. `task_u` is a second task.
-const LABELS: [(&str, &str); 12] = [
+const LABELS: [(&str, &str); 13] = [
     (".multiregion.region", "global"),
     (".group", "g"),
     (".task", "t"),
     (".task_u", "u"),
     (".task.scaling", "cpu"),
+    (".depends_on", "other"),
     (".volume", "v"),
     (".port", "p"),
     (".reserved_ports", "r"),

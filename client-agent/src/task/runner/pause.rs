@@ -19,7 +19,7 @@ impl TaskRunner {
                     control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
                         Control::Kill(reason) => return self.killed_early(&reason).await.map(|()| false),
                         Control::Note(event) => self.note(event).await?,
-                        Control::Start | Control::Signal(_) | Control::Restart { .. } => {}
+                        Control::Start | Control::Signal(_) | Control::Restart { .. } | Control::RestartInTurn { .. } => {}
                     },
                 }
             }

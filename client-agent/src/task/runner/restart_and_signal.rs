@@ -9,6 +9,7 @@ use supervisor::parse_signal;
 use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::task::event;
+use crate::task::lifecycle::Standing;
 use crate::task::templates::{self, Change};
 
 impl TaskRunner {
@@ -23,6 +24,19 @@ impl TaskRunner {
             return self.save().await;
         }
         self.leave(None, handle).await
+    }
+
+    /// The order is repeated until the process has ended, so it must do nothing the second time.
+    pub(super) async fn restart_in_turn(
+        &mut self,
+        generation: u64,
+        handle: &dyn TaskHandle,
+    ) -> Result<(), RunnerCancelled> {
+        if generation != self.row.generation || self.row.standing() != Standing::Staying {
+            return Ok(());
+        }
+        self.row.restart_asked = true;
+        self.end_for_restart(templates::event::ROLLING, handle).await
     }
 
     pub(super) async fn signal(
@@ -52,6 +66,10 @@ impl TaskRunner {
             Change::Restart => {
                 self.row.restart_asked = true;
                 self.end_for_restart(templates::event::RESTART, handle).await
+            }
+            Change::Rolling => {
+                self.row.owe_restart(templates::event::awaits_turn(now_ns()));
+                self.save().await
             }
             Change::Signal(name) => {
                 let event = event::signaling_because(now_ns(), templates::event::SIGNAL);

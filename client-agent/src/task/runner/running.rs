@@ -4,7 +4,7 @@ use drivers::TaskHandle;
 use supervisor::ExitResult;
 
 use super::shutdown_delay::signal_due;
-use super::{Control, RunnerCancelled, TaskRunner};
+use super::{Control, RunnerCancelled, TaskRunner, csi_plugin};
 use crate::clock::now_ns;
 use crate::task::lifecycle::Standing;
 use crate::task::vault_token::Token;
@@ -16,6 +16,7 @@ impl TaskRunner {
             let lost = ExitResult { exit_code: 1, message: "the task was lost".into(), ..Default::default() };
             return self.ended(&lost).await;
         };
+        let mut probes = self.probe_plugin();
         if self.row.standing() != Standing::Staying {
             // The last agent had decided to stop the task.
             self.stop(handle.as_ref()).await;
@@ -35,19 +36,23 @@ impl TaskRunner {
         });
         loop {
             let stays = self.row.standing() == Standing::Staying;
+            // A restart does not wait for unmounts: the next start serves them.
+            let leaving = self.plugin.as_ref().filter(|_| self.row.killing);
             tokio::select! {
                 exit = handle.wait() => {
                     (self.hold, self.signal_at) = (None, None);
+                    self.plugin_has_ended();
                     self.ended(&exit).await?;
                     handle.acknowledge().await;
                     log!(trace, self, "exit acknowledged");
                     self.handle = None;
                     return Ok(());
                 }
-                () = signal_due(self.signal_at, self.alloc.clone()) => {
+                () = signal_due(self.signal_at, self.alloc.clone(), leaving) => {
                     self.signal_at = None;
                     self.stop(handle.as_ref()).await;
                 }
+                health = csi_plugin::next(&mut probes) => self.plugin_is(health, handle.as_ref()).await?,
                 Ok(()) = held.changed(), if self.hold.is_none() => self.rebind(handle.as_ref()).await,
                 () = schedule::until(self.alloc.clone(), &site.task.name, false), if stays => {
                     self.row.set_paused(true, now_ns());
@@ -93,6 +98,7 @@ impl TaskRunner {
                 self.leave(Some(&reason), handle).await
             }
             Control::Signal(signal) => self.signal(event::signaling(now_ns()), Some(signal), handle).await,
+            Control::RestartInTurn { generation } => self.restart_in_turn(generation, handle).await,
             Control::Note(event) => self.note(event).await,
             Control::Restart { why, failure, in_order } => {
                 self.row.restart_asked = !failure;

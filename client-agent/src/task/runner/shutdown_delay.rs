@@ -8,6 +8,7 @@ use model::Allocation;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
+use super::csi_plugin::PluginTask;
 use super::{RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::task::event;
@@ -33,9 +34,14 @@ impl TaskRunner {
         if own_ns > 0 {
             self.row.state.push(event::shutdown_delay(now_ns(), own_ns, skip));
         }
+        let is_needed = self.row.killing && self.plugin.as_ref().is_some_and(PluginTask::leave);
+        if is_needed {
+            self.row.state.push(event::waiting_for_unmounts(now_ns()));
+        }
         self.save().await?;
         let delay = Duration::from_nanos(own_ns.saturating_add(group_ns).unsigned_abs());
         self.signal_at = (!delay.is_zero() && !skip).then(|| Instant::now() + delay);
+        self.signal_at = self.signal_at.or(is_needed.then(Instant::now));
         if self.signal_at.is_none() {
             self.stop(handle).await;
         }
@@ -43,11 +49,19 @@ impl TaskRunner {
     }
 }
 
-/// Waits until the delay is over or is skipped on request; never returns without a delay. Cancel-safe.
-pub(super) async fn signal_due(at: Option<Instant>, mut alloc: watch::Receiver<Arc<Allocation>>) {
+/// Waits until the delay is over or is skipped on request, and then until no unmount needs the plugin. Never returns
+/// without a delay. Cancel-safe.
+pub(super) async fn signal_due(
+    at: Option<Instant>,
+    mut alloc: watch::Receiver<Arc<Allocation>>,
+    plugin: Option<&PluginTask>,
+) {
     let Some(at) = at else { return std::future::pending().await };
     tokio::select! {
         () = sleep_until(at) => {}
         Ok(_) = alloc.wait_for(|alloc| alloc.desired_transition.skips_shutdown_delay()) => {}
+    }
+    if let Some(plugin) = plugin {
+        plugin.is_spared(at).await;
     }
 }

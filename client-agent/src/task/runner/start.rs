@@ -10,6 +10,7 @@ use super::{Control, RunnerCancelled, TaskRunner};
 use crate::clock::now_ns;
 use crate::node::store::task_row::Phase;
 use crate::task::hook::{HookFailure, Preparation};
+use crate::task::templates::Templates;
 use crate::task::vault_token::Token;
 use crate::task::{api, event, schedule};
 
@@ -17,6 +18,10 @@ impl TaskRunner {
     /// Runs the hooks and records the intent to start. Returns early if the task is killed.
     pub(super) async fn set_up(&mut self) -> Result<(), RunnerCancelled> {
         if !self.wait_for_schedule().await? || !self.await_network().await? {
+            return Ok(());
+        }
+        self.verify_volumes();
+        if !self.await_volumes().await? {
             return Ok(());
         }
         let (progress, mut steps) = mpsc::unbounded_channel();
@@ -44,7 +49,7 @@ impl TaskRunner {
                 control = self.control.recv() => match control.ok_or(RunnerCancelled)? {
                     Control::Kill(reason) => return self.killed_early(&reason).await,
                     Control::Note(event) => self.note(event).await?,
-                    Control::Start | Control::Signal(_) | Control::Restart { .. } => {}
+                    Control::Start | Control::Signal(_) | Control::Restart { .. } | Control::RestartInTurn { .. } => {}
                 },
                 prepared = &mut preparing => break prepared,
             }
@@ -54,6 +59,8 @@ impl TaskRunner {
         }
         match prepared {
             Ok(templates) => {
+                let changed = templates.as_ref().is_some_and(Templates::starts_with_rolling_change);
+                self.row.rolling.changed_starts += u64::from(changed);
                 self.templates = templates;
                 self.serve_api();
                 self.row.furnished = true;
@@ -104,8 +111,13 @@ impl TaskRunner {
     /// This runs even if the task has been killed meanwhile: a supervisor spawned before an agent restart may still
     /// start it, and stopping it requires a handle.
     pub(super) async fn launch(&mut self) -> Result<(), RunnerCancelled> {
-        if !self.row.killing && !self.await_network().await? {
+        if !self.row.killing && (!self.await_network().await? || !self.await_volumes().await?) {
             return Ok(());
+        }
+        if !self.has_volumes() {
+            return self
+                .not_started(drivers::StartFailure::recoverable("a volume is not mounted").into())
+                .await;
         }
         let span = info_span!("client.task.start", task = self.role.name, generation = self.row.generation);
         let Some(driver) = self.driver() else {
@@ -116,6 +128,11 @@ impl TaskRunner {
         self.hold_cores();
         let driver_span = info_span!(parent: &span, "driver.start", driver = driver.name());
         let config = self.config(driver.as_ref());
+        if let Some(device) = &config.devices.absent {
+            let why = format!("the node no longer has the task's device {device}");
+            log!(warn, self, error = why, "task not started");
+            return self.not_started(drivers::StartFailure::recoverable(why).into()).await;
+        }
         self.started_on = Some(config.cores.clone());
         let started = driver.start(config).instrument(driver_span).await;
         match started {

@@ -13,6 +13,8 @@ const NAMES_SHOWN: usize = 3;
 pub(crate) const SIGNAL: &str = "Template re-rendered";
 /// Why a restart was asked for.
 pub(crate) const RESTART: &str = "Template with change_mode restart re-rendered";
+/// Why a task restarts in its allocation's turn.
+pub(crate) const ROLLING: &str = "Template with change_mode rolling re-rendered";
 /// Why a task is killed whose script has failed.
 pub(super) const SCRIPT_FAILED: &str = "Template script failed, task is being killed";
 
@@ -24,6 +26,20 @@ pub(super) fn missing(now_ns: i64, names: &BTreeSet<String>) -> TaskEvent {
         more => format!(", and {more} more"),
     };
     event("Template", now_ns, format!("Missing: {}{more}", shown.join(", ")))
+}
+
+/// A rolling template has changed.
+pub(crate) fn awaits_turn(now_ns: i64) -> TaskEvent {
+    event("Template", now_ns, "Template re-rendered; the task waits for its turn to restart".to_owned())
+}
+
+/// The allocation's turn in a rolling restart is over. The error says why it is unhealthy.
+pub(crate) fn turn_over(now_ns: i64, verdict: &Result<(), String>) -> TaskEvent {
+    let text = match verdict {
+        Ok(()) => "The allocation is healthy after its rolling restart".to_owned(),
+        Err(why) => format!("The allocation is unhealthy after its rolling restart: {why}"),
+    };
+    event("Template", now_ns, text)
 }
 
 /// The task ends because of its templates.

@@ -38,6 +38,8 @@ const TRY_AGAIN: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Change {
     Restart,
+    /// Restart when the servers say that it is the allocation's turn.
+    Rolling,
     /// Send the named signal.
     Signal(String),
     /// Add this task event.
@@ -114,6 +116,7 @@ impl Templates {
         for template in pending.templates.iter().filter_map(|at| self.templates.get(*at)) {
             effects.add(template, &jitter);
         }
+        queue.extend(effects.take_rolling());
         // The clock may have been set back, so the rest of the splay is bounded by the longest one.
         let longest = self.templates.iter().filter_map(|template| Some(pause(template.splay?.0))).max();
         effects.at = effects.at.map(|_| pending.due().min(now + longest.unwrap_or_default()));
@@ -138,6 +141,7 @@ impl Templates {
                 () = self.remotes.changed() => self.unsettle(&mut unsettled),
                 () = sleep_until(next.unwrap_or(now)), if next.is_some() => {
                     queue.extend(self.settle(&mut unsettled, &mut effects, &mut pending, &jitter).await);
+                    queue.extend(effects.take_rolling());
                     if effects.at.is_some_and(|at| at <= Instant::now()) {
                         restarts |= effects.restart;
                         let (needs, commands) = std::mem::take(&mut effects).split();
@@ -201,7 +205,7 @@ impl Templates {
             match self.render(at, false).await {
                 Ok(outcome) if outcome.changed => {
                     effects.add(template, jitter);
-                    if let Some(due) = effects.at {
+                    if let Some(due) = effects.at.or(effects.rolling.then_some(now)) {
                         pending.add(&self.site.dirs, at, due);
                     }
                     kept::write_or_warn(&self.site.dirs, DIGESTS, &self.written);
@@ -242,11 +246,11 @@ impl Templates {
             let mut outcome =
                 rendering.await.map_err(|error| Fault::Permanent(format!("Template failed: {error}")))??;
             let runs = matches!(self.stage, Stage::Running { .. });
-            if runs && !self.complete.contains(&at) {
-                // The last agent may have ended between writing the file and keeping its digests.
-                outcome.changed |=
-                    occasion.last.zip(outcome.digests).is_some_and(|(old, new)| old.text != new.text);
-            }
+            let differs = occasion.last.zip(outcome.digests).is_some_and(|(old, new)| old.text != new.text);
+            // The last agent may have ended between writing the file and keeping its digests.
+            outcome.changed |= differs && runs && !self.complete.contains(&at);
+            self.rolling_change |=
+                differs && !runs && self.templates[at].change_mode == Some(ChangeMode::Rolling);
             self.complete.extend(outcome.digests.map(|_| at));
             self.texts.extend(outcome.text.take().map(|text| (at, text)));
             if self.texts.values().map(Vec::len).sum::<usize>() > TEXTS_MAX {
@@ -280,6 +284,8 @@ struct Effects {
     /// When to act; `None` if nothing is pending.
     at: Option<Instant>,
     restart: bool,
+    /// It does not wait for `at`, because the servers spread these restarts.
+    rolling: bool,
     /// One for each template, as in Nomad.
     signals: Vec<String>,
     scripts: Vec<ChangeScript>,
@@ -289,6 +295,10 @@ impl Effects {
     fn add(&mut self, template: &Template, jitter: &impl Fn() -> f64) {
         match template.change_mode.as_ref().unwrap_or(&ChangeMode::Restart) {
             ChangeMode::Restart => self.restart = true,
+            ChangeMode::Rolling => {
+                self.rolling = true;
+                return;
+            }
             ChangeMode::Signal => self.signals.push(template.change_signal.clone().unwrap_or_default()),
             ChangeMode::Script => self.scripts.extend(template.change_script.clone()),
             ChangeMode::Noop | ChangeMode::Unset | ChangeMode::Unknown(_) => return,
@@ -296,6 +306,10 @@ impl Effects {
         // Many nodes get the same change at once. Splay keeps their tasks from restarting together.
         let splay = template.splay.map_or(Duration::ZERO, |splay| pause(splay.0));
         self.at.get_or_insert(Instant::now() + splay.mul_f64(jitter()));
+    }
+
+    fn take_rolling(&mut self) -> Option<Change> {
+        std::mem::take(&mut self.rolling).then_some(Change::Rolling)
     }
 
     /// Splits into task actions and scripts. A restart replaces all others, because the task rereads its files.

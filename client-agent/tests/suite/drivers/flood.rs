@@ -19,7 +19,7 @@ const FILES: usize = 3;
 const AGENT_MAX_MB: u64 = 150;
 const SUPERVISOR_MAX_MB: u64 = 40;
 
-async fn keep_limits(kit: TestDriver) {
+pub(super) async fn keep_limits(kit: TestDriver) {
     let (home, server) = (Home::new(), FakeServer::start().await);
     let agent = home.process(&server);
     let neighbour = kit.place(&server, "neighbour", kit.task(NEIGHBOUR)).await;
@@ -27,6 +27,9 @@ async fn keep_limits(kit: TestDriver) {
     if kit.driver == DOCKER.driver {
         // The task ends only when the agent has read all that the engine keeps.
         task.config.insert("logging".into(), serde_json::json!({"config": {"max-size": "2m"}}));
+    }
+    if kit.driver == "podman" {
+        task.config.insert("logging".into(), serde_json::json!({"options": {"max-size": "2m"}}));
     }
     let flood = kit.place(&server, "flood", task).await;
     server.until(neighbour, ClientStatus::Complete).await;

@@ -56,7 +56,7 @@ async fn a_node_removes_only_its_own_containers() {
     // `end_tasks` fails while the agent runs, and never touches the other node.
     let end = |home: &Home| {
         let (state, allocs) = (home.state(), home.allocs());
-        async move { end_tasks(&state, &allocs, DockerSettings::default()).await }
+        async move { end_tasks(&state, &allocs, [DockerSettings::default()]).await }
     };
     let refused = end(&home).await;
     assert!(matches!(refused, Err(EndTasksError::State(StartError::Locked { .. }))), "{refused:?}");
@@ -97,7 +97,7 @@ async fn a_container_with_only_nomads_labels_stays() {
     let labels = format!("-l com.hashicorp.nomad.node_id={node} -l com.hashicorp.nomad.alloc_id={id}");
     assert!(docker(format!("create --name nomad-{id} {labels} {} true", image::NAME)));
     assert!(docker(format!("create --name own-{id} {labels} -l drover.start=1 {} true", image::NAME)));
-    end_tasks(&home.state(), &home.allocs(), DockerSettings::default()).await.unwrap();
+    end_tasks(&home.state(), &home.allocs(), [DockerSettings::default()]).await.unwrap();
     // Removing a container succeeds only if it is still there.
     assert_eq!(["nomad", "own"].map(|name| docker(format!("rm {name}-{id}"))), [true, false]);
 }

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use model::AllocId;
 
-use crate::agent::Home;
+use crate::agent::{Home, podman_socket};
 use crate::until_none;
 
 /// A set of terminal allocations to check for leaks.
@@ -67,9 +67,20 @@ impl<'a> Remains<'a> {
     }
 
     fn containers(&self) -> Vec<String> {
-        let listed = Command::new("docker").args(["ps", "--all", "--format", "{{.Names}}"]).output();
-        let names =
-            listed.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
+        let list = |host: Option<String>| {
+            let mut command = Command::new("docker");
+            command.envs(host.map(|host| ("DOCKER_HOST", host))).args([
+                "ps",
+                "--all",
+                "--format",
+                "{{.Names}}",
+            ]);
+            command
+                .output()
+                .map(|output| String::from_utf8_lossy(&output.stdout).into_owned())
+                .unwrap_or_default()
+        };
+        let names: String = [None].into_iter().chain(podman_socket().map(Some)).map(list).collect();
         names.lines().filter(|name| self.names(name)).map(str::to_owned).collect()
     }
 }

@@ -61,7 +61,7 @@ impl Trial {
     }
 }
 
-async fn survive_every_step(kit: TestDriver) {
+pub(super) async fn survive_every_step(kit: TestDriver) {
     let mut trial = Trial::begin().await;
     // Whether an agent has lived through a whole start, a whole stop, a whole removal.
     let (mut started, mut stopped, mut removed) = (false, false, false);

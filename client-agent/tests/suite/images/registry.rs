@@ -72,7 +72,11 @@ fn answer(image: &[Blob; 3], path: &str) -> Response<Full<Bytes>> {
 
 /// Starts the registry and returns its address.
 pub(super) async fn serve() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    serve_at("127.0.0.1:0").await
+}
+
+pub(crate) async fn serve_at(address: &str) -> String {
+    let listener = TcpListener::bind(address).await.unwrap();
     let name = listener.local_addr().unwrap().to_string();
     let image = Arc::new(image());
     tokio::spawn(async move {

@@ -97,8 +97,10 @@ pub(super) static JOB: Block = Block {
         "VaultNamespace",
     ],
     maps: &["Meta"],
+    optional: &["ForcedTime"],
     objects: child![
         "Datacenters" as "Datacenters": Comparison::Texts,
+        "DependsOn" as "DependsOn": Comparison::Set(&DEPENDENCY),
         "Constraints" as "Constraint": Comparison::Set(&CONSTRAINT),
         "Affinities" as "Affinity": Comparison::Set(&AFFINITY),
         "Periodic" as "Periodic": Comparison::One(&PERIODIC),
@@ -115,6 +117,7 @@ pub(super) static GROUP: Block = Block {
     objects: child![
         "Constraints" as "Constraint": Comparison::Set(&CONSTRAINT),
         "Affinities" as "Affinity": Comparison::Set(&AFFINITY),
+        "DependsOn" as "DependsOn": Comparison::Set(&DEPENDENCY),
         "RestartPolicy" as "RestartPolicy": Comparison::One(&RESTART),
         "Consul" as "Consul": Comparison::One(&CONSUL),
         "Migrate" as "Migrate": Comparison::One(&MIGRATE),
@@ -158,6 +161,7 @@ pub(super) static TASK: Block = Block {
 
 static CONSTRAINT: Block = Block { fields: same!["LTarget", "Operand", "RTarget"], ..EMPTY };
 static AFFINITY: Block = Block { fields: same!["LTarget", "Operand", "RTarget", "Weight"], ..EMPTY };
+static DEPENDENCY: Block = Block { fields: same!["Condition", "Job"], ..EMPTY };
 static MULTIREGION: Block = Block {
     objects: child![
         "Strategy" as "Strategy": Comparison::One(&STRATEGY),
@@ -179,6 +183,7 @@ static PERIODIC: Block = Block {
 };
 static PARAMETERIZED: Block = Block {
     fields: same!["Payload"],
+    optional: &["MaxRunning"],
     objects: child![
         "MetaOptional" as "MetaOptional": Comparison::Texts,
         "MetaRequired" as "MetaRequired": Comparison::Texts,
@@ -197,8 +202,11 @@ static RESCHEDULE: Block = Block {
     fields: same!["Attempts", "Delay", "DelayFunction", "Interval", "MaxDelay", "Unlimited"],
     ..EMPTY
 };
-static MIGRATE: Block =
-    Block { fields: same!["HealthCheck", "HealthyDeadline", "MaxParallel", "MinHealthyTime"], ..EMPTY };
+static MIGRATE: Block = Block {
+    fields: same!["HealthCheck", "HealthyDeadline", "MaxParallel", "MinHealthyTime"],
+    optional: &["Surge"],
+    ..EMPTY
+};
 static DISK: Block = Block { fields: same!["Migrate", "SizeMB", "Sticky"], ..EMPTY };
 static UPDATE: Block = Block {
     fields: same![

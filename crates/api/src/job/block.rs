@@ -42,6 +42,8 @@ shape! {
         "MaxParallel" max_parallel: Option<i64>,
         /// How long a replacement must be well before it counts as healthy.
         "MinHealthyTime" min_healthy_time: Option<Ns>,
+        /// If true, the old allocation stops only when its replacement is healthy. Nomad does not have this.
+        "Surge" surge: Option<bool> = empty,
     }
     /// How a node restarts a failed task in its allocation.
     Restart as "RestartPolicy" {
@@ -143,6 +145,7 @@ impl Migrate {
             healthy_deadline: own.healthy_deadline.or(job.healthy_deadline),
             max_parallel: own.max_parallel.or(job.max_parallel),
             min_healthy_time: own.min_healthy_time.or(job.min_healthy_time),
+            surge: own.surge.or(job.surge),
         })
     }
 
@@ -153,6 +156,7 @@ impl Migrate {
             health_check: self.health_check.unwrap_or(default.health_check),
             min_healthy_time_ns: self.min_healthy_time.map_or(default.min_healthy_time_ns, |ns| ns.0),
             healthy_deadline_ns: self.healthy_deadline.map_or(default.healthy_deadline_ns, |ns| ns.0),
+            surge: self.surge.unwrap_or(default.surge),
         }
     }
 }
@@ -164,6 +168,7 @@ impl From<&MigrateStrategy> for Migrate {
             health_check: Some(migrate.health_check.clone()),
             min_healthy_time: Some(Ns(migrate.min_healthy_time_ns)),
             healthy_deadline: Some(Ns(migrate.healthy_deadline_ns)),
+            surge: migrate.surge.then_some(true),
         }
     }
 }

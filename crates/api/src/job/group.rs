@@ -3,8 +3,9 @@
 use model::JobType;
 use model::job::defaults::DEFAULT_PORT_NETWORK;
 use model::job::{
-    Affinity, Cni, Constraint, Consul, Disconnect, Dns, EphemeralDisk, MigrateStrategy, NetworkAsk, PortAsk,
-    ReschedulePolicy, RestartPolicy, ScalingPolicy, Service, Spread, UpdateStrategy, VolumeRequest,
+    Affinity, Cni, Constraint, Consul, Dependency, Disconnect, Dns, EphemeralDisk, MigrateStrategy,
+    NetworkAsk, PortAsk, ReschedulePolicy, RestartPolicy, ScalingPolicy, Service, Spread, UpdateStrategy,
+    VolumeRequest,
 };
 use model::wire::{Dict, List, Map};
 
@@ -22,8 +23,11 @@ shape! {
         "Constraints" constraints: List<Constraint>,
         /// Which Consul the group's services and templates use.
         "Consul" consul: Option<Consul>,
-        /// How many allocations run. A system job has 0 or 1 on each node. With `Scaling`, the default is its minimum.
+        /// How many allocations run. A system job has 0 or 1 on each node. With `Scaling`, the default is its minimum,
+        /// or the present count while `server.autoscaling` is enabled.
         "Count" count: Option<i64>,
+        /// The jobs that this group waits for, beside those of the job. Nomad does not have this.
+        "DependsOn" depends_on: Option<Vec<Dependency>> = empty,
         /// What becomes of the allocations on a node that loses contact with the servers.
         "Disconnect" disconnect: Option<Disconnect>,
         /// The disk space that the tasks share.
@@ -168,6 +172,7 @@ impl TaskGroup {
             stop_after_client_disconnect: self.stop_after_client_disconnect,
             prevent_reschedule_on_lost: self.prevent_reschedule_on_lost.unwrap_or(false),
             max_run_duration: self.max_run_duration,
+            depends_on: self.depends_on.unwrap_or_default(),
             shutdown_delay_ns: self.shutdown_delay.map(|ns| ns.0),
         }
     }
@@ -237,6 +242,7 @@ impl From<&model::TaskGroup> for TaskGroup {
             stop_after_client_disconnect: group.stop_after_client_disconnect,
             prevent_reschedule_on_lost: Some(group.prevent_reschedule_on_lost),
             max_run_duration: group.max_run_duration,
+            depends_on: (!group.depends_on.is_empty()).then(|| group.depends_on.clone()),
             shutdown_delay: group.shutdown_delay_ns.map(Ns),
         }
     }

@@ -22,7 +22,7 @@ shape! {
         "Affinities" affinities: List<Affinity>,
         /// Files that the node downloads before the task starts.
         "Artifacts" artifacts: List<Artifact>,
-        /// Not supported. A task that has it fails at its start.
+        /// Makes the task a CSI plugin.
         "CSIPluginConfig" csi_plugin_config: Option<CsiPluginConfig>,
         /// The options of the driver, such as `command` and `args`, or `image`.
         "Config" config: Free,

@@ -8,6 +8,8 @@ pub const FREE: &[(&str, &str)] = &[
     ("NodeIdentity.Claims", "the claims of a token, which are texts and numbers"),
     ("AgentSelf.config", "the agent's merged configuration"),
     ("get /v1/openapi.json", "this document, which OpenAPI itself describes"),
+    ("post /v1/acl/import", "the object of the request's kind"),
+    ("put /v1/acl/import", "the object of the request's kind"),
     ("Task.Config", "driver-specific configuration"),
     ("JobScaleRequest.Meta", "autoscaler-specific metadata"),
     ("ScalingPolicyResponse.Policy", "autoscaler-specific policy"),

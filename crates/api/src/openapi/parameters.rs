@@ -41,6 +41,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("eval_priority", Number, "The priority of the evaluation, from 1 to 100. The default is the job's."),
     ("filter", Text, "List only the items that match this expression, such as `Status == \"running\"`."),
     ("follow", Boolean, "If true, keep the answer open and send new data as it comes."),
+    ("force", Boolean, "If true, give up a detach that keeps failing."),
     ("format", Text, "`prometheus` selects the text format of Prometheus."),
     ("full", Boolean, "If true, encrypt all variables again with the new key."),
     (
@@ -80,7 +81,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ),
     ("next_token", Text, "Where the page begins: the header `X-Nomad-NextToken` of the page before."),
     ("no_shutdown_delay", Boolean, "If true, the tasks stop without their shutdown delays."),
-    ("node", Text, "The name of a server."),
+    ("node", Text, "The name of a server. For a volume, the id of a node."),
     (
         "node_id",
         Text,
@@ -92,8 +93,10 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("origin", Text, "`start` or `end`: from where `offset` counts."),
     ("os", Boolean, "If true, include the name of each node's operating system."),
     ("path", Text, "A path in the allocation's directory."),
+    ("pending", Boolean, "If true, only count the moves that are under way, and plan none."),
     ("per_page", Number, "The most items in one answer. Without it, the answer has all."),
     ("plain", Boolean, "If true, send the bytes themselves instead of JSON frames."),
+    ("plugin_id", Text, "The id of a CSI plugin."),
     (
         "prefix",
         Text,
@@ -112,6 +115,7 @@ const QUERY: &[(&str, Kind, &str)] = &[
     ("resources", Boolean, "If true, include the resources of each item."),
     ("reverse", Boolean, "If true, reverse the order of the list."),
     ("server_id", Text, "The name or id of a server, or `leader`."),
+    ("snapshot_id", Text, "The storage provider's id for a snapshot."),
     (
         "stale",
         Boolean,

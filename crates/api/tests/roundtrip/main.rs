@@ -111,7 +111,7 @@ proptest! {
     fn cluster_types_round_trip_through_json(seed: u64, size in 0..SIZE) {
         use api::{
             acl::*, agent::*, events::Batch, keyring::*, metrics::Metrics, namespaces::Namespace,
-            node_pools::NodePool, nodes::*, operator::*, variables::VariableDecrypted, volumes::VolumesRequest,
+            node_pools::NodePool, nodes::*, operator::*, variables::VariableDecrypted, csi::VolumesRequest,
         };
         all! { through_json(seed, size):
             Node, NodeStub, NodePool, Namespace, VariableDecrypted, VolumesRequest, Token, IntroductionRequest,

@@ -10,7 +10,7 @@ use state::State;
 use super::health::health;
 use super::stays;
 
-/// The allocations of the group that leave their draining nodes now.
+/// The allocations of the group that leave their nodes now, of those for which that `is_due`.
 ///
 /// Each name without a running, judged allocation uses up one of `max_parallel`. An allocation that was unhealthy before
 /// the drain does not, because no waiting would mend it. One that replaced a healthy allocation does.
@@ -19,6 +19,7 @@ pub(super) fn leaving(
     job: &Job,
     group: &TaskGroup,
     allocs: &[&Allocation],
+    is_due: &dyn Fn(&Allocation) -> bool,
     now_ns: i64,
 ) -> Vec<AllocId> {
     let migrate = group.migrate.clone().unwrap_or_else(MigrateStrategy::default_service);
@@ -26,8 +27,8 @@ pub(super) fn leaving(
         allocs.iter().copied().filter(|alloc| alloc.task_group == group.name).collect();
     let (mut leaving, mut unhealthy, mut healthy) = (Vec::new(), Vec::new(), Vec::new());
     let (mut judged, mut failed_moves) = (BTreeSet::new(), 0);
-    for alloc in allocs.iter().filter(|alloc| stays(alloc)) {
-        let drained = is_on_draining_node(state, alloc).then_some(alloc.id);
+    for alloc in allocs.iter().filter(|alloc| stays(alloc) && !alloc.surges()) {
+        let drained = is_due(alloc).then_some(alloc.id);
         // The service does not rely on these, so they need not wait.
         if alloc.is_canary() || alloc.client_status != ClientStatus::Running {
             leaving.extend(drained);
@@ -39,7 +40,8 @@ pub(super) fn leaving(
             healthy.extend(drained);
         } else {
             unhealthy.extend(drained);
-            failed_moves += usize::from(replaces_healthy(state, alloc));
+            failed_moves +=
+                usize::from(replaces_healthy(state, alloc) || outlasts_healthy(state, alloc, &allocs));
         }
     }
     let open = expected(state, job, group, &allocs).saturating_sub(filled(group, &allocs, &judged));
@@ -59,10 +61,6 @@ fn filled(group: &TaskGroup, allocs: &[&Allocation], judged: &BTreeSet<u64>) -> 
     judged.range(..count).count() + judged.range(count..).count().min(count as usize - taken.len())
 }
 
-fn is_on_draining_node(state: &State, alloc: &Allocation) -> bool {
-    state.node(alloc.node_id).is_some_and(|node| node.drain.is_some())
-}
-
 /// How many allocations the group should have now. A deployment that waits or has failed places no new names.
 fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation]) -> usize {
     let (key, count) = (job.key(), usize::try_from(group.count).unwrap_or(0));
@@ -74,7 +72,7 @@ fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation])
             matches!(status, DeploymentStatus::Pending | DeploymentStatus::Paused | DeploymentStatus::Failed)
         }
     });
-    if !held {
+    if !held && !job.holds(group) {
         return count;
     }
     let taken_away = |alloc: &Allocation| {
@@ -88,12 +86,22 @@ fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation])
     count.min(placed.map(|alloc| &alloc.name).collect::<BTreeSet<_>>().len())
 }
 
+/// True if the allocation has come back with its node, after a drain that still goes on has moved its healthy stand-in.
+fn outlasts_healthy(state: &State, alloc: &Allocation, allocs: &[&Allocation]) -> bool {
+    !alloc.status_changes.is_empty()
+        && allocs
+            .iter()
+            .filter(|other| other.name == alloc.name && other.create_index > alloc.create_index)
+            .any(|other| {
+                other.verdict() == Some(true) && other.is_moving() && state.is_on_draining_node(other)
+            })
+}
+
 /// True if the allocation is there because a drain that still goes on has moved a healthy one.
 fn replaces_healthy<'a>(state: &'a State, mut alloc: &'a Allocation) -> bool {
     while let Some(previous) = state.alloc(alloc.previous_allocation) {
         let was_healthy = previous.verdict().unwrap_or(previous.deployment_id.is_nil());
-        if was_healthy && previous.desired_transition.should_migrate() && is_on_draining_node(state, previous)
-        {
+        if was_healthy && previous.is_moving() && state.is_on_draining_node(previous) {
             return true;
         }
         if previous.verdict() == Some(true) || previous.job_version != alloc.job_version {

@@ -134,7 +134,7 @@ impl Cluster {
     /// Advances time and applies the decision. Returns the numbers of migrations and completed drains.
     fn advance(&mut self, seconds: i64) -> (usize, usize) {
         self.now_ns += seconds * SECOND;
-        let Drains { allocs, nodes } = self.drainer.decide(&self.state, self.now_ns, 100);
+        let Drains { allocs, nodes, .. } = self.drainer.decide(&self.state, self.now_ns, 100);
         let counts = (allocs.len(), nodes.len());
         let seed = Seed(self.mint());
         self.apply(Command::Operate {
@@ -245,7 +245,7 @@ fn outdated_drain_decision_has_no_effect() {
     cluster.register("web", JobType::Service, 1, 1);
     let placed = cluster.place("web", &[node]);
     cluster.drain(node, within(-1));
-    let Drains { allocs, nodes } = cluster.drainer.decide(&cluster.state, cluster.now_ns, 100);
+    let Drains { allocs, nodes, .. } = cluster.drainer.decide(&cluster.state, cluster.now_ns, 100);
     assert_eq!((allocs.len(), nodes.len()), (1, 1));
     cluster.drain(node, None);
     let seed = Seed(cluster.mint());

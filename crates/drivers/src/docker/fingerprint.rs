@@ -26,13 +26,21 @@ pub(super) async fn probe(engine: &Engine, settings: &Settings, now_ns: i64) -> 
         Ok(Err(error)) => (true, explain(&error)),
         Err(_) => (true, "the Docker engine does not answer".to_owned()),
     };
-    DriverInfo { detected, health_description: why, update_time_ns: now_ns, ..DriverInfo::default() }
+    DriverInfo {
+        detected,
+        health_description: settings.worded(why),
+        update_time_ns: now_ns,
+        ..DriverInfo::default()
+    }
 }
 
 async fn ask(engine: &Engine, settings: &Settings) -> Result<BTreeMap<String, String>, Error> {
     let client = engine.client()?;
     let version = client.version().await?;
     let info = client.info().await?;
+    if settings.is_podman {
+        return Ok(super::podman::attributes(version.version.unwrap_or_default(), &info));
+    }
     let mut runtimes: Vec<String> = info.runtimes.unwrap_or_default().into_keys().collect();
     runtimes.sort();
     let mut attributes = BTreeMap::from([

@@ -48,6 +48,7 @@ struct LogLabels {
 pub(super) struct ContainerPolicy {
     pub(super) collect_logs: bool,
     pub(super) keep: bool,
+    pub(super) is_podman: bool,
     pub(super) line_ends: LineEnds,
 }
 
@@ -75,6 +76,7 @@ impl Container {
             task: task.task.clone(),
             logs,
             line_ends: policy.line_ends,
+            polls: policy.is_podman,
             dirs: task.dirs.clone(),
             ended,
         });
@@ -87,7 +89,11 @@ impl Container {
                 // A copy that has panicked is over too.
                 let _ = copying.await;
             }
-            sender.send_replace(Some(result(found)));
+            let mut exit = result(found);
+            if policy.is_podman {
+                exit.message = super::podman::reword(&exit.message);
+            }
+            sender.send_replace(Some(exit));
         });
         Arc::new(Container {
             labels: LogLabels { owner: task.owner.clone(), task: task.task.clone() },

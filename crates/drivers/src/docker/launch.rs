@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use bollard::models::{ContainerCreateBody, ContainerInspectResponse};
+use bollard::models::{ContainerCreateBody, ContainerInspectResponse, SystemInfo};
 use bollard::query_parameters::{CreateContainerOptions, InspectContainerOptions, StartContainerOptions};
 
 use super::create_request::{ContainerError, describe, refused};
@@ -11,8 +11,8 @@ use super::handle::{Container, log_spec};
 use super::labels::START;
 use super::task_options::Options;
 use super::{
-    Docker, address, container_name, devices, image_pull, log_copy, mac_address, mounts, names,
-    pinned_mounts, task_options,
+    Docker, address, assigned_devices, container_name, devices, image_pull, log_copy, mac_address, mounts,
+    names, pinned_mounts, podman,
 };
 use crate::network::{self, BridgeNetwork};
 use crate::{Recovered, StartFailure, TaskConfig};
@@ -37,10 +37,15 @@ fn unstarted(found: &ContainerInspectResponse) -> bool {
     found.state.as_ref().and_then(|state| state.status) == Some(CREATED)
 }
 
+/// Podman answers with the status 500.
+fn is_name_taken(error: &bollard::errors::Error) -> bool {
+    status(error) == Some(409)
+        || (status(error) == Some(500) && explain(error).contains("name is already in use"))
+}
+
 impl Docker {
     pub(super) async fn launch(&self, task: &TaskConfig) -> Result<Arc<Container>, StartFailure> {
-        let options =
-            task_options::read(&task.config).map_err(|error| StartFailure::fatal(error.to_string()))?;
+        let options = self.options_of(task)?;
         let id = self.create(task, &options).await?;
         log_task!(trace, task, container = id, "container created");
         let engine = |error: bollard::errors::Error| explain(&error);
@@ -77,12 +82,36 @@ impl Docker {
         let host = body.host_config.get_or_insert_default();
         // The limit for memory and swap together has no effect where the kernel does not count swap.
         host.memory_swappiness = Self::has_swappiness().then_some(0);
-        for file in names::files(task, &options.reader, &gateway)? {
+        assigned_devices::add(host, &task.devices, &self.engine_for_devices(task).await?, &self.settings)?;
+        if task.is_csi_plugin {
+            mounts::add_dev(host);
+        }
+        for file in names::files(task, options, &gateway)? {
             let file =
                 file.write(task).or_else(|error| refused(format!("cannot write a file of /etc: {error}")))?;
             mounts::add_file(host, &file, &self.settings);
         }
+        podman::adjust(&mut body, task, options, &self.settings)?;
+        if self.settings.is_podman
+            && body.host_config.as_ref().is_some_and(|host| host.device_requests.is_some())
+        {
+            let found = async { self.engine.client()?.version().await }
+                .await
+                .or_else(|error| refused(explain(&error)))?;
+            podman::check_takes_cdi_names(&found.version.unwrap_or_default())?;
+        }
         Ok(body)
+    }
+
+    /// The engine's description of itself, which is slow to get and only matters for devices with hooks.
+    async fn engine_for_devices(&self, task: &TaskConfig) -> Result<SystemInfo, ContainerError> {
+        if task.devices.for_runtime.is_empty() {
+            return Ok(SystemInfo::default());
+        }
+        if self.settings.is_podman {
+            return Ok(podman::description());
+        }
+        async { self.engine.client()?.info().await }.await.or_else(|error| refused(explain(&error)))
     }
 
     /// Creates the container, or finds the one created for this generation before an agent restart.
@@ -104,7 +133,7 @@ impl Docker {
             let named = CreateContainerOptions { name: Some(name.clone()), ..Default::default() };
             match creator.create_container(Some(named), body.clone()).await {
                 Ok(created) => return Ok(created.id),
-                Err(error) if status(&error) == Some(409) => {}
+                Err(error) if is_name_taken(&error) => {}
                 Err(error) => {
                     let why = format!("Failed to create container {name}: {}", explain(&error));
                     return Err(StartFailure::recoverable(why));
@@ -159,7 +188,7 @@ impl Docker {
         generation: u64,
         started_at_ns: i64,
     ) -> Recovered {
-        let address = found.and_then(|found| address::of(found, &task_options::read(&task.config).ok()?));
+        let address = found.and_then(|found| address::of(found, &self.options_of(task).ok()?));
         let handle =
             Container::attach(&self.engine, task, id, found.and_then(pid_of), address, self.policy(task));
         Recovered::Attached { handle, generation, started_at_ns }

@@ -6,6 +6,7 @@
 mod files;
 mod gap;
 mod message;
+mod poll;
 mod read;
 
 use std::time::Duration;
@@ -20,7 +21,7 @@ use super::log_driver::LineEnds;
 use crate::Owner;
 use files::Files;
 pub(super) use files::{forget, touch};
-use read::{Read, WHOLE};
+use read::{Reach, Read, WHOLE};
 
 /// Pause before an interrupted stream is reopened.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -38,6 +39,8 @@ pub(super) struct Output {
     pub(super) task: String,
     pub(super) logs: LogSpec,
     pub(super) line_ends: LineEnds,
+    /// The engine's followed stream is not reliable, so the log is read at intervals (`log_copy/poll.rs`).
+    pub(super) polls: bool,
     pub(super) dirs: TaskDirs,
     /// True once the container has ended.
     pub(super) ended: watch::Receiver<bool>,
@@ -56,13 +59,16 @@ impl Output {
     }
 
     async fn copy_to(&self, mut files: Files) -> Result<(), tokio::task::JoinError> {
+        if self.polls {
+            files = self.poll(files).await?;
+        }
         let (mut attempt, mut failing) = (0, Duration::ZERO);
         loop {
             // A followed log can end before its last lines, so the last read is one that does not follow.
             let follow = !*self.ended.borrow();
             let tail = if files.newest().is_some() { TAILS[attempt] } else { WHOLE };
             let read;
-            (files, read) = self.read(files, tail, follow).await?;
+            (files, read) = self.read(files, tail, if follow { Reach::Follow } else { Reach::End }).await?;
             attempt = if matches!(read, Read::TooShort) { attempt + 1 } else { 0 };
             let last_words = match read {
                 Read::TooShort | Read::Skipped => continue,

@@ -18,10 +18,13 @@ pub(super) enum LineEnds {
     Kept,
     /// Engine 20.10 drops it with the driver `local`, whose format also caches the output of remote drivers.
     MayBeDropped,
+    /// Podman keeps it, but ends a part wherever a write of the container has ended.
+    KeptInUnevenParts,
 }
 
 pub(super) fn line_ends(options: &Options, settings: &Settings) -> LineEnds {
     match options.logging.as_ref().map_or(&settings.log_driver, |logging| &logging.driver).as_str() {
+        _ if settings.is_podman => LineEnds::KeptInUnevenParts,
         "" | "json-file" | "journald" => LineEnds::Kept,
         _ => LineEnds::MayBeDropped,
     }

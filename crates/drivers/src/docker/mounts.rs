@@ -45,13 +45,24 @@ pub(super) fn binds(
 
 /// Adds a file that the agent has written, unless the job mounts something of its own there.
 pub(super) fn add_file(host: &mut HostConfig, file: &crate::Mount, settings: &Settings) {
-    let binds = host.binds.iter().flatten().filter_map(|bind| bind.split(':').nth(1));
-    let mut targets = binds.chain(host.mounts.iter().flatten().filter_map(|mount| mount.target.as_deref()));
-    if !targets.any(|target| flatten(Path::new(target)) == Path::new(&file.target)) {
+    if !has_target(host, &file.target) {
         // The file is writable, as the engine's own is.
         let bind = format!("{}:{}:{}", file.source.display(), file.target, settings.selinux_label);
         host.binds.get_or_insert_default().push(bind.trim_end_matches(':').to_owned());
     }
+}
+
+/// Adds the machine's `/dev`, in which the disks of a CSI plugin appear, unless the job mounts its own.
+pub(super) fn add_dev(host: &mut HostConfig) {
+    if !has_target(host, "/dev") {
+        host.binds.get_or_insert_default().push("/dev:/dev".to_owned());
+    }
+}
+
+fn has_target(host: &HostConfig, wanted: &str) -> bool {
+    let binds = host.binds.iter().flatten().filter_map(|bind| bind.split(':').nth(1));
+    let mut targets = binds.chain(host.mounts.iter().flatten().filter_map(|mount| mount.target.as_deref()));
+    targets.any(|target| flatten(Path::new(target)) == Path::new(wanted))
 }
 
 fn allowed_name(name: &str, settings: &Settings) -> Result<String, ContainerError> {
@@ -78,19 +89,22 @@ pub(super) fn mounts(
     options: &Options,
     settings: &Settings,
 ) -> Result<Vec<Mount>, ContainerError> {
-    let volumes = task.mounts.iter().map(|mount| {
-        // Every `volume_mount` that names no mode has this one, which also covers the mounts below the volume.
-        let propagation = if mount.propagation == "private" { "" } else { &mount.propagation };
-        Ok(Mount {
-            typ: Some(MountType::BIND),
-            source: Some(mount.source.display().to_string()),
-            target: Some(flatten(&Path::new("/").join(&mount.target)).display().to_string()),
-            read_only: Some(mount.read_only),
-            bind_options: Some(bind_options(propagation)?),
-            ..Mount::default()
-        })
-    });
+    let volumes = task.mounts.iter().map(of_machine);
     volumes.chain(options.mounts.iter().map(|block| block_mount(task, block, settings))).collect()
+}
+
+/// A path of the machine that the agent has chosen.
+pub(super) fn of_machine(mount: &crate::Mount) -> Result<Mount, ContainerError> {
+    // Every `volume_mount` that names no mode has this one, which also covers the mounts below the volume.
+    let propagation = if mount.propagation == "private" { "" } else { &mount.propagation };
+    Ok(Mount {
+        typ: Some(MountType::BIND),
+        source: Some(mount.source.display().to_string()),
+        target: Some(flatten(&Path::new("/").join(&mount.target)).display().to_string()),
+        read_only: Some(mount.read_only),
+        bind_options: Some(bind_options(propagation)?),
+        ..Mount::default()
+    })
 }
 
 fn bind_options(propagation: &str) -> Result<MountBindOptions, ContainerError> {

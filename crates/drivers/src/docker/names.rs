@@ -3,6 +3,7 @@
 
 use std::net::IpAddr;
 
+use super::task_options::Options;
 use crate::config_reader::{ConfigError, ConfigReader};
 use crate::name_files::NameFile;
 use crate::{Dns, SharedNetwork, TaskConfig, TaskNetwork};
@@ -39,16 +40,17 @@ pub(super) fn dns(task: &TaskConfig, reader: &ConfigReader) -> Result<Dns, Confi
 /// The files of a container that [`joins`] a network. `gateway` is the address of [`HOST_GATEWAY`].
 pub(super) fn files(
     task: &TaskConfig,
-    reader: &ConfigReader,
+    options: &Options,
     gateway: &str,
 ) -> Result<Vec<NameFile>, ConfigError> {
-    let mut files = Vec::new();
+    let (reader, mut files) = (&options.reader, Vec::new());
     if !joins(task, reader) {
         return Ok(files);
     }
     // The holder has the group's settings. Its file may name the engine's resolver, which knows other containers.
+    // Podman joins only the holder's namespace, and gets none of its files.
     let dns = dns(task, reader)?;
-    if dns != task.dns {
+    if dns != task.dns || (options.podman.is_some() && shared(task, reader).is_some()) {
         files.push(NameFile::resolv_conf(&dns, true));
     }
     let extra = reader.texts("extra_hosts")?.into_iter().map(|text| {

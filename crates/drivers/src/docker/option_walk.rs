@@ -117,8 +117,7 @@ fn description(task: &TaskConfig) -> Result<String, ContainerError> {
     let settings = Settings { allow_privileged: true, volumes: true, ..Settings::default() };
     let options = task_options::read(&task.config)?;
     let request = serde_json::to_string(&describe(task, &options, &settings, &options.image, 1000)?).unwrap();
-    let (files, warnings) =
-        (names::files(task, &options.reader, "")?, without_effect::warnings(task, &options)?);
+    let (files, warnings) = (names::files(task, &options, "")?, without_effect::warnings(task, &options)?);
     let own = format!("advertise_ipv6 {} name_attempts {}", options.advertise_ipv6, options.name_attempts);
     Ok(format!("{request} {files:?} {} {:?} {own}", warnings.join(" "), options.pull))
 }

@@ -1,13 +1,14 @@
-//! Replaces the paths into an allocation that a container mounts by paths that no task can redirect.
+//! Replaces the paths into an allocation or a CSI volume that a container mounts by paths that no task can redirect.
 //!
 //! The engine follows links with root's rights, and does so some time after the agent has looked at a path.
 
 use std::io;
+use std::os::unix::fs::FileTypeExt;
 use std::path::Path;
 
 use bollard::models::MountBindOptionsPropagationEnum::{RSHARED, SHARED};
-use bollard::models::{ContainerCreateBody, MountType};
-use workdir::PinOptions;
+use bollard::models::{ContainerCreateBody, DeviceMapping, HostConfig, MountType};
+use workdir::{Dir, PinOptions, Pins};
 
 use super::create_request::{ContainerError, refused};
 use super::plugin_config::Settings;
@@ -48,5 +49,31 @@ pub(super) fn pin(
         let options = PinOptions { create: false, shared: matches!(propagation, Some(SHARED | RSHARED)) };
         mount.source = mount.source.as_deref().map(|source| pin(source, options)).transpose()?;
     }
+    for volume in task.mounts.iter().filter(|mount| mount.from_plugin) {
+        let pinned = pin_volume(host, &mut pins, volume);
+        pinned.or_else(|error| refused(format!("cannot mount {}: {error}", volume.source.display())))?;
+    }
     Ok(body)
+}
+
+/// Pins what a CSI plugin has published. A block device becomes one of the container's devices, because the engine
+/// would not let the container open it through a mount.
+fn pin_volume(host: &mut HostConfig, pins: &mut Pins<'_>, volume: &crate::Mount) -> io::Result<()> {
+    let (mounts, source) = (host.mounts.get_or_insert_default(), volume.source.display().to_string());
+    let Some(at) = mounts.iter().position(|mount| mount.source.as_ref() == Some(&source)) else {
+        return Ok(());
+    };
+    let found = Dir::find_without_links(&volume.source)?;
+    let options = PinOptions { create: false, shared: volume.propagation == "bidirectional" };
+    let pinned = Some(pins.add_found(&found, &volume.source, options)?.display().to_string());
+    if found.metadata().file_type().is_block_device() {
+        host.devices.get_or_insert_default().push(DeviceMapping {
+            path_on_host: pinned,
+            path_in_container: mounts.remove(at).target,
+            cgroup_permissions: Some(if volume.read_only { "r" } else { "rw" }.to_owned()),
+        });
+    } else {
+        mounts[at].source = pinned;
+    }
+    Ok(())
 }

@@ -29,18 +29,25 @@ const KEYS: &[&str] = &[
     "nvidia_runtime",
 ];
 const NOT_BUILT: &[&str] = &["tls"];
-/// Keys for Windows and for device plugins.
-const WITHOUT_EFFECT: [&str; 2] = ["windows_allow_insecure_container_admin", "nvidia_runtime"];
+/// Keys for Windows.
+const WITHOUT_EFFECT: [&str; 1] = ["windows_allow_insecure_container_admin"];
 
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub enabled: bool,
+    /// The engine is Podman, and tasks have that driver's options.
+    pub(super) is_podman: bool,
     /// Path of the engine's socket.
     pub(super) socket: String,
+    /// Only Podman's: the name under which tasks may ask for the socket, and the resolvers of tasks that name none.
+    pub(super) socket_name: String,
+    pub(super) dns_servers: Vec<String>,
     pub(super) allow_privileged: bool,
     /// Lower case, without `cap_`; `all` allows every one.
     pub(super) allow_caps: Vec<String>,
     pub(super) allow_runtimes: Vec<String>,
+    /// The runtime for tasks with NVIDIA's cards, where the engine does not read CDI files.
+    pub(super) nvidia_runtime: String,
     /// Path of a `config.json` with registry credentials; empty for none.
     pub(super) auth_file: String,
     /// Suffix of the `docker-credential-<helper>` program; empty for none.
@@ -77,9 +84,13 @@ impl Default for Settings {
         Settings {
             enabled: true,
             socket: "/var/run/docker.sock".to_owned(),
+            is_podman: false,
+            socket_name: String::new(),
+            dns_servers: Vec::new(),
             allow_privileged: false,
             allow_caps: usual(),
             allow_runtimes: vec!["runc".to_owned(), "nvidia".to_owned()],
+            nvidia_runtime: "nvidia".to_owned(),
             auth_file: String::new(),
             auth_helper: String::new(),
             extra_labels: Vec::new(),
@@ -109,6 +120,11 @@ fn duration(reader: &ConfigReader, key: &str, default: i64) -> Result<i64, Confi
 }
 
 impl Settings {
+    /// Makes a message of the shared code name this engine.
+    pub(super) fn worded(&self, message: String) -> String {
+        if self.is_podman { super::podman::reword(&message) } else { message }
+    }
+
     /// Reads the content of a `config` block; an empty one gives the defaults.
     /// Without an `endpoint`, the variable `DOCKER_HOST` names the engine.
     pub fn read(config: &BTreeMap<String, Value>) -> Result<Self, ConfigError> {
@@ -135,6 +151,9 @@ impl Settings {
         settings.allow_caps = allowed(&reader)?;
         if reader.has("allow_runtimes") {
             settings.allow_runtimes = reader.texts("allow_runtimes")?;
+        }
+        if reader.is_set("nvidia_runtime") {
+            settings.nvidia_runtime = reader.text("nvidia_runtime")?;
         }
         if let Some(auth) = reader.block("auth", &["config", "helper"])? {
             settings.auth_file = auth.text("config")?;
@@ -230,10 +249,10 @@ mod tests {
             |config, host| Settings::read_with(&serde_json::from_value(config).unwrap(), host).unwrap();
         assert_eq!(read(json!({}), "unix:///run/user/1/docker.sock").socket, "/run/user/1/docker.sock");
         assert_eq!(read(json!({"endpoint": "unix:///own.sock"}), "unix:///other.sock").socket, "/own.sock");
-        let remote = read(json!({"nvidia_runtime": "n"}), "tcp://127.0.0.1:2375");
+        let remote = read(json!({"windows_allow_insecure_container_admin": true}), "tcp://127.0.0.1:2375");
         assert_eq!(remote.socket, Settings::default().socket);
         assert!(
-            remote.warnings[0].starts_with("DOCKER_HOST") && remote.warnings[1].contains("nvidia_runtime")
+            remote.warnings[0].starts_with("DOCKER_HOST") && remote.warnings[1].contains("windows_allow")
         );
     }
 }

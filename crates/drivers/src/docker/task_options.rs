@@ -130,7 +130,7 @@ pub(super) struct Logging {
 }
 
 /// The whole `config` block. Options that are passed through unchanged stay in `reader`.
-pub(super) struct Options {
+pub(crate) struct Options {
     pub(super) reader: ConfigReader,
     pub(super) image: String,
     pub(super) pull: Pull,
@@ -142,11 +142,24 @@ pub(super) struct Options {
     pub(super) devices: Vec<Device>,
     pub(super) logging: Option<Logging>,
     pub(super) healthchecks_off: bool,
+    /// `None` for a Docker task.
+    pub(super) podman: Option<super::podman::Extras>,
 }
 
 /// Parses and validates the whole configuration.
 pub(super) fn read(config: &BTreeMap<String, Value>) -> Result<Options, ConfigError> {
-    let reader = ConfigReader::open("docker", config, OPTIONS, &[])?;
+    parse(ConfigReader::open("docker", config, OPTIONS, &[])?)
+}
+
+/// The same for another driver's options, which it has translated to Docker's.
+pub(super) fn read_translated(driver: &str, config: BTreeMap<String, Value>) -> Result<Options, ConfigError> {
+    let read = || parse(ConfigReader::unchecked(driver, config));
+    #[cfg(test)]
+    let read = || crate::option_walk::unnoted(read);
+    read()
+}
+
+fn parse(reader: ConfigReader) -> Result<Options, ConfigError> {
     check_types(&reader)?;
     let healthchecks = reader.block("healthchecks", &["disable"])?;
     Ok(Options {
@@ -168,6 +181,7 @@ pub(super) fn read(config: &BTreeMap<String, Value>) -> Result<Options, ConfigEr
         devices: devices(&reader)?,
         logging: logging(&reader)?,
         healthchecks_off: healthchecks.map(|block| block.flag("disable")).transpose()?.unwrap_or(false),
+        podman: None,
         reader,
     })
 }

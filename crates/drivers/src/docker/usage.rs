@@ -15,7 +15,8 @@ pub(super) async fn ask(engine: &Engine, container: &str) -> Option<ResourceUsag
     let client = engine.client().ok()?;
     let mut answers = Box::pin(client.stats(container, Some(options)));
     match answers.next().await? {
-        Ok(stats) => Some(consumption(stats)),
+        // Podman sends an error in the place of the figures, after the status 200.
+        Ok(stats) => stats.memory_stats.is_some().then(|| consumption(stats)),
         Err(error) => {
             tracing::debug!(container, error = explain(&error), "cannot read container statistics");
             None

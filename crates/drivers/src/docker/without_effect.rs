@@ -39,7 +39,7 @@ pub(super) fn warnings(task: &TaskConfig, options: &Options) -> Result<Vec<Strin
         (&["cap_drop"], reader.flag("privileged")?, "a privileged container has every capability"),
         (&["force_pull"], !options.pull.archive.is_empty(), "the image comes from the archive in load"),
     ];
-    let mut found = Vec::new();
+    let mut found = options.podman.as_ref().map(|extras| extras.warnings.clone()).unwrap_or_default();
     for (keys, _, why) in rules.into_iter().filter(|(_, applies, _)| *applies) {
         found.extend(keys.iter().filter(|key| reader.is_set(key)).map(|key| warning(key, why)));
     }

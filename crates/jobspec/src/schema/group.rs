@@ -28,7 +28,16 @@ pub(crate) const MIGRATE: Schema = Schema {
         text("health_check", "HealthCheck").null(),
         duration("min_healthy_time", "MinHealthyTime").null(),
         duration("healthy_deadline", "HealthyDeadline").null(),
+        flag("surge", "Surge").null(),
     ],
+    finish: crate::decode::finish::drop_unset_extensions,
+    ..EMPTY
+};
+
+pub(crate) const DEPENDENCY: Schema = Schema {
+    attributes: &[text("condition", "Condition").null()],
+    labels: &[Label { name: "job", json: "Job" }],
+    finish: crate::decode::finish::dependency,
     ..EMPTY
 };
 
@@ -138,6 +147,7 @@ pub(crate) const GROUP: Schema = Schema {
         sub("affinity", "Affinities", Form::Affinity),
         sub("task", "Tasks", Form::Many(&TASK)),
         sub("spread", "Spreads", Form::Many(&SPREAD)),
+        sub("depends_on", "DependsOn", Form::Many(&DEPENDENCY)),
         sub("volume", "Volumes", Form::Keyed(&VOLUME)),
         sub("restart", "RestartPolicy", Form::One(&RESTART)),
         sub("disconnect", "Disconnect", Form::One(&DISCONNECT)),

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value as Json};
 
-use super::group::{GROUP, MIGRATE, RESCHEDULE, SPREAD, UPDATE};
+use super::group::{DEPENDENCY, GROUP, MIGRATE, RESCHEDULE, SPREAD, UPDATE};
 use super::task::{SECRET, TASK, VAULT};
 use super::{Constant, EMPTY, Form, Label, Schema, flag, int, sub, text, texts};
 
@@ -32,7 +32,9 @@ const PARAMETERIZED: Schema = Schema {
         text("payload", "Payload"),
         texts("meta_required", "MetaRequired"),
         texts("meta_optional", "MetaOptional"),
+        int("max_running", "MaxRunning").null(),
     ],
+    finish: crate::decode::finish::drop_unset_extensions,
     ..EMPTY
 };
 
@@ -96,6 +98,7 @@ pub(crate) const JOB: Schema = Schema {
         sub("update", "Update", Form::One(&UPDATE)),
         sub("multiregion", "Multiregion", Form::One(&MULTIREGION)),
         sub("spread", "Spreads", Form::Many(&SPREAD)),
+        sub("depends_on", "DependsOn", Form::Many(&DEPENDENCY)),
         sub("periodic", "Periodic", Form::One(&PERIODIC)),
         sub("parameterized", "ParameterizedJob", Form::One(&PARAMETERIZED)),
         sub("reschedule", "Reschedule", Form::One(&RESCHEDULE)),

@@ -40,12 +40,13 @@ impl Default for Allocation {
             preempted_allocations: crate::Rare::EMPTY,
             preempted_by: AllocId::default(),
             status_changes: crate::Rare::EMPTY,
+            pacing: None,
             create_index: 0,
             modify_index: 0,
             alloc_modify_index: 0,
             create_time_ns: 0,
             modify_time_ns: 0,
-            trace: String::new(),
+            trace: Box::default(),
         }
     }
 }

@@ -23,6 +23,16 @@ impl Allocation {
         !self.terminal() && self.client_status == ClientStatus::Running && self.verdict() == Some(true)
     }
 
+    /// True if it has failed or was found unhealthy.
+    pub fn went_wrong(&self) -> bool {
+        self.client_status == ClientStatus::Failed || self.verdict() == Some(false)
+    }
+
+    /// True if it succeeds `other` on the same node. The agent then starts it only when `other` has ended.
+    pub fn starts_after(&self, other: &Allocation) -> bool {
+        self.node_id == other.node_id && self.previous_allocation == other.id
+    }
+
     /// True if it has failed and has not been replaced. A replacement stops it.
     pub fn awaits_rescheduling(&self) -> bool {
         self.desired_status == DesiredStatus::Run && self.client_status == ClientStatus::Failed

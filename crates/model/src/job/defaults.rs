@@ -96,6 +96,7 @@ impl MigrateStrategy {
             health_check: "checks".into(),
             min_healthy_time_ns: 10 * SECOND_NS,
             healthy_deadline_ns: 5 * MINUTE_NS,
+            surge: false,
         }
     }
 }

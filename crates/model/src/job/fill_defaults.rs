@@ -4,8 +4,8 @@ use super::defaults::{DEFAULT_CLUSTER, DEFAULT_KILL_TIMEOUT_NS, SECOND_NS};
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
 use super::limits::NAME_MAX;
 use super::{
-    Affinity, Artifact, ChangeMode, CheckRestart, Job, Service, ServiceCheck, ServiceProvider, Spread, Task,
-    TaskGroup, Template, Vault, WorkloadIdentity,
+    Affinity, Artifact, ChangeMode, CheckRestart, DependencyCondition, Job, Service, ServiceCheck,
+    ServiceProvider, Spread, Task, TaskGroup, Template, Vault, WorkloadIdentity,
 };
 use crate::wire::Ns;
 
@@ -34,6 +34,12 @@ impl Job {
         }
         if let Some(parameterized) = &mut self.parameterized_job {
             fill(&mut parameterized.payload, "optional");
+        }
+        let of_groups = self.task_groups.iter_mut().flat_map(|group| &mut group.depends_on);
+        for dependency in self.depends_on.iter_mut().chain(of_groups) {
+            if dependency.condition == DependencyCondition::Unset {
+                dependency.condition = DependencyCondition::Healthy;
+            }
         }
         let job = Names { id: &self.id, name: &self.name, namespace: &self.namespace };
         for group in &mut self.task_groups {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Affinity, Cni, Constraint, Consul, DelayFunction, Disconnect, Dns, ScalingPolicy, Service, Spread, Task,
-    UpdateStrategy, VolumeRequest,
+    Affinity, Cni, Constraint, Consul, DelayFunction, Dependency, Disconnect, Dns, ScalingPolicy, Service,
+    Spread, Task, UpdateStrategy, VolumeRequest,
 };
 use crate::wire::{List, Map, Ns};
 
@@ -27,6 +27,8 @@ pub struct TaskGroup {
     pub affinities: List<Affinity>,
     /// Spreads on top of the job's.
     pub spreads: List<Spread>,
+    /// Dependencies on top of the job's.
+    pub depends_on: Vec<Dependency>,
     /// Controls restarts of failed tasks on the same node.
     pub restart_policy: RestartPolicy,
     /// Controls replacement of failed allocations.
@@ -103,6 +105,8 @@ pub struct MigrateStrategy {
     pub min_healthy_time_ns: i64,
     /// See [`UpdateStrategy::healthy_deadline_ns`].
     pub healthy_deadline_ns: i64,
+    /// Start the replacement first, and stop the old allocation when that is healthy.
+    pub surge: bool,
 }
 
 /// What happens once the restarts of an interval are used up.

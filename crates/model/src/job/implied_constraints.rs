@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
 use super::{ChangeMode, Constraint, Job, Service, ServiceProvider, TaskGroup};
+use crate::FeatureLevel;
 
 /// The CNI plugins that a bridge network needs.
 const BRIDGE_PLUGINS: [&str; 5] = ["bridge", "firewall", "host-local", "loopback", "portmap"];
@@ -61,6 +62,9 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
     }
     if group.tasks.iter().any(needs_identities) {
         wanted.push(constraint("${attr.nomad.version}", "semver", ">= 1.7.0-a"));
+    }
+    if group.has_rolling_templates() {
+        wanted.push(constraint("${attr.drover.feature_level}", ">=", FeatureLevel::PACING.to_string()));
     }
     wanted
 }

@@ -85,6 +85,13 @@ keywords! {
         Signal = "signal",
         /// Only for templates.
         Script = "script",
+        /// Only for templates: a restart, when the servers give the allocation its turn.
+        Rolling = "rolling",
+    }
+    /// What a job waits for in another.
+    DependencyCondition {
+        Healthy = "healthy",
+        Complete = "complete",
     }
     /// Where a service is registered.
     ServiceProvider {

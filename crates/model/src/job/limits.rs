@@ -10,3 +10,5 @@ pub const OF_GROUP_MAX: usize = 1_000;
 pub const CANARIES_MAX: i64 = 50_000;
 /// Bytes of a name, and of any other text that is copied into the blocks below it.
 pub const NAME_MAX: usize = 512;
+/// `depends_on` blocks of a job, and likewise of a group.
+pub const DEPENDENCIES_MAX: usize = 64;

@@ -24,6 +24,8 @@ wire! {
     }
     /// What a dispatch of this job may and must bring.
     ParameterizedJob {
+        /// How many children run at once. Further ones wait in the order of their dispatch. Nomad does not have this.
+        "MaxRunning" max_running: Option<i64> = empty,
         /// Keys of metadata that a dispatch may set.
         "MetaOptional" meta_optional: List<String>,
         /// Keys of metadata that a dispatch must set.

@@ -1,10 +1,10 @@
-//! Scaling policies for external autoscalers, and scaling events.
+//! Scaling policies and scaling events.
 
 use crate::wire::{Dict, Free, List, Map, wire};
 
 wire! {
-    /// How far a group's count, or a task's resources, may be scaled. Drover enforces a group's limits, and leaves
-    /// scaling to an external autoscaler.
+    /// How far a group's count, or a task's resources, may be scaled. Drover enforces a group's limits. With
+    /// `server.autoscaling` it also acts on a group's policy; otherwise an external autoscaler may.
     ScalingPolicy {
         "CreateIndex" create_index: u64,
         /// Tells the autoscaler whether to act on this policy.
@@ -17,7 +17,7 @@ wire! {
         "Min" min: Option<i64>,
         "ModifyIndex" modify_index: u64,
         "Namespace" namespace: String,
-        /// Settings for the autoscaler, which Drover only stores.
+        /// Settings for the autoscaler: its checks, strategies and cooldowns.
         "Policy" policy: Free,
         /// The `Namespace`, `Job`, `Group` and perhaps `Task` of the policy. The servers set it.
         "Target" target: Dict,

@@ -7,6 +7,7 @@ wire! {
     /// A file that the node renders from a Go template, and renders again when its data changes.
     Template {
         /// What the node does with the task when the file changes: `restart`, `signal`, `script` or `noop`.
+        /// `rolling`, which Nomad does not have, restarts only as many allocations at a time as an update replaces.
         "ChangeMode" change_mode: Option<ChangeMode>,
         /// The command for the mode `script`.
         "ChangeScript" change_script: Option<ChangeScript>,

@@ -7,6 +7,7 @@ mod enterprise;
 mod faults;
 mod mesh;
 mod network;
+mod pacing;
 mod policy;
 mod resources;
 mod service;
@@ -65,6 +66,7 @@ impl Job {
         self.validate_preferences(&mut faults);
         self.validate_groups(&mut faults);
         self.validate_launching(&mut faults);
+        self.validate_pacing(&mut faults);
         if let Some(block) = &self.multiregion {
             block.faults().lines().iter().for_each(|line| faults.add(line.clone()));
         }

@@ -9,7 +9,7 @@ wire! {
         "AccessMode" access_mode: String,
         /// `file-system` or `block-device`.
         "AttachmentMode" attachment_mode: String,
-        /// Only for CSI volumes, which are not supported.
+        /// For a CSI volume: replaces the volume's own options, field by field.
         "MountOptions" mount_options: Option<MountOptions>,
         /// The name by which the tasks mount the volume.
         "Name" name: String,
@@ -17,14 +17,14 @@ wire! {
         "PerAlloc" per_alloc: bool,
         /// If true, no task can write to the volume.
         "ReadOnly" read_only: bool,
-        /// The name of the host volume on the node.
+        /// The name of the host volume on the node, or the id of the CSI volume.
         "Source" source: String,
         /// If true, the successors of an allocation get the same dynamic volume.
         "Sticky" sticky: bool,
-        /// `host`. Drover has no volumes of the type `csi`.
+        /// `host` or `csi`.
         "Type" kind: String,
     }
-    /// How a CSI volume is mounted. CSI is not supported.
+    /// How a CSI volume is mounted.
     MountOptions {
         /// The type of the file system.
         "FSType" fs_type: String,
@@ -44,7 +44,7 @@ wire! {
         /// The name of the volume in the group.
         "Volume" volume: String,
     }
-    /// Marks a task as a CSI plugin. CSI is not supported, so such a task fails at its start.
+    /// Marks a task as a CSI plugin.
     CsiPluginConfig {
         /// How long the plugin may take to become healthy.
         "HealthTimeout" health_timeout: Ns,

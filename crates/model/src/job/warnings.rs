@@ -39,6 +39,7 @@ impl Job {
         }
         for group in &self.task_groups {
             group.delay_warnings(&mut warnings);
+            warnings.extend(group.surge_warning());
         }
         for group in self.task_groups.iter().filter(|_| !memory_oversubscription) {
             for task in group.tasks.iter().filter(|task| task.resources.memory_max_mb != 0) {
@@ -62,6 +63,18 @@ impl TaskGroup {
                 "Update max parallel count is greater than task group count ({parallel} > {}). A destructive change \
                  would result in the simultaneous replacement of all allocations.",
                 self.count
+            ));
+        }
+        let has_canaries =
+            *kind == JobType::Service && self.update.as_ref().is_some_and(|own| own.canary > 0);
+        for claim in self
+            .csi_claims(0)
+            .filter(|claim| has_canaries && !claim.request.per_alloc && !claim.goes_with(claim, true))
+        {
+            warnings.add(format!(
+                "Volume \"{}\" is for one allocation at a time, so a canary waits for as long as the allocation that \
+                 it should replace runs. Remove canary from the update block.",
+                claim.name
             ));
         }
         if self.networks.iter().any(|network| network.mbits > 0) {

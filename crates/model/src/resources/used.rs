@@ -2,7 +2,7 @@
 
 use super::fit::ResourceAmount;
 use super::ports::PortsInUse;
-use super::{AllocatedDevice, AllocatedResources};
+use super::{AllocatedDevice, AllocatedPort, AllocatedResources};
 
 /// The usage of one node. `add` and `remove` are exact inverses, even when the node is overcommitted.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -63,6 +63,18 @@ impl Used {
     }
 }
 
+impl AllocatedResources {
+    /// True if both hold one device, reserved core or port that is for one allocation only.
+    pub fn collide_with(&self, other: &AllocatedResources) -> bool {
+        let same_port = |own: &AllocatedPort, port: &AllocatedPort| {
+            own.value == port.value && own.host_ip == port.host_ip && !own.shared && !port.shared
+        };
+        instances(self).any(|own| instances(other).any(|instance| instance == own))
+            || cores(self).any(|own| cores(other).any(|core| core == own))
+            || self.ports.iter().any(|own| other.ports.iter().any(|port| same_port(own, port)))
+    }
+}
+
 /// Inserts into a sorted list.
 pub(super) fn put<T: Ord>(list: &mut Vec<T>, one: T) {
     let at = list.partition_point(|other| *other <= one);
@@ -96,7 +108,28 @@ pub(super) fn instances(resources: &AllocatedResources) -> impl Iterator<Item = 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resources::{AllocatedPort, TaskResources};
+    use crate::resources::TaskResources;
+
+    #[test]
+    fn only_the_same_device_core_or_unshared_port_collides() {
+        let holding = |id: &str, core: u16, value: u16, shared: bool| {
+            let device = AllocatedDevice { device_ids: vec![id.into()], ..Default::default() };
+            let task = TaskResources { cores: vec![core], devices: vec![device], ..Default::default() };
+            let port = AllocatedPort { value, shared, ..AllocatedPort::default() };
+            AllocatedResources { tasks: [("t".into(), task)].into(), disk_mb: 0, ports: vec![port].into() }
+        };
+        let others = [
+            ("a", 2, 81, false),
+            ("b", 1, 81, false),
+            ("b", 2, 80, false),
+            ("b", 2, 80, true),
+            ("b", 2, 81, false),
+        ];
+        let found = others.map(|(id, core, port, shared)| {
+            holding("a", 1, 80, false).collide_with(&holding(id, core, port, shared))
+        });
+        assert_eq!(found, [true, true, true, false, false]);
+    }
 
     #[test]
     fn remove_undoes_add() {

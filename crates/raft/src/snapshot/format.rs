@@ -21,6 +21,7 @@ pub(crate) const VERSION: u8 = 1;
 /// What a file begins with. The next byte is [`VERSION`] plus the state's feature level, so a program that lacks the
 /// level does not read the file, even if it is older than feature levels.
 const MAGIC: &[u8; 7] = b"DRVRSNP";
+const GZIP_MAGIC: &[u8] = b"\x1f\x8b\x08";
 const HEADER: u8 = 0;
 const ROWS: u8 = 1;
 const SECTION_END: u8 = 2;
@@ -62,6 +63,12 @@ pub enum SnapshotError {
     /// A checksum or count is wrong.
     #[error("damaged at offset {offset}: {why}")]
     Damaged { offset: u64, why: &'static str },
+    /// It is a gzip file, as Nomad's snapshots are and Drover's are not.
+    #[error(
+        "it is compressed with gzip, as a Nomad snapshot is, and Drover cannot read those; restore it into a Nomad, \
+         and copy that with `drover import -from ADDR`"
+    )]
+    OfNomad,
     /// A later release wrote it.
     #[error(transparent)]
     Level(#[from] UnknownLevel),
@@ -224,6 +231,9 @@ impl<R: Read> FrameReader<R> {
             io::ErrorKind::UnexpectedEof => fault("not a snapshot"),
             _ => error.into(),
         })?;
+        if magic.starts_with(GZIP_MAGIC) {
+            return Err(SnapshotError::OfNomad);
+        }
         let level = magic[7].checked_sub(VERSION).filter(|_| magic.starts_with(MAGIC));
         let level = FeatureLevel(level.ok_or_else(|| fault("not a snapshot"))?.into());
         level.check_known()?;

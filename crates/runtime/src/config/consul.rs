@@ -2,6 +2,8 @@
 
 use serde::Deserialize;
 
+use super::Config;
+
 /// `consul { address token }`. The API does not show it, because of the token.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -20,12 +22,43 @@ pub struct Consul {
     pub cert_file: String,
     /// Its private key.
     pub key_file: String,
+    /// A server registers its RPC address, except in development mode.
+    pub auto_advertise: bool,
+    /// The name of that service.
+    pub server_service_name: String,
+    /// Its tags, beside `drover`.
+    pub tags: Vec<String>,
+    /// A server without addresses to join [looks for its peers there](services.md#finding-the-servers).
+    pub server_auto_join: bool,
+    /// So does a client agent without addresses of servers.
+    pub client_auto_join: bool,
+    /// The configuration has the block. Without it the agent asks no Consul, not even at the default address.
+    #[serde(skip_deserializing, default = "yes")]
+    pub is_written: bool,
+}
+
+fn yes() -> bool {
+    true
 }
 
 impl Default for Consul {
     fn default() -> Self {
         let [address, token, ca_file, cert_file, key_file] = Default::default();
-        Consul { address, token, ssl: false, verify_ssl: true, ca_file, cert_file, key_file }
+        Consul {
+            address,
+            token,
+            ssl: false,
+            verify_ssl: true,
+            ca_file,
+            cert_file,
+            key_file,
+            auto_advertise: true,
+            server_service_name: "nomad".to_owned(),
+            tags: Vec::new(),
+            server_auto_join: true,
+            client_auto_join: true,
+            is_written: false,
+        }
     }
 }
 
@@ -36,5 +69,26 @@ impl Consul {
             true => self.address.clone(),
             false => format!("{}://{}", if self.ssl { "https" } else { "http" }, self.address),
         }
+    }
+}
+
+impl Config {
+    /// True for a server that other agents can find through Consul.
+    pub fn server_registers_in_consul(&self) -> bool {
+        self.server.enabled && !self.dev_mode && self.consul.is_written && self.consul.auto_advertise
+    }
+
+    /// True for a server that needs peers and has only Consul to find them. Addresses in the configuration come first,
+    /// so that two clusters that name their servers can share a Consul.
+    pub fn server_joins_through_consul(&self) -> bool {
+        let (server, join) = (&self.server, self.server.join());
+        let lacks_peers =
+            server.bootstrap_expect != 1 && join.retry_join.is_empty() && join.start_join.is_empty();
+        server.enabled && lacks_peers && self.consul.is_written && self.consul.server_auto_join
+    }
+
+    /// True if a client agent may ask Consul when it has no address of a server.
+    pub fn client_joins_through_consul(&self) -> bool {
+        self.consul.is_written && self.consul.client_auto_join
     }
 }

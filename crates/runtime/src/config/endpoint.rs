@@ -65,6 +65,12 @@ impl Config {
         advertised("advertise.serf", &self.advertise.serf, self.reached_at(self.serf_listen()?.ip()), bound)
     }
 
+    /// Replaces a template in `consul.address` by the address that it selects.
+    pub fn render_consul_address(&mut self) -> Result<(), EndpointError> {
+        self.consul.address = single("consul.address", &self.consul.address)?;
+        Ok(())
+    }
+
     pub(crate) fn endpoint_faults(&self) -> Vec<EndpointError> {
         let mut checked = vec![self.http_advertise(self.ports.http)];
         if self.server.enabled {

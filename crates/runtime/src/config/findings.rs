@@ -40,8 +40,11 @@ impl Findings {
         self.warnings.extend(warnings);
         for _ in 0..ERRORS_MAX {
             let Err(error) = Config::deserialize(Source(&tree)) else { return Some(tree) };
+            let is_blank = is_blank(&tree, &error.path);
             let removed = remove(&mut tree, &error.path);
             match load::located(error, file) {
+                // Generated files write `""` for every key that their user has not set, whatever its type.
+                ConfigError::Invalid { .. } if removed && is_blank => {}
                 ref error @ ConfigError::Invalid { ref key, .. }
                     if removed && TOLERATED.iter().any(|own| key.starts_with(own)) =>
                 {
@@ -50,10 +53,21 @@ impl Findings {
                 error => self.errors.push(error),
             }
             if !removed {
-                break;
+                return None;
             }
         }
-        None
+        self.note(load::decode(&tree, file)).map(|_| tree)
+    }
+}
+
+/// True if the value at a path is an empty text.
+fn is_blank(node: &Node, path: &[String]) -> bool {
+    match (&node.value, path) {
+        (Value::Text(text), []) => text.is_empty(),
+        (Value::Block(block), [key, rest @ ..]) => block.get(key).is_some_and(|inner| is_blank(inner, rest)),
+        // The last of several blocks decides.
+        (Value::List(items), [_, ..]) => items.last().is_some_and(|item| is_blank(item, path)),
+        _ => false,
     }
 }
 

@@ -124,6 +124,12 @@ pub struct Server {
     pub search: Search,
     /// Which new nodes may register.
     pub client_introduction: super::ClientIntroduction,
+    /// The built-in [autoscaler](autoscaling.md). Give every server the same block. Nomad has none.
+    #[serde(skip_serializing_if = "super::Autoscaling::is_unset")]
+    pub autoscaling: super::Autoscaling,
+    /// With this block, the leader writes [backups by the clock](backups.md). Give it to every server. Nomad has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub snapshot_schedule: Option<super::SnapshotSchedule>,
 }
 
 /// The three timings of consensus.
@@ -205,6 +211,8 @@ impl Default for Server {
             default_scheduler_config: SchedulerConfig::default(),
             search: Search::default(),
             client_introduction: Default::default(),
+            autoscaling: Default::default(),
+            snapshot_schedule: None,
         }
     }
 }

@@ -1,7 +1,6 @@
-//! The `telemetry` block. Only the pull side exists (`/v1/metrics`); addresses of push sinks are refused by
-//! `unsupported.rs`, because metrics that silently go nowhere are worse than an error.
+//! The `telemetry` block. Circonus is refused by `unsupported.rs`, because metrics that silently go nowhere are worse than an error.
 
-use super::duration;
+use super::{ValidateError, duration};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -21,7 +20,19 @@ pub struct Telemetry {
     pub filter_default: bool,
     /// Leave out the summaries of dispatched jobs.
     pub disable_dispatched_job_summary_metrics: bool,
-    /// How long a client agent reuses a measurement.
+    /// `host:port` of a statsd, to which the agent sends its metrics over UDP.
+    #[serde(rename(serialize = "StatsdAddr"))]
+    pub statsd_address: String,
+    /// `host:port` of a statsite, which gets the same lines over TCP.
+    #[serde(rename(serialize = "StatsiteAddr"))]
+    pub statsite_address: String,
+    /// `host:port` or `unix://PATH` of a DogStatsD, which gets labels as tags.
+    #[serde(rename(serialize = "DataDogAddr"))]
+    pub datadog_address: String,
+    /// Further tags for DogStatsD, such as `env:prod`.
+    #[serde(rename(serialize = "DataDogTags"), skip_serializing_if = "Vec::is_empty")]
+    pub datadog_tags: Vec<String>,
+    /// Pause between two pushes, and how long a client agent reuses a measurement.
     #[serde(with = "duration")]
     pub collection_interval: Duration,
     /// Whether allocations' use of resources is published.
@@ -39,6 +50,10 @@ impl Default for Telemetry {
             prefix_filter: Vec::new(),
             filter_default: true,
             disable_dispatched_job_summary_metrics: false,
+            statsd_address: String::new(),
+            statsite_address: String::new(),
+            datadog_address: String::new(),
+            datadog_tags: Vec::new(),
             collection_interval: Duration::from_secs(1),
             publish_allocation_metrics: false,
             publish_node_metrics: false,
@@ -47,6 +62,24 @@ impl Default for Telemetry {
 }
 
 impl Telemetry {
+    pub(super) fn validate(&self, faults: &mut Vec<ValidateError>) {
+        for (key, address, may_be_path) in [
+            ("telemetry.statsd_address", &self.statsd_address, false),
+            ("telemetry.statsite_address", &self.statsite_address, false),
+            ("telemetry.datadog_address", &self.datadog_address, true),
+        ] {
+            let has_port = address
+                .rsplit_once(':')
+                .is_some_and(|(host, port)| !host.contains('/') && port.parse::<u16>().is_ok());
+            if !(address.is_empty() || has_port || (may_be_path && address.starts_with("unix:///"))) {
+                faults.push(ValidateError::Range {
+                    key,
+                    problem: format!("must be host:port, got {address:?}"),
+                });
+            }
+        }
+    }
+
     /// Whether a metric is served. The longest matching filter decides, and `-` wins over an equal `+`.
     pub(crate) fn allows(&self, name: &str) -> bool {
         let matching = self.prefix_filter.iter().filter_map(|filter| {
@@ -54,5 +87,21 @@ impl Telemetry {
             Some((prefix.len(), filter.starts_with('-')))
         });
         matching.max().map_or(self.filter_default, |(_, blocked)| !blocked)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sink_needs_a_port_and_no_host() {
+        for (address, expected) in [(":8125", 0), (":", 3)] {
+            let [statsd_address, statsite_address, datadog_address] = [address; 3].map(str::to_owned);
+            let mut faults = Vec::new();
+            Telemetry { statsd_address, statsite_address, datadog_address, ..Telemetry::default() }
+                .validate(&mut faults);
+            assert_eq!(faults.len(), expected, "{address}");
+        }
     }
 }

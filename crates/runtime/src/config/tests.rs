@@ -88,11 +88,10 @@ fn mistakes_name_file_line_and_key() {
         ("a = [", "agent.hcl:1: list opened on line 1 is never closed"),
         ("vault \"east\" { enabled = true }", "agent.hcl: vault cluster \"east\" is not supported yet"),
         ("consul { name = \"b\" address = \"c:1\" }", "agent.hcl: consul cluster \"b\" is not supported yet"),
-        ("server { encrypt = \"a2V5\" }", "agent.hcl: server.encrypt is not supported yet"),
         ("sentinel { import \"a\" { path = \"b\" } }", "agent.hcl: sentinel is not supported yet"),
         (
-            "telemetry { statsd_address = \"x:1\" }",
-            "agent.hcl: telemetry.statsd_address is not supported yet",
+            "telemetry { circonus_api_token = \"x\" }",
+            "agent.hcl: telemetry.circonus_api_token is not supported yet",
         ),
     ] {
         assert_eq!(hcl(text).unwrap_err().to_string(), message, "{text}");
@@ -107,8 +106,8 @@ fn mistakes_name_file_line_and_key() {
 fn blocks_without_effect_are_accepted_and_named() {
     let directory = tempfile::tempdir().unwrap();
     let text = "ui { enabled = true }\nserver { raft_protocol = 3 }\nclient { template { max_stale = 1 } }
-        tls { http = false }\nvault { enabled = false odd = 1 }\nconsul { client_auto_join = false }\naudit { enabled = false }
-        acl { enabled = false }\nautopilot { }";
+        tls { http = false }\nvault { enabled = false odd = 1 }\naudit { enabled = false }
+        acl { enabled = false }\nautopilot { }\ntelemetry { circonus_check_id = \"\" collection_interval = \"\" }";
     let path = write(directory.path(), "a.hcl", text);
     let loaded = load(std::slice::from_ref(&path), false).unwrap();
     let keys: Vec<&str> = loaded.warnings.iter().filter_map(|w| w.split(' ').nth(1)).collect();
@@ -205,7 +204,15 @@ fn validation_says_what_to_change() {
         ("bind_addr = \"{{ GetNoIP }}\"", "`GetNoIP` is not supported"),
         ("bind_addr = \"300.1.1.1\"", "bind_addr: \"300.1.1.1\" is not an address"),
         ("advertise { rpc = \"a:b:c\" }", "expected host or host:port"),
-        ("server { retry_join = [\"provider=aws\"] }", "cloud auto-join"),
+        (
+            "server { retry_join = [\"provider=aws secret_access_key=s\"] }",
+            "(provider=aws) is not supported; name the",
+        ),
+        ("telemetry { statsd_address = \"host\" }", "statsd_address must be host:port"),
+        (
+            "data_dir = \"/d\"\nclient { enabled = true }\nconsul { client_auto_join = false }",
+            "give it and the servers a consul",
+        ),
         ("log_level = \"loud\"", "log_level must be one of"),
         ("client { enabled = true min_dynamic_port = 40000 }", "client.min_dynamic_port must be"),
         ("client { enabled = true host_volume \"v\" { path = \"rel\" } }", "needs an absolute path"),

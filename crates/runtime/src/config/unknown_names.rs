@@ -13,7 +13,18 @@ const OPTIONS: [&str; 8] = [
     "user.denylist",
 ];
 const OLDER_NAMES: [&str; 3] = ["driver.blacklist", "driver.whitelist", "env.blacklist"];
-const PLUGINS: [&str; 6] = ["docker", "exec", "java", "mock_driver", "qemu", "raw_exec"];
+const PLUGINS: [&str; 9] = [
+    "cdi",
+    "docker",
+    "exec",
+    "java",
+    "mock_driver",
+    "nomad-device-nvidia",
+    "nomad-driver-podman",
+    "qemu",
+    "raw_exec",
+];
+const OTHER_PLUGIN_NAMES: [&str; 2] = ["nvidia-gpu", "podman"];
 
 pub(super) fn warnings(config: &Config) -> impl Iterator<Item = String> {
     let options = config
@@ -21,7 +32,10 @@ pub(super) fn warnings(config: &Config) -> impl Iterator<Item = String> {
         .options
         .keys()
         .filter(|name| !OPTIONS.iter().chain(&OLDER_NAMES).any(|known| known == name));
-    let plugins = config.plugin.keys().filter(|name| !PLUGINS.contains(&name.as_str()));
+    let plugins = config
+        .plugin
+        .keys()
+        .filter(|name| !PLUGINS.iter().chain(&OTHER_PLUGIN_NAMES).any(|known| known == name));
     let option =
         |name| format!("client.options: {name:?} has no effect; the options are {}", OPTIONS.join(", "));
     let plugin =

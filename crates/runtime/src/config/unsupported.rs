@@ -9,14 +9,15 @@ use super::ConfigError;
 use super::node::{Node, Value};
 use std::path::Path;
 
+/// What the agent says about a gossip key, after the name of the key or the flag.
+pub const NO_GOSSIP: &str = "has no effect: servers do not gossip, and only tls.rpc protects their traffic";
+
 /// Accepted without effect, with a warning when set.
 const IGNORED: &[&str] = &[
     "autopilot",
     "consul.allow_unauthenticated",
     "consul.auth",
-    "consul.auto_advertise",
     "consul.checks_use_advertise",
-    "consul.client_auto_join",
     "consul.client_failures_before_critical",
     "consul.client_failures_before_warning",
     "consul.client_http_check_name",
@@ -25,17 +26,14 @@ const IGNORED: &[&str] = &[
     "consul.grpc_address",
     "consul.grpc_ca_file",
     "consul.namespace",
-    "consul.server_auto_join",
     "consul.server_failures_before_critical",
     "consul.server_failures_before_warning",
     "consul.server_http_check_name",
     "consul.server_rpc_check_name",
     "consul.server_serf_check_name",
-    "consul.server_service_name",
     "consul.service_auth_method",
     "consul.service_identity",
     "consul.share_ssl",
-    "consul.tags",
     "consul.task_auth_method",
     "consul.task_identity",
     "consul.timeout",
@@ -75,7 +73,9 @@ const IGNORED: &[&str] = &[
     "server.csi_plugin_gc_threshold",
     "server.csi_volume_claim_gc_interval",
     "server.csi_volume_claim_gc_threshold",
+    "server.deploy_query_rate_limit",
     "server.deployment_query_rate_limit",
+    "server.encrypt",
     "server.license_env",
     "server.license_path",
     "server.oidc_issuer",
@@ -89,7 +89,19 @@ const IGNORED: &[&str] = &[
     "server.root_key_gc_threshold",
     "server.root_key_rotation_threshold",
     "server.start_timeout",
+    "telemetry.allowed_metadata_keys_in_metrics",
     "telemetry.backwards_compatible_metrics",
+    "telemetry.circonus_api_app",
+    "telemetry.circonus_api_url",
+    "telemetry.circonus_broker_id",
+    "telemetry.circonus_broker_select_tag",
+    "telemetry.circonus_check_display_name",
+    "telemetry.circonus_check_force_metric_activation",
+    "telemetry.circonus_check_id",
+    "telemetry.circonus_check_instance_id",
+    "telemetry.circonus_check_search_tag",
+    "telemetry.circonus_check_tags",
+    "telemetry.circonus_submission_interval",
     "telemetry.disable_allocation_hook_metrics",
     "telemetry.disable_quota_utilization_metrics",
     "telemetry.disable_rpc_rate_metrics_labels",
@@ -118,15 +130,11 @@ const UNREAD: &[&str] = &[
 const REFUSED_WHEN_SET: &[&str] = &[
     "keyring",
     "sentinel",
-    "server.encrypt",
     "server.non_voting_server",
     "server.redundancy_zone",
     "server.upgrade_version",
     "telemetry.circonus_api_token",
     "telemetry.circonus_submission_url",
-    "telemetry.datadog_address",
-    "telemetry.statsd_address",
-    "telemetry.statsite_address",
 ];
 
 /// Take every key of a feature that is not built out of the tree. Gives one warning for each that had no effect.
@@ -142,7 +150,10 @@ pub(crate) fn screen(tree: &mut Node, file: &Path) -> Result<Vec<String>, Config
             return refuse(&format!("{block} cluster {name:?}"));
         }
     }
-    let no_effect = |path: &str| format!("{}: {path} is accepted but has no effect", file.display());
+    let no_effect = |path: &str| match path {
+        "server.encrypt" => format!("{}: {path} {NO_GOSSIP}", file.display()),
+        _ => format!("{}: {path} is accepted but has no effect", file.display()),
+    };
     let mut warnings = Vec::new();
     for path in UNREAD {
         if find(tree, path).is_some_and(|node| is_set(node)) {

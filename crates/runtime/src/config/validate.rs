@@ -26,11 +26,15 @@ pub enum ValidateError {
         /// The allowed range.
         problem: String,
     },
-    /// Asked for on the command line, and not built.
-    #[error("{what} is not supported yet")]
-    Unsupported {
-        /// Block and key, or flag.
-        what: String,
+    /// An address that stands for a query of a cloud's API, or for a program.
+    #[error(
+        "{key}: cloud auto-join ({how}) is not supported; name the servers' addresses or a DNS name that has them all, \
+         or remove the entry and give the agents a consul block"
+    )]
+    CloudAutoJoin {
+        key: &'static str,
+        /// Such as `provider=aws`. The rest of the address may hold credentials.
+        how: String,
     },
     /// An address cannot be used.
     #[error(transparent)]
@@ -68,7 +72,12 @@ impl Config {
             self.audit.validate(&mut faults);
         }
         self.limits.validate(&mut faults);
+        self.telemetry.validate(&mut faults);
         self.server.client_introduction.validate(&mut faults);
+        self.server.autoscaling.validate(&mut faults);
+        if let Some(schedule) = &self.server.snapshot_schedule {
+            schedule.validate(&mut faults);
+        }
         self.validate_ports(&mut faults);
         faults.extend(self.endpoint_faults().into_iter().map(ValidateError::from));
         faults
@@ -198,12 +207,14 @@ impl Config {
             }
         }
         if !self.server.enabled
+            && !self.client_joins_through_consul()
             && client.servers.is_empty()
             && client.server_join.retry_join.is_empty()
             && client.server_join.start_join.is_empty()
         {
             let problem = "is empty: an agent that is not a server itself must be told of one \
-                           (client.servers, client.server_join.retry_join or -servers)";
+                           (client.servers, client.server_join.retry_join or -servers), \
+                           or find one through Consul: give it and the servers a consul block";
             range("client.servers", problem.to_owned());
         }
         validate_join(&client.server_join, "client.server_join", faults);
@@ -235,8 +246,10 @@ impl Config {
 
 fn validate_join(join: &ServerJoin, key: &'static str, faults: &mut Vec<ValidateError>) {
     for address in join.retry_join.iter().chain(&join.start_join) {
-        if address.contains("provider=") || address.starts_with("exec=") {
-            faults.push(ValidateError::Unsupported { what: format!("{key}: cloud auto-join ({address})") });
+        if let Some(how) =
+            address.split_whitespace().find(|word| word.starts_with("provider=") || word.starts_with("exec="))
+        {
+            faults.push(ValidateError::CloudAutoJoin { key, how: how.to_owned() });
         }
         if address.trim().is_empty() {
             faults.push(ValidateError::Range { key, problem: "contains an empty address".to_owned() });

@@ -64,7 +64,7 @@ impl Page {
                 self.counters.push(sampled(totals));
             }
             Reading::Summary(summary) => {
-                let (totals, [p50, _, p99]) = *summary;
+                let (totals, [p50, _, p99], _) = *summary;
                 let mut sample = sampled(totals);
                 (sample["P50"], sample["P99"]) = (p50.into(), p99.into());
                 self.samples.push(sample);

@@ -33,7 +33,7 @@ fn write_series(out: &mut String, name: &str, labels: &Labels, reading: &Reading
     match reading {
         Reading::Gauge(value) | Reading::Counter(value) => line("", None, *value),
         Reading::Summary(summary) => {
-            let (totals, quantiles) = **summary;
+            let (totals, quantiles, _) = **summary;
             for (share, value) in ["0.5", "0.9", "0.99"].into_iter().zip(quantiles) {
                 line("", Some(("quantile", share)), value);
             }

@@ -1,7 +1,7 @@
 //! One reading of all series: those that are recorded, and those that collectors compute for it.
 
 use super::summary::{Totals, quantile};
-use super::{Metrics, Series, Settings};
+use super::{Metrics, Series, Settings, Summary};
 use crate::config::Telemetry;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,8 +27,8 @@ pub struct Scrape {
 pub(super) enum Reading {
     Gauge(f64),
     Counter(f64),
-    /// With the quantiles 0.5, 0.9 and 0.99.
-    Summary(Box<(Totals, [f64; 3])>),
+    /// With the quantiles 0.5, 0.9 and 0.99, and the observations themselves.
+    Summary(Box<(Totals, [f64; 3], Summary)>),
 }
 
 impl Scrape {
@@ -99,7 +99,7 @@ impl Metrics {
                 Series::Summary(summary) => {
                     let sorted = summary.0.sorted();
                     let quantiles = [0.5, 0.9, 0.99].map(|share| quantile(&sorted, share));
-                    Reading::Summary(Box::new((summary.0.totals(), quantiles)))
+                    Reading::Summary(Box::new((summary.0.totals(), quantiles, summary)))
                 }
             };
             // These names are Nomad's, wherever they are recorded.

@@ -80,6 +80,15 @@ impl Window {
         }
     }
 
+    /// The last `wanted` of the first `count` observations, as far as the ring has them.
+    pub(super) fn last(&self, wanted: u64, count: u64) -> Vec<f64> {
+        let value = |at: u64| f64::from_bits(self.ring[at as usize % WINDOW].load(Ordering::Relaxed));
+        (count.saturating_sub(wanted.min(WINDOW as u64))..count)
+            .map(value)
+            .filter(|value| !value.is_nan())
+            .collect()
+    }
+
     /// The observations in the ring in ascending order.
     pub(super) fn sorted(&self) -> Vec<f64> {
         let mut values: Vec<f64> = self

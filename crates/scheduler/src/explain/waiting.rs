@@ -43,7 +43,9 @@ pub fn deployment_wait(state: &State, job: &Job) -> Option<String> {
                 alloc.job_version == version || alloc.client_status == ClientStatus::Unknown
             };
             let awaited = groups.find_map(|(group, _)| awaited(state, job, group, own));
-            let awaited = awaited.unwrap_or_else(|| "the scheduler".to_owned());
+            let other =
+                if job.hold.is_some() { "the groups that depend on other jobs" } else { "the scheduler" };
+            let awaited = awaited.unwrap_or_else(|| other.to_owned());
             Some(format!("The deployment of version {version} waits for {awaited}."))
         }
     }

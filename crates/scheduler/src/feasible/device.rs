@@ -54,47 +54,83 @@ impl<'a> Devices<'a> {
         }
         let mut taken: Vec<Instance> = Vec::new();
         let (mut matched, mut weights) = (0.0, 0.0);
-        for (task, ask) in &self.asks {
-            let wanted = usize::try_from(ask.count.unwrap_or(1)).unwrap_or(usize::MAX);
-            let mut best: Option<(f64, Vec<Instance>)> = None;
-            for device in node.resources.devices.iter().filter(|device| serves(device, ask)) {
-                let free = devices::free(device, used).filter(|instance| !taken.contains(instance));
-                let instances: Vec<Instance> = free.take(wanted).collect();
-                let score = preference(device, ask);
-                if instances.len() == wanted && best.as_ref().is_none_or(|(top, _)| score > *top) {
-                    best = Some((score, instances));
-                }
-            }
-            let (score, instances) =
-                best.ok_or_else(|| Dimension::Devices("no devices match request".to_owned()))?;
+        // A request that many instances can serve must not take the only ones that serve another.
+        let mut order: Vec<_> = self.asks.iter().enumerate().collect();
+        order.sort_by_cached_key(|(_, (_, ask))| candidates(node, ask, used).count());
+        let mut given = vec![Vec::new(); self.asks.len()];
+        for (at, (_, ask)) in order {
+            let (score, instances) = best_instances(node, ask, used, &taken)
+                .ok_or_else(|| Dimension::Devices("no devices match request".to_owned()))?;
             matched += score;
             weights += ask.affinities.iter().map(weight).map(f64::abs).sum::<f64>();
-            chosen.by_task.entry((*task).to_owned()).or_default().extend(allocated(&instances));
+            given[at].extend(allocated(&instances));
             taken.extend(instances);
+        }
+        for ((task, _), devices) in self.asks.iter().zip(given) {
+            chosen.by_task.entry((*task).to_owned()).or_default().extend(devices);
         }
         chosen.score = (weights > 0.0).then(|| matched / weights);
         Ok(chosen)
     }
 }
 
-fn allocated(instances: &[Instance]) -> Option<AllocatedDevice> {
-    let first = instances.first()?;
-    Some(AllocatedDevice {
-        vendor: first.vendor.clone(),
-        kind: first.kind.clone(),
-        name: first.name.clone(),
-        device_ids: instances.iter().map(|instance| instance.id.clone()).collect(),
-    })
+/// The free instances that can serve a request.
+fn candidates<'a>(
+    node: &'a Node,
+    ask: &'a RequestedDevice,
+    used: &'a Used,
+) -> impl Iterator<Item = (&'a NodeDevice, Instance)> {
+    let named = node.resources.devices.iter().filter(|device| devices::named(device, &ask.name));
+    let free = named.flat_map(|device| devices::free(device, used).map(move |own| (device, own)));
+    free.filter(|(device, own)| serves(device, &own.id, ask))
 }
 
-fn serves(device: &NodeDevice, ask: &RequestedDevice) -> bool {
-    devices::named(device, &ask.name)
-        && ask.constraints.iter().all(|own| holds(device, &own.l_target, &own.operand, &own.r_target))
+/// The free instances that meet the most affinities, and their mean score. They are of one model if one has enough,
+/// and else of one vendor.
+fn best_instances(
+    node: &Node,
+    ask: &RequestedDevice,
+    used: &Used,
+    taken: &[Instance],
+) -> Option<(f64, Vec<Instance>)> {
+    let wanted = usize::try_from(ask.count.unwrap_or(1)).unwrap_or(usize::MAX);
+    let named = || node.resources.devices.iter().filter(|device| devices::named(device, &ask.name));
+    let left = candidates(node, ask, used).filter(|(_, own)| !taken.contains(own));
+    let mut free: Vec<_> = left.map(|(device, own)| (preference(device, &own.id, ask), own)).collect();
+    free.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+    let best_of = |mixes_models: bool| {
+        let choices = named().filter_map(|device| {
+            let alike = free
+                .iter()
+                .filter(|(_, own)| own.vendor == device.vendor && (mixes_models || own.name == device.name));
+            let (scores, instances): (Vec<f64>, Vec<Instance>) = alike.take(wanted).cloned().unzip();
+            (instances.len() == wanted)
+                .then(|| (scores.iter().sum::<f64>() / wanted.max(1) as f64, instances))
+        });
+        choices.reduce(|best, next| if next.0 > best.0 { next } else { best })
+    };
+    best_of(false).or_else(|| best_of(true))
 }
 
-/// Sum of the weights of the affinities that a device meets.
-fn preference(device: &NodeDevice, ask: &RequestedDevice) -> f64 {
-    let met = ask.affinities.iter().filter(|own| holds(device, &own.l_target, &own.operand, &own.r_target));
+/// One entry for each model.
+fn allocated(instances: &[Instance]) -> impl Iterator<Item = AllocatedDevice> {
+    let mut models: BTreeMap<&str, AllocatedDevice> = BTreeMap::new();
+    for Instance { vendor, kind, name, id } in instances {
+        let (vendor, kind) = (vendor.clone(), kind.clone());
+        let first = AllocatedDevice { vendor, kind, name: name.clone(), device_ids: Vec::new() };
+        models.entry(name).or_insert(first).device_ids.push(id.clone());
+    }
+    models.into_values()
+}
+
+fn serves(device: &NodeDevice, id: &str, ask: &RequestedDevice) -> bool {
+    ask.constraints.iter().all(|own| holds(device, id, &own.l_target, &own.operand, &own.r_target))
+}
+
+/// Sum of the weights of the affinities that an instance meets.
+fn preference(device: &NodeDevice, id: &str, ask: &RequestedDevice) -> f64 {
+    let met =
+        ask.affinities.iter().filter(|own| holds(device, id, &own.l_target, &own.operand, &own.r_target));
     met.map(weight).sum()
 }
 
@@ -102,12 +138,16 @@ fn weight(affinity: &model::job::Affinity) -> f64 {
     affinity.weight.unwrap_or(crate::rank::affinity::DEFAULT_WEIGHT) as f64
 }
 
-fn holds(device: &NodeDevice, l_target: &str, operand: &str, r_target: &str) -> bool {
+/// A rule about `${device.ids}` chooses instances, so it is tested with the id of each.
+fn holds(device: &NodeDevice, id: &str, l_target: &str, operand: &str, r_target: &str) -> bool {
     let Some(operand) = Operand::parse(operand) else {
         return false;
     };
-    let (left, right) = (resolve(device, l_target), resolve(device, r_target));
+    let (left, right) = (resolve(device, id, l_target), resolve(device, id, r_target));
     match (operand, left, right) {
+        (Operand::SetContainsAll, Some(left), Some(right)) if l_target == "${device.ids}" => {
+            compare(&left, Operand::SetContainsAny, &right)
+        }
         (Operand::IsSet, left, _) => left.is_some(),
         (Operand::IsNotSet, left, _) => left.is_none(),
         (operand, Some(left), Some(right)) => compare(&left, operand, &right),
@@ -116,7 +156,7 @@ fn holds(device: &NodeDevice, l_target: &str, operand: &str, r_target: &str) -> 
     }
 }
 
-fn resolve(device: &NodeDevice, target: &str) -> Option<String> {
+fn resolve(device: &NodeDevice, id: &str, target: &str) -> Option<String> {
     let Some(name) = target.strip_prefix("${").and_then(|rest| rest.strip_suffix('}')) else {
         return Some(target.to_owned());
     };
@@ -124,10 +164,7 @@ fn resolve(device: &NodeDevice, target: &str) -> Option<String> {
         "device.vendor" => Some(device.vendor.clone()),
         "device.type" => Some(device.kind.clone()),
         "device.model" => Some(device.name.clone()),
-        "device.ids" => {
-            let ids: Vec<&str> = device.instances.iter().map(|instance| instance.id.as_str()).collect();
-            Some(ids.join(","))
-        }
+        "device.ids" => Some(id.to_owned()),
         _ => device.attributes.get(name.strip_prefix("device.attr.")?).cloned(),
     }
 }
@@ -173,7 +210,47 @@ mod tests {
         let held =
             Instance { vendor: "nvidia".into(), kind: "gpu".into(), name: "big".into(), id: "c".into() };
         let used = Used { devices: vec![held], ..Used::default() };
-        assert!(devices.choose(&node(), &used).is_err() && devices.reason_against(&node()).is_none());
+        assert_eq!(devices.choose(&node(), &used).unwrap().by_task["t"].len(), 2);
+    }
+
+    fn ids(ask: RequestedDevice) -> Option<Vec<String>> {
+        let mut chosen = Devices::of(&group(ask)).choose(&node(), &Used::default()).ok()?;
+        Some(chosen.by_task.remove("t")?.into_iter().flat_map(|model| model.device_ids).collect())
+    }
+
+    #[test]
+    fn models_are_mixed_only_if_none_has_enough() {
+        assert_eq!((ids(ask(3)).unwrap(), ids(ask(4))), (["b", "c", "a"].map(String::from).into(), None));
+    }
+
+    #[test]
+    fn a_constraint_on_ids_chooses_instances() {
+        for (operand, value, count, wanted) in [
+            ("set_contains", "c", 1, "c"),
+            ("set_contains", "a,c", 2, "c a"),
+            ("set_contains", "c", 2, ""),
+            ("set_contains_any", "c,z", 1, "c"),
+            ("=", "c", 1, "c"),
+            ("!=", "b", 2, "c a"),
+        ] {
+            let rule = Constraint {
+                l_target: "${device.ids}".into(),
+                operand: operand.into(),
+                r_target: value.into(),
+            };
+            let found = ids(RequestedDevice { constraints: vec![rule].into(), ..ask(count) });
+            assert_eq!(found.unwrap_or_default().join(" "), wanted, "{operand} {value}");
+        }
+    }
+
+    #[test]
+    fn the_request_with_the_fewest_candidates_is_served_first() {
+        let mut group = group(ask(1));
+        let small = RequestedDevice { name: "nvidia/gpu/small".into(), ..ask(1) };
+        group.tasks[0].resources.devices = vec![ask(1), small].into();
+        let chosen = Devices::of(&group).choose(&node(), &Used::default()).unwrap();
+        let ids: Vec<_> = chosen.by_task["t"].iter().flat_map(|model| &model.device_ids).collect();
+        assert_eq!(ids, ["b", "a"]);
     }
 
     #[test]

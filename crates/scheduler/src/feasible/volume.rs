@@ -1,5 +1,6 @@
-//! Checks that a node offers a group's host volumes. No node offers other volume types.
+//! Checks that a node offers a group's host volumes, and that it can reach CSI volumes at all.
 
+use model::csi::Volume;
 use model::job::VolumeRequest;
 use model::{Node, TaskGroup};
 
@@ -9,11 +10,17 @@ pub const MISSING_HOST_VOLUMES: &str = "missing compatible host volumes";
 /// The reason against a node.
 pub fn reason_against(namespace: &str, group: &TaskGroup, node: &Node) -> Option<String> {
     let mut own = group.volumes.values().filter(|volume| volume.kind == "host");
-    if own.any(|volume| !offered(namespace, volume, node)) {
-        return Some(MISSING_HOST_VOLUMES.to_owned());
-    }
-    let outside = group.volumes.values().find(|volume| volume.kind != "host")?;
-    Some(format!("missing CSI volume(s) {}", outside.source_of(0)))
+    own.any(|volume| !offered(namespace, volume, node)).then(|| MISSING_HOST_VOLUMES.to_owned())
+}
+
+/// Why a node cannot have a CSI volume, even one that is free. Plugins come and go without a change of the node's class,
+/// and no allocation is stopped for that, so this is not part of [`reason_against`].
+pub fn csi_reason_against(volume: &Volume, node: &Node) -> Option<String> {
+    let Some(plugin) = node.csi_nodes.get(&volume.plugin_id) else {
+        return Some(format!("CSI plugin {} is missing from client {}", volume.plugin_id, node.id));
+    };
+    let place = plugin.node.as_ref()?.topology.as_ref();
+    (!volume.reachable_from(place)).then(|| "did not meet topology requirement".to_owned())
 }
 
 /// For `per_alloc`, any index matches here. `stack/volumes.rs` checks the exact one.
@@ -50,13 +57,5 @@ mod tests {
         assert!(fits(host("data", false)) && fits(host("data", true)) && fits(host("fixed", true)));
         assert!(!fits(host("fixed", false)) && !fits(host("none", true)));
         assert!(!fits(VolumeRequest { per_alloc: true, ..host("data", false) }));
-    }
-
-    #[test]
-    fn no_node_has_a_csi_volume() {
-        let request =
-            VolumeRequest { kind: "csi".into(), source: "s".into(), per_alloc: true, ..Default::default() };
-        let reason = reason_against("default", &group(request), &Node::default());
-        assert_eq!(reason.as_deref(), Some("missing CSI volume(s) s[0]"));
     }
 }

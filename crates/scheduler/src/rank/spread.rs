@@ -113,6 +113,14 @@ impl<'a> Wanted<'a> {
 }
 
 impl Goal<'_> {
+    /// The target that a value counts for, with the allocations that it should have; `None` if it should have none. In an
+    /// even spread each value is a target of its own, and only the differences between them matter.
+    pub(crate) fn target_of<'v>(&self, value: &'v str) -> Option<(&'v str, f64)> {
+        let Some(wanted) = &self.wanted else { return Some((value, 0.0)) };
+        let is_named = wanted.by_value.iter().any(|(own, _)| *own == value);
+        Some((if is_named { value } else { REST }, wanted.of_value(value)?))
+    }
+
     /// The weighted score of one more allocation on a node with this value, roughly −1 to 1. `None` means that the node
     /// lacks the attribute.
     pub fn score(&self, tally: &Tally, value: Option<usize>) -> f64 {

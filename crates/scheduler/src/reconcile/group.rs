@@ -74,7 +74,7 @@ struct GroupReconciler<'a> {
     canaries_max: i64,
     /// An allocation of the new version is healthy.
     trusted: bool,
-    /// An allocation has to be replaced, but only when its node has returned.
+    /// An allocation has to be replaced, but only when its node has returned or its surge is over.
     deferred: bool,
     in_place: BTreeSet<AllocId>,
 }
@@ -91,7 +91,11 @@ impl<'a> GroupReconciler<'a> {
             else {
                 continue;
             };
-            if alloc.desired_transition.should_migrate() || self.rollout.is_halted() {
+            if alloc.is_moving() || self.rollout.deployment_stands() {
+                // A surge that finds no node may be given up, and the allocation then needs an update after all.
+                let may_stay = !alloc.desired_transition.should_migrate() && !alloc.is_of(self.job);
+                self.deferred |=
+                    may_stay && self.input.deployment.is_none() && !staying.admits(self.group, alloc);
                 continue;
             }
             if alloc.is_of(self.job) {
@@ -123,6 +127,8 @@ impl<'a> GroupReconciler<'a> {
         }
         let older = occupants.iter().filter_map(|occupant| match *occupant {
             Occupant::Present(alloc) | Occupant::Failed(alloc) => Some(alloc),
+            // While the group waits, these get successors of their own version.
+            Occupant::Vacated(alloc) | Occupant::Away(alloc, _) if self.rollout.held => Some(alloc),
             _ => None,
         });
         let differs = self.deferred

@@ -15,7 +15,8 @@ pub(crate) fn needs_replacing(alloc: &Allocation, job: &Job, group: &TaskGroup) 
 
 /// True if the group's allocations must be replaced.
 pub fn destructive(old_job: &Job, old: &TaskGroup, new_job: &Job, new: &TaskGroup) -> bool {
-    old.tasks.len() != new.tasks.len()
+    old_job.forced_ns != new_job.forced_ns
+        || old.tasks.len() != new.tasks.len()
         || old.ephemeral_disk != new.ephemeral_disk
         || old.networks != new.networks
         || old.volumes != new.volumes

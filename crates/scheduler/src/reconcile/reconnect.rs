@@ -10,6 +10,7 @@ use state::State;
 use super::ReconcileInput;
 use super::in_place_update::needs_replacing;
 use super::rollout::reliance;
+use super::staying::Staying;
 use crate::feasible::NodeFilter;
 use crate::rank::affinity::Affinities;
 use crate::rank::{anti_affinity, binpack};
@@ -31,8 +32,9 @@ pub(super) fn keeps_earlier(
     });
     let is_outdated = |alloc: &Allocation| {
         let excluded = |node: &Arc<Node>| !NodeFilter::new(state, job, group).node(node);
+        let crowds = || !Staying::new(state, job).takes_properties(group, alloc);
         needs_replacing(alloc, job, group)
-            || !alloc.is_of(job) && state.node(alloc.node_id).is_some_and(excluded)
+            || !alloc.is_of(job) && (state.node(alloc.node_id).is_some_and(excluded) || crowds())
     };
     // A promoted canary and its predecessor, after yet another version: the update must not begin with an outage.
     let are_left_over = [earlier, later].iter().all(|alloc| !alloc.is_of(job) && !has_been_away(alloc));

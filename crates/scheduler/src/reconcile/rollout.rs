@@ -19,6 +19,8 @@ pub(crate) struct Rollout<'a> {
     pub(crate) proven: bool,
     /// Canaries have to be promoted first.
     pub(crate) canarying: bool,
+    /// The version waits for a queue or for other jobs.
+    pub(crate) held: bool,
     /// The places that the deployment has taken and not yet made healthy.
     unproven: usize,
     /// In one of them an allocation has crashed or was found unhealthy.
@@ -38,6 +40,7 @@ impl<'a> Rollout<'a> {
             proven: input.rolled_out,
             canarying: progress.is_some_and(GroupDeployment::awaits_promotion),
             unproven: 0,
+            held: job.holds(group),
             troubled: false,
         }
     }
@@ -51,8 +54,13 @@ impl<'a> Rollout<'a> {
     }
 
     /// True if the deployment is paused, waits for its turn or has failed.
-    pub(crate) fn is_halted(&self) -> bool {
+    pub(crate) fn deployment_stands(&self) -> bool {
         self.deployment.is_some_and(|deployment| !deployment.status.advances())
+    }
+
+    /// True if the new version may start nothing.
+    pub(crate) fn is_halted(&self) -> bool {
+        self.held || self.deployment_stands()
     }
 
     /// True if the new version may take the place of an older one. Otherwise like replaces like.

@@ -3,7 +3,7 @@
 use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskGroup, TaskState};
 
 use super::presence::Presence;
-use super::{GroupChanges, NOT_NEEDED, RECONNECTED, ReconcileInput, reconnect};
+use super::{GroupChanges, MIGRATED, NOT_NEEDED, RECONNECTED, ReconcileInput, reconnect};
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Occupant<'a> {
@@ -61,6 +61,20 @@ impl<'a> Slot<'a> {
         self.live.is_empty() && !self.finished && !self.failed.iter().any(|alloc| alloc.is_of(job))
     }
 
+    /// A surging allocation stands for the slot only until it has a replacement. It then runs on beside the slot, until
+    /// it is told to migrate.
+    fn set_surging_aside(&mut self, changes: &mut GroupChanges) {
+        let all = self.live.iter().map(|(alloc, _)| alloc).chain(&self.failed);
+        let newest = all.map(|alloc| alloc.create_index).max().unwrap_or(0);
+        self.live.retain(|(alloc, presence)| {
+            let is_relieved = alloc.surges() && *presence == Presence::Here && alloc.create_index < newest;
+            if is_relieved && alloc.desired_transition.should_migrate() {
+                changes.stop(alloc, MIGRATED, None);
+            }
+            !is_relieved
+        });
+    }
+
     /// Stops the allocations that another has made needless.
     pub(super) fn settle(
         mut self,
@@ -74,6 +88,7 @@ impl<'a> Slot<'a> {
             return Occupant::Finished;
         }
         self.live.sort_by_key(|(alloc, _)| alloc.create_index);
+        self.set_surging_aside(changes);
         let here =
             self.live.iter().filter(|(_, presence)| *presence == Presence::Here).map(|(alloc, _)| *alloc);
         let kept = here.reduce(|earlier, later| {

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::csi::Claim;
 use model::id::{AllocId, NodeId, Seed};
 use model::job::VolumeRequest;
 use model::resources::Assigned;
@@ -27,6 +28,10 @@ pub(super) struct ClusterView<'a> {
     siblings: Vec<(&'a str, NodeId)>,
     /// Host volumes of the allocations that this evaluation has placed.
     mounted: BTreeMap<NodeId, Vec<(String, &'a VolumeRequest)>>,
+    /// Their CSI claims, by node.
+    claims: BTreeMap<NodeId, Vec<Claim<'a>>>,
+    /// The same by volume, with only the first of equal claims that span nodes.
+    claims_by_volume: BTreeMap<String, Vec<(NodeId, Claim<'a>)>>,
     changed: BTreeMap<NodeId, Used>,
 }
 
@@ -53,8 +58,21 @@ impl<'a> ClusterView<'a> {
             let used = || state.used_of_node(alloc.node_id).cloned().unwrap_or_default();
             changed.entry(alloc.node_id).or_insert_with(used).remove(&alloc.resources);
         }
-        let (settings, mounted) = (Settings::of(state, job), BTreeMap::new());
-        ClusterView { state, job, seed, settings, classes, base_metric, removed, siblings, mounted, changed }
+        let (settings, (mounted, claims, claims_by_volume)) = (Settings::of(state, job), Default::default());
+        ClusterView {
+            state,
+            job,
+            seed,
+            settings,
+            classes,
+            base_metric,
+            removed,
+            siblings,
+            mounted,
+            claims,
+            claims_by_volume,
+            changed,
+        }
     }
 
     pub(super) fn state(&self) -> &'a State {
@@ -97,6 +115,19 @@ impl<'a> ClusterView<'a> {
         self.removed.contains(&alloc)
     }
 
+    pub(super) fn removed(&self) -> &BTreeSet<AllocId> {
+        &self.removed
+    }
+
+    /// Enough of this evaluation's claims on a CSI volume to tell whether another goes with them.
+    pub(super) fn new_claims_on(&self, volume: &str) -> impl Iterator<Item = &(NodeId, Claim<'a>)> {
+        self.claims_by_volume.get(volume).into_iter().flatten()
+    }
+
+    pub(super) fn new_claims_at(&self, node: NodeId) -> impl Iterator<Item = &Claim<'a>> {
+        self.claims.get(&node).into_iter().flatten()
+    }
+
     pub(super) fn used(&self, node: NodeId) -> Cow<'_, Used> {
         match self.changed.get(&node).or_else(|| self.state.used_of_node(node)) {
             Some(used) => Cow::Borrowed(used),
@@ -130,8 +161,16 @@ impl<'a> ClusterView<'a> {
         used.room
     }
 
-    /// Records the host volumes of the group's allocation with this name index.
+    /// Records the volumes of the group's allocation with this name index.
     pub(super) fn mount_volumes(&mut self, node: NodeId, group: &'a TaskGroup, index: u64) {
         self.mounted.entry(node).or_default().extend(group.host_volumes(index));
+        for claim in group.csi_claims(index) {
+            let known = self.claims_by_volume.entry(claim.source.clone()).or_default();
+            if !claim.sharing().spans_nodes() || known.iter().all(|(_, other)| other.request != claim.request)
+            {
+                known.push((node, claim.clone()));
+            }
+            self.claims.entry(node).or_default().push(claim);
+        }
     }
 }

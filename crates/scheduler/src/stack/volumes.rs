@@ -1,4 +1,4 @@
-//! Host volume rules that differ between the allocations of a task group: `per_alloc`, `sticky` and single-writer.
+//! Volume rules that differ between the allocations of a task group: `per_alloc`, `sticky`, single-writer and CSI.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,8 @@ impl<'a> VolumeRules<'a> {
         let dynamic =
             |name: &str| cluster.classes().iter().any(|class| class.node.dynamic_volumes.contains_key(name));
         let needed = group.host_volumes(0).any(|(name, request)| request.per_alloc || dynamic(&name));
-        needed.then(|| VolumeRules { group, claims: BTreeMap::new() })
+        (needed || group.csi_claims(0).next().is_some())
+            .then(|| VolumeRules { group, claims: BTreeMap::new() })
     }
 
     /// Why the allocation with this name index cannot mount its volumes on a node.
@@ -49,7 +50,10 @@ impl<'a> VolumeRules<'a> {
                 return Some(format!("sticky host volume {name} is on node {}", other.name));
             }
         }
-        let contested = node.contested_volume(&wanted, cluster.volumes_in_use(node.id))?;
-        Some(format!("host volume {contested} has its one writer"))
+        let in_use = cluster.volumes_in_use(node.id).take_while(|_| !wanted.is_empty());
+        let contested = node.contested_volume(&wanted, in_use);
+        contested
+            .map(|name| format!("host volume {name} has its one writer"))
+            .or_else(|| super::csi_volumes::reason_against(cluster, self.group, node, index))
     }
 }

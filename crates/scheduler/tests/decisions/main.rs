@@ -2,11 +2,14 @@
 #![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod cluster;
+mod csi;
 mod histories;
 mod limits;
 mod older_versions;
 mod play;
 mod quotas;
+mod rebalance;
 mod request;
 mod scenarios;
 mod updates;
+mod waiting;

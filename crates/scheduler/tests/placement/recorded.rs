@@ -11,7 +11,10 @@ use crate::cluster::{Cluster, driver};
 use crate::vectors;
 
 /// Cases that differ on purpose, with the reason.
-const DIFFERENT: [(&str, &str); 0] = [];
+const DIFFERENT: [(&str, &str); 2] = [
+    ("csi missing", "Drover words it as Nomad 1.11 does"),
+    ("csi missing per alloc", "Drover words it as Nomad 1.11 does"),
+];
 
 /// The node of `plan-node.json`, with what its agent fingerprinted.
 fn node() -> Node {

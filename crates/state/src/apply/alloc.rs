@@ -3,11 +3,12 @@
 use model::alloc::{DeploymentHealth, DesiredTransition, StatusChange};
 use model::id::{AllocId, DeploymentId, NodeId};
 use model::{
-    AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, EvalStatus, Evaluation, JobType,
+    AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, Evaluation, FeatureLevel, JobType,
     Trigger,
 };
 
-use super::{Tx, first_level};
+use super::eval::pending_eval;
+use super::{Tx, first_level, restarts};
 use crate::command::Seed;
 use crate::outcome::{Outcome, Refusal};
 
@@ -26,11 +27,20 @@ impl Tx<'_> {
             };
             let mut alloc = with_update(&old, update);
             self.take_verdict(&old, update, &mut alloc);
+            restarts::take_report(&old, update.restart, &mut alloc);
+            if self.state.has_level(FeatureLevel::PACING) {
+                let is_open = update.judged_again && update.healthy.is_none();
+                alloc.change_pacing(|pacing| pacing.is_judged_again = is_open);
+            }
             if alloc != *old {
                 alloc.modify_time_ns = update.modify_time_ns;
             }
             if let Some(services) = update.services.as_ref().filter(|_| !alloc.client_status.terminal()) {
                 self.set_services(&alloc, services);
+                // A check that passes may be all that another job waits for.
+                if !self.state.jobs.links.waiting.is_empty() {
+                    self.touched.push(alloc.job_key());
+                }
             }
             if alloc == *old {
                 continue;
@@ -153,16 +163,8 @@ impl Tx<'_> {
             };
             *number += 1;
             let eval = Evaluation {
-                id: seed.eval_id(*number - 1),
-                namespace: job.namespace.clone(),
-                priority: job.priority,
-                kind: JobType::clone(&job.kind),
-                triggered_by: why,
-                job_id: job.id.clone(),
-                job_modify_index: job.job_modify_index,
-                status: EvalStatus::Pending,
                 trace: self.trace.to_owned(),
-                ..Evaluation::default()
+                ..pending_eval(seed.eval_id(*number - 1), job, why)
             };
             self.put_eval(eval);
         }

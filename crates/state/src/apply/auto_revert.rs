@@ -46,7 +46,7 @@ impl Tx<'_> {
         self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
         let job = target?;
         let current = self.state.job(&job.key()).cloned();
-        let reverted = Job { rollout_id: RolloutId::NIL, ..(*job).clone() };
+        let reverted = Job { rollout_id: RolloutId::NIL, hold: None, ..(*job).clone() };
         self.write_registration(reverted, current.as_deref(), false, Seed(deployment.id.0));
         self.prune_versions(&job.key());
         Some(job.version)

@@ -10,6 +10,7 @@ impl Tx<'_> {
     /// Updates the child counts in the parent's summary.
     pub(super) fn count_child(&mut self, parent: &JobKey, from: Option<JobStatus>, to: Option<JobStatus>) {
         self.change_summary(parent, |summary| summary.children.shift(from, to));
+        self.parents.push(parent.clone());
     }
 
     /// Refuses a dispatch whose idempotency token was already used, naming the existing child.
@@ -18,11 +19,9 @@ impl Tx<'_> {
             return None;
         }
         let prefix = format!("{}/dispatch-", job.parent_id);
-        let mut children = self.state.jobs_with_prefix(&job.namespace, &prefix);
-        let same = children.find(|(child, _)| {
-            child.parent_id == job.parent_id
-                && child.dispatch_idempotency_token == job.dispatch_idempotency_token
-        });
-        same.map(|(child, _)| Refusal::Dispatched { job: child.id.clone(), create_index: child.create_index })
+        let token = (job.parent_key()?, job.dispatch_idempotency_token.clone());
+        let mut children = self.state.jobs.links.by_token.get(&token)?.iter();
+        let same = self.state.job(children.find(|child| child.id().starts_with(&prefix))?);
+        same.map(|child| Refusal::Dispatched { job: child.id.clone(), create_index: child.create_index })
     }
 }

@@ -1,7 +1,7 @@
 //! Applies evaluation updates from the leader.
 
-use model::id::JobKey;
-use model::{EvalStatus, Evaluation};
+use model::id::{EvalId, JobKey};
+use model::{EvalStatus, Evaluation, Job, Trigger};
 
 use super::Tx;
 use crate::outcome::Outcome;
@@ -101,6 +101,21 @@ impl Tx<'_> {
         for eval in &terminal[..excess] {
             self.remove_eval(eval.id);
         }
+    }
+}
+
+/// A new evaluation of the job's present version.
+pub(super) fn pending_eval(id: EvalId, job: &Job, triggered_by: Trigger) -> Evaluation {
+    Evaluation {
+        id,
+        namespace: job.namespace.clone(),
+        priority: job.priority,
+        kind: job.kind.clone(),
+        triggered_by,
+        job_id: job.id.clone(),
+        job_modify_index: job.job_modify_index,
+        status: EvalStatus::Pending,
+        ..Evaluation::default()
     }
 }
 

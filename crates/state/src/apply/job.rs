@@ -53,10 +53,13 @@ impl Tx<'_> {
         self.apply_registration(job, eval, existing.as_deref(), preserve_counts, submission)
     }
 
-    /// Applies the rules of the job's namespace. No admission sees the children that a schedule launches, nor the
-    /// version to which a failed deployment returns, and the rules may have changed since a request was admitted.
+    /// Applies the rules of the job's namespace, and refuses a cycle of dependencies. No admission sees the children
+    /// that a schedule launches, nor the version to which a failed deployment returns, and the state may have changed
+    /// since a request was admitted.
     pub(super) fn forbids(&self, job: &Job) -> Option<Refusal> {
-        let faults = self.state.namespace(&job.namespace).filter(|_| self.promises())?.forbidden(job);
+        let namespace = self.state.namespace(&job.namespace).filter(|_| self.promises());
+        let mut faults = namespace.map(|namespace| namespace.forbidden(job)).unwrap_or_default();
+        faults.extend(self.state.dependency_cycle(job));
         (!faults.is_empty()).then_some(Refusal::Forbidden { faults })
     }
 
@@ -72,6 +75,7 @@ impl Tx<'_> {
         let key = job.key();
         let (parent, launches_children) = (job.parent_key(), job.launches_children());
         let seed = Seed(eval.id.0);
+        let job = Job { hold: self.first_hold(&job, existing).map(Box::new), ..job };
         let job_modify_index = self.write_registration(job, existing, preserve_counts, seed);
         if existing.is_none()
             && let Some(parent) = parent
@@ -211,6 +215,7 @@ impl Tx<'_> {
         } else if !job.stop || self.promises() {
             let mut stopped = Job {
                 stop: true,
+                hold: None,
                 stable: false,
                 rollout_id: RolloutId::NIL,
                 version: job.version + 1,

@@ -4,7 +4,7 @@ use model::Evaluation;
 use model::id::{EvalId, JobKey, RolloutId};
 use model::job::VersionTag;
 use model::job::scaling::{SCALING_EVENTS_MAX, ScalingEvent};
-use model::{Job, JobStatus};
+use model::{FeatureLevel, Job, JobStatus};
 
 use super::Tx;
 use crate::command::job_operation::JobOperation;
@@ -153,6 +153,11 @@ impl Tx<'_> {
             self.state.jobs.scaling_events.get(key).map(|kept| (**kept).clone()).unwrap_or_default();
         let of_group = events.groups.entry(group.to_owned()).or_default();
         of_group.insert(0, event);
+        // Events without a count must not push out the last change, from which the autoscaler counts its cooldown.
+        let last_change = of_group.iter().position(|event| event.count.is_some());
+        if last_change == Some(SCALING_EVENTS_MAX) && self.state.has_level(FeatureLevel::PACING) {
+            of_group.remove(SCALING_EVENTS_MAX - 1);
+        }
         of_group.truncate(SCALING_EVENTS_MAX);
         events.modify_index = self.index;
         self.state.jobs.scaling_events.insert(key.clone(), events.into());

@@ -18,7 +18,7 @@ impl Tx<'_> {
         if old.as_ref().is_some_and(|old| old.secret_hash != node.secret_hash) {
             return Outcome::Refused(Refusal::WrongNodeSecret);
         }
-        let mut fresh = registered(old.as_deref(), node);
+        let mut fresh = self.state.registered(old.as_deref(), node);
         if old.as_ref().is_some_and(|old| unchanged(old, &fresh)) {
             return Outcome::Done;
         }
@@ -153,12 +153,21 @@ impl Tx<'_> {
 impl State {
     /// True if registering `node` would change nothing: it is known by this secret, ready, and described the same.
     pub fn has_registered(&self, node: &Node) -> bool {
-        self.node(node.id).is_some_and(|old| unchanged(old, &registered(Some(old), node)))
+        self.node(node.id).is_some_and(|old| unchanged(old, &self.registered(Some(old), node)))
+    }
+
+    /// Below their feature level, plugins are left out, because older servers would drop them.
+    fn registered(&self, old: Option<&Node>, node: &Node) -> Node {
+        let mut fresh = with_kept_fields(old, node);
+        if !self.has_level(model::FeatureLevel::STORAGE) {
+            (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
+        }
+        fresh
     }
 }
 
 /// The node as its agent describes it, with the fields that the servers keep.
-fn registered(old: Option<&Node>, node: &Node) -> Node {
+fn with_kept_fields(old: Option<&Node>, node: &Node) -> Node {
     let mut fresh = Node {
         status: NodeStatus::Ready,
         status_description: String::new(),

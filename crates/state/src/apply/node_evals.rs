@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::id::{EvalId, JobKey, NodeId};
-use model::{EvalStatus, Evaluation, FeatureLevel, Job, JobStatus, JobType, Trigger};
+use model::{Evaluation, FeatureLevel, Job, JobStatus, JobType, Trigger};
 
 use super::Tx;
+use super::eval::pending_eval;
 use crate::command::Seed;
 
 type Jobs = BTreeMap<JobKey, Option<Arc<Job>>>;
@@ -49,30 +50,35 @@ impl Tx<'_> {
     }
 
     /// A sysbatch job that has never found a node still waits for one, unless it is a single launch of another job.
-    fn has_finished(&self, job: &Job) -> bool {
+    pub(super) fn has_finished(&self, job: &Job) -> bool {
         let had_its_turn = !job.parent_id.is_empty() || self.state.jobs.tally(&job.key()).allocs > 0;
         job.kind == JobType::Sysbatch && job.status == JobStatus::Dead && had_its_turn
     }
 
+    /// True for a finished sysbatch job that is evaluated only for what became of a node. It stays dead, and so the
+    /// scheduler does not run it on the nodes that have joined since.
+    pub(super) fn stays_finished(&self, job: &Job) -> bool {
+        use Trigger::{MaxDisconnectTimeout, NodeDrain, NodeUpdate, Reconnect};
+        let is_about_node = |why| matches!(why, NodeUpdate | NodeDrain | Reconnect | MaxDisconnectTimeout);
+        self.state.has_level(FeatureLevel::PACING)
+            && self.has_finished(job)
+            && self
+                .state
+                .evals_of_job(&job.key())
+                .all(|eval| eval.terminal() || is_about_node(eval.triggered_by))
+    }
+
     /// A key without a job gets no evaluation, but keeps its number, because the numbers decide the ids.
-    fn evaluate_for_node(&mut self, id: NodeId, jobs: Jobs, seed: Seed) -> Vec<EvalId> {
+    pub(super) fn evaluate_for_node(&mut self, id: NodeId, jobs: Jobs, seed: Seed) -> Vec<EvalId> {
         let node_modify_index = self.state.node(id).map_or(self.index, |node| node.modify_index);
         let mut ids = Vec::new();
         for (number, job) in (0..).zip(jobs.into_values()) {
             let Some(job) = job else { continue };
             let eval = Evaluation {
-                id: seed.eval_id(number),
-                namespace: job.namespace.clone(),
-                priority: job.priority,
-                kind: job.kind.clone(),
-                triggered_by: Trigger::NodeUpdate,
-                job_id: job.id.clone(),
-                job_modify_index: job.job_modify_index,
                 node_id: id,
                 node_modify_index,
-                status: EvalStatus::Pending,
                 trace: self.trace.to_owned(),
-                ..Evaluation::default()
+                ..pending_eval(seed.eval_id(number), &job, Trigger::NodeUpdate)
             };
             ids.push(eval.id);
             self.put_eval(eval);
@@ -81,6 +87,6 @@ impl Tx<'_> {
     }
 }
 
-fn is_active(job: &Job) -> bool {
+pub(super) fn is_active(job: &Job) -> bool {
     !job.stop && !job.launches_children()
 }

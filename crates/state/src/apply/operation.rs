@@ -1,9 +1,11 @@
 //! Dispatches an `Operation` to its implementation.
 
 mod acl;
+mod csi_volumes;
 mod deployment_actions;
 mod drain;
 mod evals;
+mod moves;
 mod namespaces_and_pools;
 mod quota;
 mod regions;
@@ -65,6 +67,25 @@ impl Tx<'_> {
             Operation::FollowCluster { cluster_id } => Ok(self.follow_cluster(cluster_id)),
             Operation::TakeTurn { tenure, id, step, eval_id } => match self.holds_tenure(*tenure) {
                 Ok(()) => self.take_turn(*id, *step, *eval_id),
+                Err(refused) => return refused,
+            },
+            Operation::ChangeVolume { change } => self.change_volume(change),
+            Operation::ChangeAttachments { tenure, changes } => match self.holds_tenure(*tenure) {
+                Ok(()) => {
+                    changes.iter().for_each(|change| self.change_attachment(change));
+                    Ok(DONE)
+                }
+                Err(refused) => return refused,
+            },
+            Operation::AskMoves { moves } => {
+                self.ask_moves(moves);
+                Ok(DONE)
+            }
+            Operation::AdvanceMoves { tenure, steps } => match self.holds_tenure(*tenure) {
+                Ok(()) => {
+                    self.advance_moves(steps);
+                    Ok(DONE)
+                }
                 Err(refused) => return refused,
             },
             Operation::AdvanceDrains { tenure, allocs, nodes, seed } => match self.holds_tenure(*tenure) {

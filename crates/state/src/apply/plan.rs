@@ -11,7 +11,9 @@ use model::alloc::{RescheduleEvent, StatusChange};
 use model::id::{AllocId, NodeId};
 use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Mark, Placement, Plan, PlannedStop};
-use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, Job, PlanResult};
+use model::{
+    AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, FeatureLevel, Job, PlanResult,
+};
 
 use super::Tx;
 use super::succession::Stopping;
@@ -100,8 +102,8 @@ impl Tx<'_> {
         copies.find(|own| key(own) == key(job) && own.version_tag == job.version_tag).unwrap_or(job).clone()
     }
 
-    /// True if, since the snapshot, the job was purged and registered again, its deployment was paused or has ended, or
-    /// an allocation to update has completed.
+    /// True if, since the snapshot, the job was purged and registered again, its deployment was paused, was promoted or
+    /// has ended, or an allocation to update has completed.
     fn is_overtaken(&self, plan: &Plan, moves: bool) -> bool {
         let reborn = self.state.job(&plan.job).is_some_and(|job| job.create_index != plan.job_create_index);
         let running = self.state.deployment(plan.running_deployment).is_some_and(|own| own.status.advances());
@@ -109,7 +111,19 @@ impl Tx<'_> {
         let ended = |update: &InPlaceUpdate| {
             self.state.alloc(update.alloc_id).is_some_and(|own| own.client_status == ClientStatus::Complete)
         };
-        moves && reborn || plan.in_place.iter().any(ended) || !plan.running_deployment.is_nil() && !running
+        // A canary that comes after the promotion may have a name beyond the count.
+        let is_promoted = |placement: &Placement| {
+            let deployment = self.state.deployment(placement.deployment_id);
+            deployment
+                .and_then(|own| own.task_groups.get(&placement.task_group))
+                .is_some_and(|own| own.promoted)
+        };
+        let late_canary = self.state.has_level(FeatureLevel::PACING)
+            && plan.placements.iter().any(|own| own.canary && is_promoted(own));
+        late_canary
+            || moves && reborn
+            || plan.in_place.iter().any(ended)
+            || !plan.running_deployment.is_nil() && !running
     }
 
     /// Returns the nodes on which all placements still fit, and adds the others to `result.trimmed`.
@@ -156,6 +170,7 @@ impl Tx<'_> {
         };
         self.state.node_takes(node, stopped, new.iter()).is_ok()
             && !self.volume_is_taken(node, plan, placements, stopped)
+            && !self.claim_is_taken(node, plan, placements, stopped)
     }
 
     fn stop_alloc(&mut self, stop: &PlannedStop) {
@@ -269,7 +284,7 @@ impl Tx<'_> {
             reschedule_events: self.reschedule_events(placement).into(),
             preempted_allocations: placement.preempted.clone().into(),
             modify_time_ns: self.now_ns,
-            trace: self.trace.to_owned(),
+            trace: self.trace.into(),
             ..Allocation::default()
         };
         self.share_resources(&mut alloc);
@@ -278,6 +293,7 @@ impl Tx<'_> {
             self.preempt(*preempted, alloc.id);
         }
         if let Some(previous) = self.state.alloc(placement.previous) {
+            super::restarts::inherit(previous, &mut alloc);
             let previous = Allocation { next_allocation: alloc.id, ..(**previous).clone() };
             self.put_alloc(previous, false);
         }

@@ -12,6 +12,8 @@ impl Command {
         match self {
             Command::OperateJob { operation } => operation.needs_level(),
             Command::Operate { operation } => operation.needs_level(),
+            Command::RegisterJob { job, .. } if job.is_paced() => FeatureLevel::PACING,
+            Command::RegisterJob { job, .. } if job.runs_csi_plugin() => FeatureLevel::STORAGE,
             Command::RegisterJob { job, .. } if job.multiregion.is_some() => FeatureLevel::REGIONS,
             // The state cannot have the level yet. The leader asks the members instead.
             Command::RaiseFeatureLevel { .. }
@@ -50,6 +52,8 @@ impl JobOperation {
 impl Operation {
     fn needs_level(&self) -> FeatureLevel {
         match self {
+            Operation::AskMoves { .. } | Operation::AdvanceMoves { .. } => FeatureLevel::PACING,
+            Operation::ChangeVolume { .. } | Operation::ChangeAttachments { .. } => FeatureLevel::STORAGE,
             Operation::PutSentinelPolicy { .. }
             | Operation::DeleteSentinelPolicy { .. }
             | Operation::PutRegion { .. }

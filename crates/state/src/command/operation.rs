@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use model::alloc::AskedMove;
 use model::id::{AllocId, DeploymentId, EvalId, LockId, NodeId};
 use model::region::Region;
 use model::sentinel::SentinelPolicy;
@@ -109,6 +110,25 @@ pub enum Operation {
         /// Used if the step creates an evaluation.
         eval_id: EvalId,
     },
+    /// Registers, marks or removes a CSI volume.
+    ChangeVolume { change: super::csi::VolumeChange },
+    /// Records steps of attaching and detaching CSI volumes. Leader only.
+    ChangeAttachments { tenure: u64, changes: Vec<super::csi::AttachmentChange> },
+    /// Records the moves of a rebalancing, in their order. `apply` fills in their index and number.
+    AskMoves { moves: Vec<(AllocId, AskedMove)> },
+    /// Takes moves and surges a step further, and evaluates their jobs. Leader only.
+    AdvanceMoves { tenure: u64, steps: MoveSteps },
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MoveSteps {
+    /// Allocations whose asked move begins now.
+    pub begin: Vec<AllocId>,
+    /// Surging allocations that may stop.
+    pub finish: Vec<AllocId>,
+    /// Allocations that stay after all.
+    pub cancel: Vec<AllocId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

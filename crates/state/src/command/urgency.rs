@@ -44,7 +44,11 @@ impl Command {
             | Command::OperateJob { operation: JobOperation::LaunchPeriodic { tenure: Some(_), .. } }
             | Command::Operate {
                 operation:
-                    Operation::AdvanceDrains { .. } | Operation::ExpireLock { .. } | Operation::TakeTurn { .. },
+                    Operation::AdvanceDrains { .. }
+                    | Operation::AdvanceMoves { .. }
+                    | Operation::ExpireLock { .. }
+                    | Operation::TakeTurn { .. }
+                    | Operation::ChangeAttachments { .. },
             } => Urgency::Plans,
             Command::OperateJob { .. }
             | Command::DeregisterJob { .. }
@@ -77,6 +81,8 @@ impl Command {
             Command::TransitionAllocs { transitions, .. } => transitions.len(),
             Command::Collect { what, .. } => what.len(),
             Command::Operate { operation: Operation::AdvanceDrains { allocs, .. } } => allocs.len(),
+            Command::Operate { operation: Operation::ChangeAttachments { changes, .. } } => changes.len(),
+            Command::Operate { operation: Operation::AskMoves { moves } } => moves.len(),
             _ => 0,
         }
     }

@@ -124,6 +124,7 @@ impl State {
         for (key, value) in rows.others {
             state.load_other(key, &value)?;
         }
+        state.csi = Arc::new(state.reindexed_csi());
         for quota in state.cluster.quotas.clone().names() {
             state.recount_quota(quota);
         }
@@ -138,6 +139,8 @@ impl State {
         self.epoch = meta.epoch;
         self.former_clusters = Arc::new(meta.former_clusters.into_iter().collect());
         self.room_freed = meta.room_freed.into_iter().collect();
+        // Below its feature level a table is not listed, and only a restore changes its index.
+        self.table_index = [meta.restored_index; Table::ALL.len()];
         for (number, &index) in meta.table_index.iter().enumerate().take(Table::ALL.len()) {
             self.table_index[number] = index;
         }

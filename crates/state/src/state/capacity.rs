@@ -66,6 +66,7 @@ impl State {
         let node = self.nodes.by_id.get(&alloc.node_id);
         self.capacity.change_alloc(node.map(|node| &**node), old.as_deref(), Some(&alloc));
         self.charge_quota(old.as_deref(), Some(&alloc));
+        self.index_claims(old.as_deref(), Some(&alloc));
         old
     }
 
@@ -74,17 +75,22 @@ impl State {
         let node = self.nodes.by_id.get(&old.node_id);
         self.capacity.change_alloc(node.map(|node| &**node), Some(&old), None);
         self.charge_quota(Some(&old), None);
+        self.index_claims(Some(&old), None);
         Some(old)
     }
 
-    pub(crate) fn store_node(&mut self, node: Arc<Node>) {
+    /// Writes a node and returns its previous value.
+    pub(crate) fn store_node(&mut self, node: Arc<Node>) -> Option<Arc<Node>> {
         let old = self.nodes.by_id.insert(node.id, node.clone());
         self.capacity.change_node(old.as_deref(), Some(&node));
+        self.index_plugins(old.as_deref(), Some(&node));
+        old
     }
 
     pub(crate) fn drop_node(&mut self, id: NodeId) -> Option<Arc<Node>> {
         let old = self.nodes.by_id.remove(&id)?;
         self.capacity.change_node(Some(&old), None);
+        self.index_plugins(Some(&old), None);
         Some(old)
     }
 }

@@ -29,6 +29,9 @@ impl State {
         }
         // While a rollout is under way or has failed, a name's last allocation says which version replaces it.
         let last = wanted && job.kind == JobType::Service && !replaced;
+        if last && job.hold.is_some() {
+            return true;
+        }
         self.deployments_of_job(&key).any(|deployment| match deployment.status {
             DeploymentStatus::Running
             | DeploymentStatus::Paused
@@ -58,6 +61,9 @@ impl State {
             return false;
         }
         let key = job.key();
-        self.jobs.tally(&key).evals_live == 0 && self.allocs_of_job(&key).all(|alloc| !alloc.occupies())
+        // A later version of a job that depends on this one has to see that it is complete.
+        (job.stop || !self.jobs.links.dependents.contains_key(&key))
+            && self.jobs.tally(&key).evals_live == 0
+            && self.allocs_of_job(&key).all(|alloc| !alloc.occupies())
     }
 }

@@ -21,6 +21,10 @@ pub(crate) struct Allocs {
     by_eval: OrdSet<(EvalId, AllocId)>,
     /// Each entry of an allocation's `awaits`, with that allocation.
     by_awaited: OrdSet<(AllocId, AllocId)>,
+    /// Those that occupy their nodes, and surge or have been asked to move.
+    pub(crate) moving: OrdSet<(JobKey, AllocId)>,
+    /// Those that should run and are owed a restart.
+    pub(crate) owed_restarts: OrdSet<(JobKey, AllocId)>,
 }
 
 const FIRST: AllocId = AllocId::NIL;
@@ -43,7 +47,8 @@ impl Allocs {
             return None;
         };
         // An in-place update moves an allocation to another evaluation.
-        if (old.eval_id, &old.awaits) != (alloc.eval_id, &alloc.awaits) {
+        let paced = old.pacing.is_some() || alloc.pacing.is_some();
+        if paced || (old.eval_id, &old.awaits) != (alloc.eval_id, &alloc.awaits) {
             self.forget_changing(&old);
             self.index_changing(&alloc);
         }
@@ -59,10 +64,20 @@ impl Allocs {
     fn index_changing(&mut self, alloc: &Allocation) {
         self.by_eval.insert((alloc.eval_id, alloc.id));
         self.by_awaited.extend(alloc.awaits.iter().map(|before| (*before, alloc.id)));
+        if alloc.occupies() && (alloc.surges() || alloc.asked_move().is_some()) {
+            self.moving.insert((alloc.job_key(), alloc.id));
+        }
+        if !alloc.terminal() && alloc.restart().is_owed() {
+            self.owed_restarts.insert((alloc.job_key(), alloc.id));
+        }
     }
 
     fn forget_changing(&mut self, alloc: &Allocation) {
         self.by_eval.remove(&(alloc.eval_id, alloc.id));
+        if alloc.pacing.is_some() {
+            self.moving.remove(&(alloc.job_key(), alloc.id));
+            self.owed_restarts.remove(&(alloc.job_key(), alloc.id));
+        }
         for before in &alloc.awaits {
             self.by_awaited.remove(&(*before, alloc.id));
         }
@@ -80,6 +95,11 @@ impl Allocs {
         }
         self.forget_changing(&old);
         Some(old)
+    }
+
+    pub(crate) fn is_owed_restarts(&self, key: &JobKey) -> bool {
+        !self.owed_restarts.is_empty()
+            && self.owed_restarts.range((key.clone(), FIRST)..=(key.clone(), LAST)).next().is_some()
     }
 
     pub(crate) fn waiting_for(&self, before: AllocId) -> impl Iterator<Item = AllocId> {

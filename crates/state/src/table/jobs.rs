@@ -14,6 +14,7 @@ use model::{Allocation, ByGroup, ClientStatus, Deployment, Evaluation, Job, JobS
 use serde::{Deserialize, Serialize};
 
 use super::by_creation::Created;
+use super::job_links::JobLinks;
 
 /// A job's current version and its summary.
 #[derive(Debug, Clone)]
@@ -190,10 +191,13 @@ pub(crate) struct Jobs {
     pub(crate) on_every_node: OrdSet<JobKey>,
     /// Jobs with scaling policies.
     pub(crate) scaled: OrdSet<JobKey>,
+    /// Jobs with a task that is a CSI plugin.
+    pub(crate) with_plugins: OrdSet<JobKey>,
     /// Current jobs by the index of their last change.
     pub(crate) by_change: OrdSet<(u64, JobKey)>,
     /// Only periodic jobs with an active schedule.
     pub(crate) launches: OrdMap<JobKey, PeriodicLaunch>,
+    pub(crate) links: Arc<JobLinks>,
 }
 
 impl Jobs {
@@ -208,7 +212,7 @@ impl Jobs {
 
     /// Stores a job as the current one and as a version.
     pub(crate) fn put(&mut self, key: &JobKey, job: Arc<Job>) {
-        if matches!(job.kind, JobType::System | JobType::Sysbatch) {
+        if follows_nodes(&job) {
             self.on_every_node.insert(key.clone());
         } else {
             self.on_every_node.remove(key);
@@ -218,18 +222,33 @@ impl Jobs {
         } else {
             self.scaled.remove(key);
         }
-        let changed = job.modify_index;
+        if job.runs_csi_plugin() {
+            self.with_plugins.insert(key.clone());
+        } else {
+            self.with_plugins.remove(key);
+        }
+        let (changed, new) = (job.modify_index, job.clone());
         let before = self.change(key, |record| {
             record.put_version(job.clone());
             let summary = record.entry.as_ref().map(|entry| entry.summary.clone()).unwrap_or_default();
-            record.entry.replace(JobEntry { job, summary }).map(|old| old.job.modify_index)
+            record.entry.replace(JobEntry { job, summary }).map(|old| old.job)
         });
+        self.relink(key, before.as_deref(), Some(&new));
+        let before = before.map(|old| old.modify_index);
         self.count += usize::from(before.is_none());
         if before != Some(changed) {
             if let Some(before) = before {
                 self.by_change.remove(&(before, key.clone()));
             }
             self.by_change.insert((changed, key.clone()));
+        }
+    }
+
+    pub(crate) fn relink(&mut self, key: &JobKey, old: Option<&Job>, new: Option<&Job>) {
+        for (job, present) in [(old, false), (new, true)] {
+            if let Some(job) = job.filter(|job| JobLinks::concern(job)) {
+                Arc::make_mut(&mut self.links).note(key, job, present);
+            }
         }
     }
 
@@ -245,8 +264,10 @@ impl Jobs {
     pub(crate) fn remove(&mut self, key: &JobKey) {
         self.on_every_node.remove(key);
         self.scaled.remove(key);
+        self.with_plugins.remove(key);
         if let Some(gone) = self.change(key, |record| record.entry.take()) {
             self.count -= 1;
+            self.relink(key, Some(&gone.job), None);
             self.by_change.remove(&(gone.job.modify_index, key.clone()));
         }
     }
@@ -331,6 +352,11 @@ impl Jobs {
             }
         });
     }
+}
+
+/// True for a job that has to be evaluated when a node becomes ready.
+pub(crate) fn follows_nodes(job: &Job) -> bool {
+    matches!(job.kind, JobType::System | JobType::Sysbatch) && !job.is_queued()
 }
 
 /// Updates a record's list of evaluation or deployment ids.

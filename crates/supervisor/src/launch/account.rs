@@ -15,8 +15,8 @@ use crate::wire::RootSpec;
 pub(super) struct Account(Option<(User, Gid, Vec<Gid>)>);
 
 impl Account {
-    /// Looks up a user. As in Nomad, an isolated task gets only root's group.
-    pub(super) fn find(name: &str, root: &RootSpec) -> Result<Self, String> {
+    /// Looks up a user. As in Nomad, an isolated task gets root's group in place of its user's, and those of `gids`.
+    pub(super) fn find(name: &str, gids: &[u32], root: &RootSpec) -> Result<Self, String> {
         let on_host = matches!(root, RootSpec::Host);
         if name.is_empty() && on_host {
             return Ok(Account(None));
@@ -24,7 +24,8 @@ impl Account {
         let name = if name.is_empty() { DEFAULT_USER } else { name };
         let user = User::from_name(name).ok().flatten().ok_or_else(|| format!("unknown user {name:?}"))?;
         if !on_host {
-            return Ok(Account(Some((user, Gid::from_raw(ISOLATED_GID), Vec::new()))));
+            let groups = gids.iter().copied().map(Gid::from_raw).collect();
+            return Ok(Account(Some((user, Gid::from_raw(ISOLATED_GID), groups))));
         }
         let unknown = |error: &dyn std::fmt::Display| format!("cannot read the groups of {name:?}: {error}");
         let c_name = CString::new(name).map_err(|error| unknown(&error))?;

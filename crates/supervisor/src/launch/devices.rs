@@ -4,9 +4,13 @@ use std::fs;
 use std::path::Path;
 
 use nix::mount::MsFlags;
+use nix::sys::stat::{Mode, SFlag, mknod, stat};
+use nix::unistd::chown;
 
+use super::account::Account;
 use super::mounts::{PLAIN, Staged, Staging, bind, bind_device, cover, fresh};
 use super::new_root::NewRoot;
+use crate::wire::DeviceNode;
 
 /// Devices that every program may use.
 const DEVICES: &[&str] = &["full", "null", "random", "tty", "urandom", "zero"];
@@ -25,6 +29,29 @@ pub(super) fn mount(staging: &Staging, place: &NewRoot) -> Result<(), String> {
     place.attach(proc(staging)?, Path::new("/proc"))?;
     place.attach(sys(staging)?, Path::new("/sys"))?;
     place.attach(dev(staging)?, Path::new("/dev"))
+}
+
+/// Gives the task a device file of its own. Through a mount of the machine's, it could change that file's owner and mode.
+pub(super) fn add(
+    staging: &Staging,
+    place: &NewRoot,
+    node: &DeviceNode,
+    account: &Account,
+) -> Result<(), String> {
+    let create = |at: &Path| {
+        let found = stat(&node.source)?;
+        let kind = SFlag::from_bits_truncate(found.st_mode) & SFlag::S_IFMT;
+        if kind != SFlag::S_IFCHR && kind != SFlag::S_IFBLK {
+            return Err(nix::Error::ENODEV);
+        }
+        let mut mode = Mode::empty();
+        mode.set(Mode::S_IRUSR, node.permissions.contains('r'));
+        mode.set(Mode::S_IWUSR, node.permissions.contains('w'));
+        mknod(at, kind, mode, found.st_rdev)?;
+        chown(at, account.user().map(|user| user.uid), None)
+    };
+    let cannot = |error| format!("cannot give the task the device {}: {error}", node.source.display());
+    place.attach(staging.device(|at| create(at).map_err(cannot))?, &node.target)
 }
 
 /// Host-wide settings are read-only, because a task may have the capability to override file permissions.

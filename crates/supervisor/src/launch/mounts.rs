@@ -47,6 +47,13 @@ impl Staging {
         fresh(kind, &at, flags, options).map(|()| Staged(at))
     }
 
+    /// Mounts a new device file, which `create` makes at the path that it is given.
+    pub(super) fn device(&self, create: impl FnOnce(&Path) -> Result<(), String>) -> Result<Staged, String> {
+        let (node, at) = (self.make(true)?.join("node"), self.make(false)?);
+        create(&node)?;
+        bind_device(&node, &at, MsFlags::empty()).map(|()| Staged(at))
+    }
+
     /// Mounts a path of the machine with `flags` and without devices. With `MS_REC` its submounts come too, as they are.
     pub(super) fn bind(&self, source: &Path, flags: MsFlags) -> Result<Staged, String> {
         let at = self.make(source.is_dir())?;

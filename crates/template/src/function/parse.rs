@@ -1,6 +1,6 @@
 //! Parses strings into booleans, numbers, JSON and YAML.
 
-mod yaml;
+pub(crate) mod yaml;
 
 pub(super) use yaml::resolve as yaml_word;
 

@@ -85,7 +85,8 @@ fn no_function_allocates_far_past_the_budget() {
         if function.fixed.contains(&Kind::Map) {
             known.remove(Kind::Map.name());
         }
-        assert!(peak_memory() < 80 << 20, "{name} took {} bytes", peak_memory());
+        // The other tests of this process add to the peak. The samples that ask for too much ask for 256 MiB or more.
+        assert!(peak_memory() < 192 << 20, "{name} took {} bytes", peak_memory());
     }
     assert!(refused > 100, "only {refused} calls reached the budget");
 }

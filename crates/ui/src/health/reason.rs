@@ -27,15 +27,27 @@ pub(crate) fn of_job(state: &State, job: &Job, health: Health, worst: Option<&Al
                 @if let Some(failure) = failure { " " (of_failure(&failure)) }
             })
         }
+        Health::WaitsForVolume => Some(html! { (volume_waits(state, job).join(" ")) }),
+        Health::Stalled => {
+            let notices = explain::paced(state, job).into_iter().filter(|notice| notice.needs_attention);
+            Some(html! { (notices.map(|notice| notice.text).collect::<Vec<_>>().join(" ")) })
+        }
         _ => None,
     }
 }
 
-/// What the job's deployment and the drains of its nodes wait for, unless [`of_job`] says it already.
+/// What the job, its deployment and the drains of its nodes wait for, unless [`of_job`] says it already.
 pub(crate) fn waits(state: &State, job: &Job, health: Health) -> Vec<String> {
-    let deployment = explain::deployment_wait(state, job).filter(|_| health <= Health::Unplaced);
+    let deployment = explain::deployment_wait(state, job)
+        .filter(|_| health <= Health::Unplaced || health == Health::Stalled);
+    let paced = explain::paced(state, job).into_iter();
+    let paced = paced.filter(|notice| health != Health::Stalled || !notice.needs_attention);
     let drains = explain::drain_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc));
-    deployment.into_iter().chain(drains).collect()
+    paced.map(|notice| notice.text).chain(deployment).chain(drains).collect()
+}
+
+pub(super) fn volume_waits(state: &State, job: &Job) -> Vec<String> {
+    explain::volume_waits(state, state.allocs_of_job(&job.key()).map(|alloc| &**alloc))
 }
 
 pub(crate) fn of_alloc(state: &State, alloc: &Allocation) -> Option<Markup> {

@@ -35,6 +35,7 @@ pub(crate) fn page(cx: &Context, job: &Job, name: &str) -> Result<Page, Interrup
     let events = cx.state.scaling_events(&key).and_then(|events| events.groups.get(name));
     let allocs: Vec<_> = cx.allocs_of(job).all.iter().filter(|alloc| alloc.task_group == name).collect();
     let tasks: Vec<_> = group.tasks.iter().map(|task| format!("{} ({})", task.name, task.driver)).collect();
+    let surges = group.asks_for_surge() && group.surge_obstacle().is_none();
     let body = html! {
         section #details .card {
             (cx.allocs_of(job).counts_of(name).legend())
@@ -44,6 +45,9 @@ pub(crate) fn page(cx: &Context, job: &Job, name: &str) -> Result<Page, Interrup
                 ("CPU each", &megahertz(each.cpu)),
                 ("Memory each", &mebibytes(each.memory_mb)),
                 ("Disk each", &mebibytes(each.disk_mb)),
+                ("Depends on", &super::job::dependencies(cx, job, &group.depends_on)),
+                ("Moves", &if surges { "the replacement starts first" } else { "" }),
+                ("Changed templates", &if group.has_rolling_templates() { "rolling restart" } else { "" }),
             ]))
         }
         (allocations::filtered(cx, allocs, None))

@@ -6,14 +6,15 @@ use acl::Capability::{
     AllocExec, AllocLifecycle, DeregisterJob, DispatchJob, ForcePeriodicJob, PurgeJob, RegisterJob, SubmitJob,
 };
 use maud::{Markup, html};
-use model::Job;
+use model::job::Dependency;
+use model::{Job, JobKey};
 
 use super::{group, job_usage, jobs};
 use crate::health::{Health, reason};
 use crate::overview::{JobAllocs, kind};
 use crate::part::form::{self, Confirm};
 use crate::part::mark::{mark, tone};
-use crate::part::text::{card, command_in, counted, external_link, facts, pairs, time};
+use crate::part::text::{card, command_in, counted, external_link, facts, link, pairs, time};
 use crate::part::{allocations, deployment, multiregion, why};
 use crate::{Context, Page, url};
 
@@ -37,11 +38,13 @@ pub(crate) fn frame(cx: &Context, job: &Job) -> Page {
         None => Page::new(&job.id).below("Jobs", "/ui/jobs"),
     };
     let tabs = if job.launches_children() { &TABS[..3] } else { &TABS };
-    page.state(mark(cx.row_of(job).health.word())).actions(actions(cx, job)).tabs(&url::job(&job.key()), tabs)
+    page.state(mark(cx.row_of(job).health_in(cx.state).word()))
+        .actions(actions(cx, job))
+        .tabs(&url::job(&job.key()), tabs)
 }
 
 /// A page whose breadcrumbs lead to a job.
-pub(crate) fn page_below(job: &model::JobKey, title: &str) -> Page {
+pub(crate) fn page_below(job: &JobKey, title: &str) -> Page {
     Page::new(title).below("Jobs", "/ui/jobs").below(job.id(), url::job(job))
 }
 
@@ -99,7 +102,7 @@ fn actions(cx: &Context, job: &Job) -> Markup {
 }
 
 pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
-    let (key, health) = (job.key(), cx.row_of(job).health);
+    let (key, health) = (job.key(), cx.row_of(job).health_in(cx.state));
     let allocs = cx.allocs_of(job);
     let rollout = cx.state.latest_deployment(&key);
     html! {
@@ -114,6 +117,7 @@ pub(crate) fn overview(cx: &Context, job: &Job) -> Markup {
             }
         }
         @for wait in reason::waits(cx.state, job, health) { p.notice { (wait) } }
+        @for status in (cx.autoscaler_status)(job) { p.notice { (status) } }
         @if health == Health::Unplaced { (why::not_placed(cx, job)) }
         @if let Some(rollout) = rollout.filter(|one| one.status.active() || health == Health::DeploymentFailed) {
             (deployment::progress(cx, rollout))
@@ -150,6 +154,7 @@ fn details(cx: &Context, job: &Job) -> Markup {
     let schedule: Vec<_> = job.periodic.iter().flat_map(|periodic| periodic.texts()).collect();
     let periodic = job.periodic.as_ref().filter(|_| job.has_active_schedule());
     let next_ns = periodic.and_then(|periodic| periodic.schedule()?.next(cx.now_ns));
+    let limit = job.max_running().filter(|_| !job.dispatched);
     html! {
         @if let Some(ui) = &job.ui {
             p.lines { (ui.description) @for link in &ui.links { " · " (external_link(&link.label, &link.url)) } }
@@ -165,6 +170,10 @@ fn details(cx: &Context, job: &Job) -> Markup {
             ("Submitted", &time(job.submit_time_ns)),
             ("Schedule", &schedule.join(", ")),
             ("Next launch", &time(next_ns.unwrap_or(0))),
+            ("Last forced", &time(job.forced_ns)),
+            ("Depends on", &dependencies(cx, job, &job.depends_on)),
+            ("Running at most", &html! { @if let Some(most) = limit { (counted(most, "job")) } }),
+            ("Place in the queue", &html! { @if let Some(place) = cx.state.queue_position(job) { (place) } }),
         ]))
         @if !job.payload.is_empty() {
             details { summary { "Payload" } pre { (String::from_utf8_lossy(&job.payload)) } }
@@ -172,8 +181,20 @@ fn details(cx: &Context, job: &Job) -> Markup {
     }
 }
 
+/// Each job that exists is a link.
+pub(crate) fn dependencies(cx: &Context, job: &Job, all: &[Dependency]) -> Markup {
+    html! {
+        @for (at, Dependency { job: id, condition }) in all.iter().enumerate() {
+            @let (key, text) = (JobKey::new(&job.namespace, id), format!("{id} ({condition})"));
+            @if at > 0 { ", " }
+            @if cx.state.job(&key).is_some() { (link(&text, &url::job(&key))) } @else { (text) }
+        }
+    }
+}
+
 fn children(cx: &Context, job: &Job) -> Markup {
-    let children = (cx.overview)().children(job).map(|row| jobs::Listed { row, health: Some(row.health) });
+    let children = (cx.overview)().children(job);
+    let children = children.map(|row| jobs::Listed { row, health: Some(row.health_in(cx.state)) });
     let mut rows: Vec<_> = children.collect();
     rows.sort_by_cached_key(|child| Reverse(child.row.job.create_index));
     jobs::table(cx, &rows)

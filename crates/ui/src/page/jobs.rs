@@ -10,7 +10,7 @@ use crate::part::mark::mark;
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, counted, job_link, node_link};
 use crate::part::{form, multiregion, replication};
-use crate::{Context, Interrupt, Page};
+use crate::{Context, Interrupt, Need, Page};
 
 /// The most blocked deployments for which one page asks the other regions.
 const BLOCKED_MAX: usize = 20;
@@ -44,14 +44,24 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         input.minor[filter.is_empty()] name="filter" value=(filter) aria-label="Filter expression"
             placeholder="Expression, such as Priority == 50";
     };
+    let backup_failure =
+        Some(cx.backup_failure).filter(|why| !why.is_empty() && cx.rights.allows(Need::OperatorRead));
     let body = html! {
         (unreachable_clients(cx))
         (replication::warnings(cx))
+        (super::storage::csi_volumes::detach_warning(cx))
         (form::filters(cx, "Search jobs", &selections, expression))
         @if let Some(error) = error {
             p.notice.failed role="alert" { "The filter expression is invalid: " (error) }
         }
-        @if !troubled.is_empty() { (card("Needs attention", attention(cx, &troubled))) }
+        @if !troubled.is_empty() || backup_failure.is_some() {
+            (card("Needs attention", html! {
+                @if let Some(why) = backup_failure {
+                    p #backup .notice.failed { "The last scheduled backup failed: " (why) "." }
+                }
+                @if !troubled.is_empty() { (attention(cx, &troubled)) }
+            }))
+        }
         @if troubled.is_empty() { (card("All jobs", table(cx, &others))) }
         @else if !others.is_empty() { (card("Other jobs", table(cx, &others))) }
     };
@@ -78,7 +88,7 @@ fn select<'a>(cx: &Context<'a>) -> Result<Vec<Listed<'a>>, String> {
             continue;
         }
         for row in rows {
-            let listed = Listed { row, health: reads.then_some(row.health) };
+            let listed = Listed { row, health: reads.then(|| row.health_in(cx.state)) };
             if (row.parent_id.is_empty() || searched || listed.health.is_some_and(Health::needs_attention))
                 && (!searched || row.searched.contains(&wanted))
                 && (!by_status || has_status(listed.word()) || has_status(row.status.as_str()))
@@ -127,7 +137,7 @@ fn attention(cx: &Context, jobs: &[Listed]) -> Markup {
         Some(Health::Blocked) => {
             Some(multiregion::blocked_by(&row.job, multiregion::failed_region(cx, &row.job)?))
         }
-        _ => reason::of_job(cx.state, &row.job, row.health, row.allocs(cx.state).worst.as_deref()),
+        _ => reason::of_job(cx.state, &row.job, (*health)?, row.allocs(cx.state).worst.as_deref()),
     };
     let table = begin("problems", jobs).column("Reason", move |one| html! { (why(one).unwrap_or_default()) });
     let table = table.column("Allocations", |one| allocations(cx, one)).minor();

@@ -1,4 +1,7 @@
-//! Host volumes. CSI is not built, and its pages say so.
+//! The list of all volumes, and a host volume's page.
+
+pub(crate) mod csi_volumes;
+pub(crate) mod plugins;
 
 use acl::Capability::HostVolumeRead;
 use maud::html;
@@ -53,6 +56,10 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
             .text("Access", |(_, one)| if one.read_only { "read" } else { "read and write" });
     Ok(frame().body(html! {
         (form::filters(cx, "Search volumes", &[("Namespace", "namespace", &cx.namespaces())], html! {}))
+        (csi_volumes::waits(cx))
+        @if cx.state.csi_volumes("*", "").next().is_some() {
+            (card("CSI volumes", csi_volumes::table(cx, |one| (found(&one.id) || found(&one.name)) && in_namespace(&one.namespace))))
+        }
         (card("Dynamic host volumes", dynamic.ordered_by("Name").render(cx)))
         @if cx.rights.allows(Need::NodeRead) {
             (card("Static host volumes", configured.ordered_by("Name").short().render(cx)))
@@ -80,16 +87,4 @@ pub(crate) fn volume(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     let users = allocations::table(cx, allocations::visible(cx, users));
     let body = html! { section #details .card { (details) } (card("Allocations", users)) };
     Ok(Page::new(&volume.name).below("Storage", "/ui/storage").state(mark(&volume.state)).body(body))
-}
-
-pub(crate) fn csi() -> Page {
-    frame().without_updates().body(card(
-        "CSI is not supported",
-        html! {
-            p {
-                "Drover runs no CSI plugins and has no CSI volumes. " code { "drover volume create" }
-                " creates a dynamic host volume, and " code { "drover volume status" } " lists them."
-            }
-        },
-    ))
 }

@@ -6,13 +6,13 @@ use model::{Node, NodeStatus};
 /// The class of the stylesheet for a state's word.
 pub(crate) fn tone(word: &str) -> &'static str {
     match word {
-        "running" | "ready" | "alive" | "healthy" | "success" => "running",
+        "running" | "in use" | "ready" | "alive" | "healthy" | "success" => "running",
         "complete" | "successful" => "complete",
         "failed" | "degraded" | "deployment failed" | "down" | "unhealthy" | "failure" | "unreachable" => {
             "failed"
         }
         "not placed" | "blocked" | "restarting" | "paused" | "needs promotion" | "draining"
-        | "ineligible" => "unplaced",
+        | "ineligible" | "waiting" | "stalled" | "waits for a volume" | "unschedulable" => "unplaced",
         "lost" | "disconnected" => "lost",
         "stopped" | "dead" | "scaled down" | "canceled" | "cancelled" | "left" => "stopped",
         _ => "pending",

@@ -12,7 +12,7 @@ use crate::app::jobs::namespace_or_default;
 use crate::message::Request;
 
 /// Drivers that give a task a file system of its own. A shell in any other task is a shell on the node.
-const ISOLATING_DRIVERS: [&str; 3] = ["docker", "exec", "java"];
+const ISOLATING_DRIVERS: [&str; 4] = ["docker", "exec", "java", "podman"];
 
 #[derive(Debug)]
 pub(crate) enum Rule {
@@ -44,6 +44,8 @@ pub(crate) enum Rule {
     Both(&'static Rule, &'static Rule),
     /// Also open to a client agent, for its own node and the predecessors of its allocations.
     OrAgent(&'static Rule),
+    /// Also open to servers.
+    OrServer(&'static Rule),
     /// Open to servers and management tokens.
     Server,
 }
@@ -66,7 +68,7 @@ impl Rule {
             | Rule::Alloc(any)
             | Rule::ChangeDeployment(any) => any,
             Rule::Exec => &[AllocExec],
-            Rule::Both(rule, _) | Rule::OrAgent(rule) => rule.capabilities(),
+            Rule::Both(rule, _) | Rule::OrAgent(rule) | Rule::OrServer(rule) => rule.capabilities(),
             _ => &[ReadJob],
         }
     }
@@ -80,7 +82,7 @@ impl Rule {
         let allowed = match (self, &caller.identity) {
             _ if rights.is_management() => true,
             (Rule::OrAgent(_), Identity::Agent { node, .. }) => concerns(state, *node, subject),
-            (Rule::Server, Identity::Server { .. }) => true,
+            (Rule::Server | Rule::OrServer(_), Identity::Server { .. }) => true,
             (_, Identity::Agent { .. } | Identity::Server { .. }) | (Rule::Management | Rule::Server, _) => {
                 false
             }
@@ -92,7 +94,7 @@ impl Rule {
             (Rule::Pool(capability), _) => rights.named(Scope::NodePool, subject, *capability),
             (Rule::Variable(capability), _) => rights.variable(namespace, subject, *capability),
             (Rule::Both(first, second), _) => return inner(first).min(inner(second)),
-            (Rule::OrAgent(rule), _) => return inner(rule),
+            (Rule::OrAgent(rule) | Rule::OrServer(rule), _) => return inner(rule),
             (Rule::Exec, _) if !alloc().is_some_and(|alloc| is_isolated(alloc, request.param("task"))) => {
                 return inner(&Rule::Both(&Rule::Alloc(&[AllocExec]), &Rule::Alloc(&[AllocNodeExec])));
             }

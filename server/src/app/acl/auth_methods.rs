@@ -74,7 +74,17 @@ impl Acls<'_> {
 
     /// Creates a binding rule, or updates the one with the given id.
     pub(crate) async fn put_binding_rule(self, asked: api::acl::BindingRule) -> Result<Operated, ApiError> {
-        let (state, is_update) = (self.app.state(), !asked.id.is_empty());
+        let is_update = !asked.id.is_empty();
+        self.write_binding_rule(asked, is_update).await
+    }
+
+    /// A new rule keeps its id, if it has one.
+    pub(super) async fn write_binding_rule(
+        self,
+        asked: api::acl::BindingRule,
+        is_update: bool,
+    ) -> Result<Operated, ApiError> {
+        let state = self.app.state();
         let old = match state.acl().binding_rules.get(&asked.id) {
             None if is_update => return Err(cannot_find("binding rule", &asked.id)),
             old => old.cloned().unwrap_or_default(),

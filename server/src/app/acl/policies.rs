@@ -33,23 +33,29 @@ impl Acls<'_> {
 
     /// Creates a role, or replaces the one with the given id.
     pub(crate) async fn put_role(self, asked: api::acl::Role) -> Result<Operated, ApiError> {
+        let is_update = !asked.id.is_empty();
+        self.write_role(asked, is_update).await
+    }
+
+    async fn write_role(self, asked: api::acl::Role, is_update: bool) -> Result<Operated, ApiError> {
+        let (role, state) = (self.role_of(asked)?, self.app.state());
+        if is_update && state.acl().roles.get(&role.id).is_none() {
+            return Err(cannot_find("role", &role.id));
+        }
+        if let Some(unknown) = role.policies.iter().find(|name| state.acl().policies.get(name).is_none()) {
+            return Err(cannot_find("policy", unknown));
+        }
+        self.put_acl(Object::Role(role.into()), is_update).await
+    }
+
+    /// The role as it is stored. It gets an id if it has none.
+    pub(super) fn role_of(self, asked: api::acl::Role) -> Result<Role, ApiError> {
         let api::acl::Role { id, name, description, policies, .. } = asked;
         let no_policy = fault(policies.is_empty(), "at least one policy should be specified");
         check("role 0 invalid", [name_fault(&name), description_fault(&description), no_policy])?;
-        let (state, is_update) = (self.app.state(), !id.is_empty());
-        if is_update && state.acl().roles.get(&id).is_none() {
-            return Err(cannot_find("role", &id));
-        }
         let policies = distinct(policies.0.into_iter().map(|link| link.name).collect());
-        if let Some(unknown) = policies.iter().find(|name| state.acl().policies.get(name).is_none()) {
-            return Err(cannot_find("policy", unknown));
-        }
-        let id = if is_update { id } else { self.app.mint.id() };
-        self.put_acl(
-            Object::Role(Role { id, name, description, policies, ..Role::default() }.into()),
-            is_update,
-        )
-        .await
+        let id = if id.is_empty() { self.app.mint.id() } else { id };
+        Ok(Role { id, name, description, policies, ..Role::default() })
     }
 }
 

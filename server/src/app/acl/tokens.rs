@@ -54,24 +54,15 @@ impl Acls<'_> {
 
     /// Creates a token, or updates the one with the given accessor id.
     pub(crate) async fn put_token(self, asked: api::acl::Token) -> Result<Operated, ApiError> {
-        if let Some(region) = self.app.regions().followed().filter(|_| asked.global) {
-            // No other region would know of it, so none could revoke it.
-            return Err(ApiError::BadRequest(format!("only region \"{region}\" writes global tokens")));
-        }
+        self.check_token_region(&asked)?;
         let (state, now_ns) = (self.app.state(), self.app.clock.now_ns());
         let old = match asked.accessor_id.to_ascii_lowercase().as_str() {
             "" => None,
             id => Some(state.acl().tokens.get(id).ok_or_else(|| cannot_find("token", id))?),
         };
-        let (management, linked) = (asked.kind == "management", asked.policies.len() + asked.roles.len() > 0);
         let (ttl_ns, date_ns) = (asked.expiration_ttl.0, expiration_time(&asked)?);
         let expires_ns = date_ns.or((ttl_ns != 0).then(|| now_ns.saturating_add(ttl_ns)));
-        let mut faults = vec![
-            fault(asked.name.len() > NAME_MAX, "token name too long"),
-            fault(!management && asked.kind != "client", "token type must be client or management"),
-            fault(asked.kind == "client" && !linked, "client token missing policies or roles"),
-            fault(management && linked, "management token cannot be associated with policies or roles"),
-        ];
+        let mut faults = own_faults(&asked);
         match (old, expires_ns) {
             (Some(old), _) => faults.extend([
                 fault(old.global != asked.global, "cannot toggle global mode"),
@@ -92,7 +83,7 @@ impl Acls<'_> {
         let role_ids = role_ids(&state, &asked.roles)?;
         let token = Token {
             name: asked.name,
-            management,
+            management: asked.kind == "management",
             policies: asked.policies.0,
             role_ids,
             ..old.map_or(new, |old| (**old).clone())
@@ -100,6 +91,14 @@ impl Acls<'_> {
         let token =
             if old.is_some() { token.into() } else { self.with_secret(token, &self.app.mint.id()).await? };
         self.put_acl(Object::Token(token), old.is_some()).await
+    }
+
+    pub(super) fn check_token_region(self, asked: &api::acl::Token) -> Result<(), ApiError> {
+        if let Some(region) = self.app.regions().followed().filter(|_| asked.global) {
+            // No other region would know of it, so none could revoke it.
+            return Err(ApiError::BadRequest(format!("only region \"{region}\" writes global tokens")));
+        }
+        Ok(())
     }
 
     /// A token with its secret, which is empty if its root key is lost.
@@ -146,7 +145,18 @@ pub(crate) fn without_secret(state: &State, token: &Token) -> api::acl::Token {
     )
 }
 
-fn expiration_time(asked: &api::acl::Token) -> Result<Option<i64>, ApiError> {
+/// The faults of a token's name, type and links.
+pub(super) fn own_faults(asked: &api::acl::Token) -> Vec<Option<String>> {
+    let (management, linked) = (asked.kind == "management", asked.policies.len() + asked.roles.len() > 0);
+    vec![
+        fault(asked.name.len() > NAME_MAX, "token name too long"),
+        fault(!management && asked.kind != "client", "token type must be client or management"),
+        fault(asked.kind == "client" && !linked, "client token missing policies or roles"),
+        fault(management && linked, "management token cannot be associated with policies or roles"),
+    ]
+}
+
+pub(super) fn expiration_time(asked: &api::acl::Token) -> Result<Option<i64>, ApiError> {
     let Some(text) = asked.expiration_time.as_deref().filter(|text| *text != ZERO_TIME) else {
         return Ok(None);
     };
@@ -155,7 +165,7 @@ fn expiration_time(asked: &api::acl::Token) -> Result<Option<i64>, ApiError> {
         .ok_or_else(|| ApiError::BadRequest(format!("ExpirationTime {text:?} is not an RFC 3339 time")))
 }
 
-fn role_ids(state: &State, links: &[RoleLink]) -> Result<Vec<String>, ApiError> {
+pub(super) fn role_ids(state: &State, links: &[RoleLink]) -> Result<Vec<String>, ApiError> {
     let mut ids = Vec::new();
     for RoleLink { id, name } in links {
         let (role, named) = if id.is_empty() {

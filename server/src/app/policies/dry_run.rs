@@ -63,6 +63,9 @@ fn existing(state: &State, scope: Scope) -> (Vec<Submission<'_>>, Capability) {
             let volumes = state.dynamic_volumes().map(|(_, volume)| Submission::Volume(volume));
             (volumes.collect(), Capability::HostVolumeRead)
         }
-        Scope::SubmitCsiVolume => (Vec::new(), Capability::CsiReadVolume),
+        Scope::SubmitCsiVolume => {
+            let volumes = state.csi_volumes("*", "").map(|volume| Submission::CsiVolume(volume));
+            (volumes.collect(), Capability::CsiReadVolume)
+        }
     }
 }

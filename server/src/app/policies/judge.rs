@@ -102,6 +102,17 @@ impl Policies<'_> {
         in_force.judge(caller, Submission::Volume(volume), "write volume", overrides)
     }
 
+    /// Judges a CSI volume before its plugin is called. The caller's right to override has been checked.
+    pub(crate) fn judge_csi_volume(
+        self,
+        caller: &Caller,
+        volume: &model::csi::Volume,
+        overrides: bool,
+    ) -> Warnings {
+        let Some(in_force) = self.in_force(Scope::SubmitCsiVolume) else { return Ok(Vec::new()) };
+        in_force.judge(caller, Submission::CsiVolume(volume), "write volume", overrides)
+    }
+
     /// With ACLs off no request can read or delete a policy, so none is in force.
     fn in_force(self, scope: Scope) -> Option<InForce> {
         let state = self.app.acls_enabled().then(|| self.app.state())?;

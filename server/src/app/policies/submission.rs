@@ -19,6 +19,7 @@ pub(super) enum Submission<'a> {
     /// A job that the request makes from a stored one.
     StoredJob(&'a Job),
     Volume(&'a DynamicVolume),
+    CsiVolume(&'a model::csi::Volume),
 }
 
 /// A submission in the form that policies judge.
@@ -39,6 +40,7 @@ impl<'a> Submission<'a> {
         match self {
             Submission::Job(job) | Submission::StoredJob(job) => &job.namespace,
             Submission::Volume(volume) => &volume.namespace,
+            Submission::CsiVolume(volume) => &volume.namespace,
         }
     }
 
@@ -48,6 +50,7 @@ impl<'a> Submission<'a> {
             Submission::Job(job) | Submission::StoredJob(job) => &job.id,
             Submission::Volume(volume) if volume.id.is_empty() => &volume.name,
             Submission::Volume(volume) => &volume.id,
+            Submission::CsiVolume(volume) => &volume.id,
         }
     }
 
@@ -64,6 +67,7 @@ impl<'a> Submission<'a> {
             Submission::Job(job) => builder.job(state, caller, job, true),
             Submission::StoredJob(job) => builder.job(state, caller, job, false),
             Submission::Volume(volume) => builder.volume(state, caller, volume),
+            Submission::CsiVolume(volume) => builder.csi_volume(state, caller, volume),
         };
         match added.and_then(|()| builder.submitter(state, caller, self.namespace())) {
             Ok(()) => Ok(builder.shown),
@@ -116,6 +120,21 @@ impl Builder<'_> {
             pool.meta.get_or_insert_default();
             Some(pool)
         })
+    }
+
+    /// Secrets and mount flags are left out, as in the API.
+    fn csi_volume(
+        &mut self,
+        state: &State,
+        caller: &Caller,
+        volume: &model::csi::Volume,
+    ) -> Result<(), ConvertError> {
+        let existing = state.csi_volume(&volume.key());
+        let may_read =
+            existing.is_none() || caller.rights.namespace(&volume.namespace, &[Capability::CsiReadVolume]);
+        self.add("volume", may_read, || api::csi::Volume::from(volume))?;
+        self.add("volume_exists", true, || existing.is_some())?;
+        self.add("existing_volume", may_read, || existing.map(|known| api::csi::Volume::from(&**known)))
     }
 
     fn submitter(&mut self, state: &State, caller: &Caller, namespace: &str) -> Result<(), ConvertError> {

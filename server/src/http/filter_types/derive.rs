@@ -13,6 +13,8 @@ use super::differences::{API_ONLY, RETYPED, STORED_ONLY};
 const ROOTS: &[(&str, Schema)] = &[
     ("ACLToken", api::acl::TokenStub::schema),
     ("Allocation", api::allocations::Allocation::schema),
+    ("CSIPlugin", api::csi::PluginStub::schema),
+    ("CSIVolume", api::csi::VolumeStub::schema),
     ("Deployment", api::deployments::Deployment::schema),
     ("Evaluation", api::evaluations::Evaluation::schema),
     ("HostVolume", model::node::DynamicVolume::schema),

@@ -53,6 +53,10 @@ pub(crate) fn event(object: &Object) -> Option<(&'static str, Value)> {
     })
 }
 
+pub(in crate::http) async fn import(app: &App, request: &Request) -> Answered {
+    written(app, request, app.acls().import(api::json::from_slice(&request.body)?).await?)
+}
+
 /// Answers with the object that `find` returns, or with `ACL <noun> not found`.
 async fn read(
     app: &Arc<App>,

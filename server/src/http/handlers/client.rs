@@ -2,8 +2,6 @@
 //!
 //! An invalid request is rejected here, before its allocation or node is looked up.
 
-mod route_to_agent;
-
 use std::sync::Arc;
 
 use api::client::{AllocRestartRequest, AllocSignalRequest, NodeMetaApplyRequest};
@@ -18,11 +16,11 @@ use serde::Serialize;
 use crate::app::App;
 use crate::app::access::{Permit, Rule, Verdict};
 use crate::app::exec_stream::ExecStream;
+use crate::app::route_to_agent::ask_agent;
 use crate::error::ApiError;
 use crate::http::pipeline::{destination, guard};
 use crate::http::{blocking, lookup};
 use crate::message::{Request, Response};
-use route_to_agent::ask_agent;
 
 /// `/v1/client/fs/…`
 pub(crate) async fn fs(

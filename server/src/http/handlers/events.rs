@@ -12,12 +12,13 @@ use bytes::Bytes;
 use futures::StreamExt;
 use http::StatusCode;
 use serde_json::{Value, json};
-use state::Event;
+use state::{Event, State};
 use tokio::time::Instant;
 
 use crate::app::App;
 use crate::app::access::Denial;
 use crate::app::jobs::namespace_or_default;
+use crate::csi_view;
 use crate::error::ApiError;
 use crate::events::CommandEvents;
 use crate::message::{Body, Request, Response};
@@ -70,7 +71,7 @@ impl Subscriber {
             };
             let command = command?;
             self.number = command.number + 1;
-            if let Some(line) = encode_matching(&command, &self.subscription) {
+            if let Some(line) = encode_matching(&command, &self.app.state(), &self.subscription) {
                 return Some(line);
             }
         }
@@ -139,17 +140,27 @@ fn topics(request: &Request) -> Result<BTreeMap<String, Vec<String>>, String> {
 }
 
 /// Encodes the events of a command that match the subscription, if any.
-fn encode_matching(command: &CommandEvents, subscription: &Subscription) -> Option<Bytes> {
+fn encode_matching(command: &CommandEvents, state: &State, subscription: &Subscription) -> Option<Bytes> {
     let kind = kind(command);
     // A command may write a job twice, such as its stop and its status. Both events would show the same job.
     let mut jobs = BTreeSet::new();
     let is_new = |event: &&Event| !matches!(event, Event::Job { key, .. } if !jobs.insert(key.clone()));
-    let lines = command.events.iter().filter(is_new).filter_map(|event| Some((event, line(event, command)?)));
+    let is_wanted = |event: &&Event| match event {
+        Event::Volume { .. } | Event::VolumeUse { .. } => subscription.has_topic("CSIVolume"),
+        Event::Plugin { .. } => subscription.has_topic("CSIPlugin"),
+        _ => true,
+    };
+    let lines = command
+        .events
+        .iter()
+        .filter(is_new)
+        .filter(is_wanted)
+        .filter_map(|event| Some((event, line(event, command, state)?)));
     let events: Vec<api::events::Event> = lines
         .filter(|(_, line)| subscription.matches(line))
         .map(|(event, line)| {
-            // Drover writes service registrations with the allocation status; Nomad uses a command of their own.
-            let kind = if matches!(event, Event::Service { .. }) { kind_of(event) } else { kind };
+            // Drover writes these with the allocation status; Nomad uses commands of their own.
+            let kind = if has_own_kind(event) { kind_of(event) } else { kind };
             api::events::Event {
                 filter_keys: line.filter_keys,
                 index: command.index,
@@ -177,12 +188,14 @@ fn encode_matching(command: &CommandEvents, subscription: &Subscription) -> Opti
 
 impl Subscription {
     /// True if the caller may read every topic that it asks for, in every namespace that it asks for.
-    fn is_allowed(&self, state: &state::State) -> bool {
+    fn is_allowed(&self, state: &State) -> bool {
         self.topics.keys().all(|topic| match topic.as_str() {
             "Job" | "Evaluation" | "Allocation" | "Deployment" | "Service" => {
                 self.reads(&self.namespace)
                     && (self.namespace != "*" || state.namespaces("").all(|one| self.reads(&one.name)))
             }
+            "CSIVolume" => self.reads_volumes(&self.namespace),
+            "CSIPlugin" => self.rights.cluster(Scope::Plugin, Capability::Read),
             "Node" => self.rights.cluster(Scope::Node, Capability::Read),
             _ => self.rights.is_management(),
         })
@@ -192,11 +205,20 @@ impl Subscription {
         self.rights.namespace(namespace, &[Capability::ReadJob])
     }
 
+    fn has_topic(&self, topic: &str) -> bool {
+        self.topics.contains_key(topic) || self.topics.contains_key("*")
+    }
+
+    fn reads_volumes(&self, namespace: &str) -> bool {
+        self.rights.namespace(namespace, &[Capability::CsiReadVolume])
+    }
+
     fn matches(&self, line: &Line) -> bool {
         let mine = self.namespace == "*" || line.namespace.is_empty() || line.namespace == self.namespace;
         let keys = [line.topic, "*"].into_iter().filter_map(|topic| self.topics.get(topic)).flatten();
         let fits = |key: &String| key == "*" || *key == line.key || line.filter_keys.contains(key);
-        mine && keys.into_iter().any(fits) && (line.namespace.is_empty() || self.reads(&line.namespace))
+        let reads = if line.topic == "CSIVolume" { Self::reads_volumes } else { Self::reads };
+        mine && keys.into_iter().any(fits) && (line.namespace.is_empty() || reads(self, &line.namespace))
     }
 }
 
@@ -216,12 +238,16 @@ fn kind(command: &CommandEvents) -> &'static str {
         if command.events.iter().any(planned) {
             return "PlanResult";
         }
-        let others = command.events.iter().filter(|event| !matches!(event, Event::Service { .. }));
+        let others = command.events.iter().filter(|event| !has_own_kind(event));
         let mut kinds: Vec<&'static str> = others.map(kind_of).collect();
         kinds.sort_by_key(|kind| ORDER.iter().position(|known| known == kind));
         kinds.first().copied().unwrap_or("EvaluationUpdated")
     };
     registered.unwrap_or_else(of_others)
+}
+
+fn has_own_kind(event: &Event) -> bool {
+    matches!(event, Event::Service { .. } | Event::Volume { .. } | Event::VolumeUse { .. })
 }
 
 const REGISTERED: &str = "ServiceRegistration";
@@ -260,12 +286,17 @@ fn kind_of(event: &Event) -> &'static str {
         Event::Deployment(_) => "DeploymentStatusUpdate",
         Event::Service { deleted: false, .. } => REGISTERED,
         Event::Service { deleted: true, .. } => DEREGISTERED,
+        Event::Volume { deleted: false, .. } => "CSIVolumeRegistered",
+        Event::Volume { deleted: true, .. } => "CSIVolumeDeregistered",
+        Event::VolumeUse { .. } => "CSIVolumeClaim",
+        Event::Plugin { .. } => "NodeRegistration",
         Event::Eval(_) | Event::Job { .. } | Event::Launched(_) | Event::Tenure(_) => "EvaluationUpdated",
     }
 }
 
-/// Converts an event for subscribers. `None` for internal events.
-fn line(event: &Event, command: &CommandEvents) -> Option<Line> {
+/// Converts an event for subscribers. `None` for internal events. Claims and plugins are derived, so they are shown
+/// as they are in `state`.
+fn line(event: &Event, command: &CommandEvents, state: &State) -> Option<Line> {
     let line = |topic, key: String, namespace: &str, filter_keys: Vec<String>, payload| {
         let filter_keys = filter_keys.into_iter().filter(|key| !key.is_empty()).collect();
         Some(Line { topic, key, namespace: namespace.to_owned(), filter_keys, payload })
@@ -315,6 +346,19 @@ fn line(event: &Event, command: &CommandEvents) -> Option<Line> {
             let field = if topic == "ACLAuthMethod" { "AuthMethod" } else { topic };
             line(topic, object.key().1.to_owned(), "", Vec::new(), json!({ field: shown }))
         }
+        Event::Volume { volume, .. } | Event::VolumeUse { volume, .. } => {
+            let plugin = csi_view::plugin(state, &volume.plugin_id, |_| false);
+            let payload = json!({ "Volume": csi_view::volume_in_brief(state, volume, &plugin) });
+            let keys = vec![volume.name.clone(), volume.plugin_id.clone()];
+            line("CSIVolume", volume.id.clone(), &volume.namespace, keys, payload)
+        }
+        Event::Plugin { id, .. } => line(
+            "CSIPlugin",
+            id.clone(),
+            "",
+            Vec::new(),
+            json!({ "Plugin": csi_view::plugin(state, id, |_| false) }),
+        ),
         Event::AllocRemoved(_) | Event::Launched(_) | Event::Tenure(_) => None,
     }
 }

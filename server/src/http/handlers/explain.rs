@@ -25,7 +25,11 @@ const TABLES: [Table; 5] = [Table::Jobs, Table::Allocs, Table::Evals, Table::Nod
 
 pub(crate) async fn job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
-        Some(job) => Found::new(job::explanation(state, job), state.last_index(&TABLES)),
+        Some(job) => {
+            let mut explanation = job::explanation(state, job);
+            explanation.waits.extend(app.autoscaler_status(state, job));
+            Found::new(explanation, state.last_index(&TABLES))
+        }
         None => Found::missing("job not found", state.table_index(Table::Jobs)),
     })
     .await

@@ -138,6 +138,9 @@ impl Finder<'_> {
             "nodes" => {
                 self.each(state.nodes(), |finder, node| finder.offer("nodes", &node.name, &[&node.id.text()]))
             }
+            "plugins" => {
+                self.each(state.plugin_ids().into_iter(), |finder, id| finder.offer("plugins", id, &[]))
+            }
             "node_pools" => self.each(
                 state
                     .node_pools("")

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use acl::Capability;
 use api::diff::JobDiff;
 use api::job::Job;
-use api::jobs::{DeregisterResponse, JobVersions, RegisterRequest, RegisterResponse};
+use api::jobs::{DeregisterResponse, JobStub, JobVersions, RegisterRequest, RegisterResponse};
 use api::query::ReadOptions;
 use model::id::JobKey;
 use state::{State, Table};
@@ -27,13 +27,24 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
     blocking::read_encoded(app, request, &tables, |state, options| {
-        let show = |(job, summary): Listed<'_>| app.answers.json_cache.stub(job, summary, meta);
+        let show = |(job, summary): Listed<'_>| match place_of(state, job) {
+            None => app.answers.json_cache.stub(job, summary, meta),
+            queue_position => json_cache::encoded(&JobStub {
+                queue_position,
+                ..JobStub::new(job, summary_of(job, summary), meta)
+            }),
+        };
         let found = Page::found(listed(state, request, options), state.last_index(&tables), show);
         let stubs = found.value.and_then(|stubs| stubs.into_iter().collect::<Result<Vec<_>, _>>());
         let value = stubs.map(|stubs| json_cache::list(&stubs));
         Found { value, index: found.index, next_token: found.next_token }
     })
     .await
+}
+
+/// A child's place in its queue. It changes while the job does not, so an answer with one is not cached.
+fn place_of(state: &State, job: &model::Job) -> Option<u64> {
+    state.queue_position(job).map(|place| place as u64)
 }
 
 /// The requested page of jobs.
@@ -175,7 +186,11 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
     blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
         match state.job(&key(options, id)) {
             Some(job) => {
-                Found { value: app.answers.json_cache.job(job), index: job.modify_index, next_token: None }
+                let value = match place_of(state, job) {
+                    None => app.answers.json_cache.job(job),
+                    queue_position => json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }),
+                };
+                Found { value, index: job.modify_index, next_token: None }
             }
             None => Found::missing("job not found", state.table_index(Table::Jobs)),
         }

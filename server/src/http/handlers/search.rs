@@ -26,8 +26,8 @@ pub(crate) const CONTEXTS: [(&str, Option<Table>); 12] = [
     ("node_pools", Some(Table::NodePools)),
     ("evals", Some(Table::Evals)),
     ("deployment", Some(Table::Deployments)),
-    ("plugins", None),
-    ("volumes", None),
+    ("plugins", Some(Table::Volumes)),
+    ("volumes", Some(Table::Volumes)),
     ("scaling_policy", None),
     ("vars", Some(Table::Variables)),
     ("namespaces", Some(Table::Namespaces)),
@@ -165,7 +165,15 @@ pub(crate) fn in_context(
             let volumes = state.dynamic_volumes().filter(|(_, volume)| mine(&volume.namespace));
             volumes.map(|(_, volume)| volume.id.clone()).filter(fits).take(limit).collect()
         }
-        // Plugins, CSI volumes and scaling policies: there are none to find.
+        "volumes" => {
+            let volumes = state.csi_volumes(namespace, prefix).filter(|volume| mine(&volume.namespace));
+            volumes.map(|volume| volume.id.clone()).take(limit).collect()
+        }
+        "plugins" => {
+            let ids = state.plugin_ids().into_iter().filter(|id| id.starts_with(prefix));
+            ids.map(str::to_owned).take(limit).collect()
+        }
+        // Scaling policies: there are none to find.
         _ => Vec::new(),
     }
 }

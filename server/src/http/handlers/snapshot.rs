@@ -60,10 +60,5 @@ fn keys(app: &App, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
         .headers
         .get(KEY_HEADER)
         .map(|text| SnapshotKey::new(text.as_bytes()).map_err(ApiError::BadRequest));
-    let configured = app.options.snapshot_key_file.as_ref().map(|path| {
-        let key =
-            std::fs::read(path).map_err(|error| error.to_string()).and_then(|text| SnapshotKey::new(&text));
-        key.map_err(|why| ApiError::Server(format!("server.snapshot_key_file {}: {why}", path.display())))
-    });
-    sent.into_iter().chain(configured).collect()
+    sent.into_iter().chain(app.keys().snapshot_key().transpose()).collect()
 }

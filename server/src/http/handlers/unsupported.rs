@@ -4,10 +4,8 @@
 use std::sync::Arc;
 
 use api::acl::Token;
-use api::volumes::VolumesRequest;
 use http::StatusCode;
 use serde_json::json;
-use state::Table;
 
 use crate::app::App;
 use crate::error::ApiError;
@@ -37,10 +35,6 @@ pub(crate) async fn no_gossip_key(app: &Arc<App>, request: &Request) -> HandlerR
     Ok(Response { status: StatusCode::INTERNAL_SERVER_ERROR, ..explained })
 }
 
-pub(crate) async fn no_csi_plugin(_: &Arc<App>, _: &Request) -> HandlerResult {
-    Err(ApiError::Server("no such plugin: Drover runs no CSI plugins".into()))
-}
-
 /// Every ACL request while ACLs are off, and an unknown one while they are on.
 pub(crate) async fn acl(app: &Arc<App>, _: &Request) -> HandlerResult {
     Err(if app.acls_enabled() {
@@ -62,7 +56,7 @@ pub(crate) async fn acl_token_self(app: &Arc<App>, request: &Request) -> Handler
     Ok(indexed(app, Response::json(&token, request.params.pretty()), 0))
 }
 
-/// No CSI volume can be registered yet, so there are none.
+/// A list of a kind of volume that has no list: empty without a `type`, as in Nomad.
 pub(crate) async fn volumes(app: &Arc<App>, request: &Request) -> HandlerResult {
     let none = Response::json(&json!([]), request.params.pretty());
     match request.params.get("type").unwrap_or_default() {
@@ -70,49 +64,6 @@ pub(crate) async fn volumes(app: &Arc<App>, request: &Request) -> HandlerResult 
         "csi" => Ok(indexed(app, none, 0)),
         _ => Err(ApiError::NotFound("resource not found".into())),
     }
-}
-
-/// Validates a CSI volume registration, then rejects it because there are no CSI plugins.
-pub(crate) async fn put_volumes(_: &Arc<App>, request: &Request) -> HandlerResult {
-    let body: VolumesRequest = api::json::from_slice(&request.body)?;
-    let Some(volume) = body.volumes.first() else {
-        return Err(ApiError::Server("missing volume definition".into()));
-    };
-    let mut faults = Vec::new();
-    if volume.id.is_empty() {
-        faults.push("missing volume ID");
-    }
-    if volume.plugin_id.is_empty() {
-        faults.push("missing plugin ID");
-    }
-    if volume.requested_capabilities.is_empty() {
-        faults.push("must include at least one capability block");
-    }
-    if !faults.is_empty() {
-        return Err(ApiError::Server(format!("validation: {}", faults.join(", "))));
-    }
-    Err(ApiError::Server(format!("no CSI plugin named: {} could be found", volume.plugin_id)))
-}
-
-pub(crate) async fn volume(app: &Arc<App>, _: &Request) -> HandlerResult {
-    Ok(indexed(app, ApiError::NotFound("volume not found".into()).into_response(), 0))
-}
-
-pub(crate) async fn delete_volume(_: &Arc<App>, _: &Request, id: &str) -> HandlerResult {
-    Err(ApiError::Server(format!("volume not found: {id}")))
-}
-
-pub(crate) async fn plugins(app: &Arc<App>, request: &Request) -> HandlerResult {
-    let none = Response::json(&json!([]), request.params.pretty());
-    match request.params.get("type").unwrap_or_default() {
-        "" => Ok(none),
-        "csi" => Ok(indexed(app, none, app.state().table_index(Table::Jobs))),
-        _ => Ok(Response::empty(StatusCode::OK)),
-    }
-}
-
-pub(crate) async fn plugin(app: &Arc<App>, _: &Request) -> HandlerResult {
-    Ok(indexed(app, ApiError::NotFound("plugin not found".into()).into_response(), 0))
 }
 
 /// An unknown path under a known resource.

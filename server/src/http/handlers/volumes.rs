@@ -13,7 +13,7 @@ use model::node::DynamicVolume;
 use model::{Allocation, Node};
 use state::{State, Table};
 
-use super::unsupported;
+use super::{csi, unsupported};
 use crate::app::App;
 use crate::app::access::require;
 use crate::app::jobs::namespace_or_default;
@@ -24,14 +24,13 @@ use crate::http::page::{self, Page, Token};
 use crate::message::{Request, Response};
 pub(crate) use change::{create, delete, register};
 
-/// Any of these lists CSI volumes.
-pub(crate) const LIST_CSI: &[Capability] =
-    &[Capability::CsiListVolume, Capability::CsiReadVolume, Capability::CsiMountVolume, Capability::ListJobs];
-
 pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
     let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
+    if request.param("type") == "csi" {
+        return csi::list(app, request).await;
+    }
     if request.param("type") != "host" {
-        require(rights.namespace(namespace, LIST_CSI))?;
+        require(rights.namespace(namespace, csi::LIST))?;
         return unsupported::volumes(app, request).await;
     }
     blocking::read(app, request, &[Table::Nodes], |state, options| {

@@ -10,13 +10,19 @@ const NOT_SERVED: &[(&str, &str)] = &[
     ("GET /v1/agent/keyring/", "answers 501"),
     ("PUT /v1/agent/keyring/", "answers 501"),
     ("GET /v1/operator/upgrade-check/", "answers 501"),
-    ("GET /v1/volumes/", "there is no volume to ask about"),
-    ("DELETE /v1/volumes/", "there is no volume to ask about"),
+    ("GET /v1/volumes/claims", "the claims on sticky host volumes are not listed"),
+    ("DELETE /v1/volumes/claim/", "such a claim ends with its job or its volume"),
 ];
 
 /// Rows that the contract does not have, with the reason.
 const EXTENSIONS: &[(&str, &str)] = &[
     ("GET /v1/acl/role/name/:role", "Nomad has it too"),
+    ("PUT /v1/volume/csi/:volume/create", "Nomad has it too"),
+    ("DELETE /v1/volume/csi/:volume/delete", "Nomad has it too"),
+    ("DELETE /v1/volume/csi/:volume/detach", "Nomad has it too"),
+    ("PUT /v1/volumes/snapshot", "Nomad has it too"),
+    ("DELETE /v1/volumes/snapshot", "Nomad has it too"),
+    ("PUT /v1/acl/import", "objects that keep the ids of another cluster"),
     ("GET /v1/openapi.json", "the document of this interface"),
     ("GET /v1/operator/replication", "why a region does not copy, and what it would lose"),
     ("GET /v1/consul/v1/*path", "Consul's read API"),
@@ -24,6 +30,8 @@ const EXTENSIONS: &[(&str, &str)] = &[
     ("GET /v1/job/*job/explain", "why a job is where it is"),
     ("GET /v1/evaluation/:eval/explain", "what an evaluation saw"),
     ("PUT /v1/operator/whatif", "what would move"),
+    ("GET /v1/operator/rebalance", "the moves that would better a placement"),
+    ("PUT /v1/operator/rebalance", "makes those moves"),
     ("GET /v1/quotas", "Nomad Enterprise has it"),
     ("GET /v1/quota-usages", "Nomad Enterprise has it"),
     ("PUT /v1/quota", "Nomad Enterprise has it"),

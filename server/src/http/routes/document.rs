@@ -54,6 +54,7 @@ fn needs(rule: &Rule) -> Option<String> {
         Rule::Pool(capability) => format!("`{}` on the node pool", capability.name()),
         Rule::Variable(capability) => format!("`{}` on the variable's path", capability.name()),
         Rule::Both(first, second) => format!("{}, and {}", needs(first)?, needs(second)?),
+        Rule::OrServer(rule) => format!("{}, or the identity of a server", needs(rule)?),
         Rule::OrAgent(rule) => {
             format!("{}, or the identity of a client agent that it concerns", needs(rule)?)
         }

@@ -7,6 +7,7 @@ mod acl;
 mod agent;
 mod client;
 mod cluster;
+mod csi;
 mod enterprise;
 mod jobs;
 mod operator;
@@ -28,6 +29,7 @@ pub(super) const SECTIONS: &[(&str, &[Row])] = &[
     ("Agent", agent::ROWS),
     ("Operator", operator::ROWS),
     ("Volumes", volumes::ROWS),
+    ("CSI", csi::ROWS),
     ("Access control", acl::ROWS),
     ("Quotas", quotas::ROWS),
     ("Sentinel policies", sentinel::ROWS),

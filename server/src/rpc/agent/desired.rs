@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use model::codec::encode;
+use model::csi::grant::NodeVolumes;
 use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, Job};
 use proto::v1::server_message::Body as ToAgent;
@@ -36,7 +37,8 @@ pub(super) async fn push_desired(
         let woken = session_guard.wake.notified();
         let (set, version, traceparent) = desired(app, agent.node_id)?;
         let allocs = set.allocs.len();
-        if last.replace(version) != Some(version) {
+        let version = (version, set.volumes.clone());
+        if last.replace(version.clone()) != Some(version) {
             let span = tracing::info_span!("rpc.push_allocs", node = %agent.node_id.short(), allocs);
             runtime::trace::set_parent(&span, &traceparent);
             send(to_agent, ToAgent::Desired(set)).instrument(span).await?;
@@ -61,14 +63,17 @@ fn desired(app: &App, node: NodeId) -> Result<(DesiredSet, Version, String), Sta
     state.node(node).ok_or_else(|| Status::not_found("the servers no longer know the node"))?;
     let allocs: Vec<_> = state.allocs_for_agent(node).collect();
     let newest = allocs.iter().max_by_key(|alloc| alloc.alloc_modify_index);
-    let (index, trace) = newest.map(|own| (own.alloc_modify_index, own.trace.clone())).unwrap_or_default();
+    let (index, trace) =
+        newest.map(|own| (own.alloc_modify_index, own.trace.to_string())).unwrap_or_default();
     let reference = |alloc: &&Arc<Allocation>| AllocRef {
         id: alloc.id.text(),
         alloc_modify_index: alloc.alloc_modify_index,
         desired_status: alloc.desired_status.as_str().to_owned(),
         no_shutdown_delay: alloc.desired_transition.skips_shutdown_delay(),
     };
-    let set = DesiredSet { index: state.index(), allocs: allocs.iter().map(reference).collect() };
+    let volumes = Some(state.volumes_for_agent(node)).filter(|volumes| *volumes != NodeVolumes::default());
+    let volumes = volumes.map(|volumes| encode(&volumes).into()).unwrap_or_default();
+    let set = DesiredSet { index: state.index(), allocs: allocs.iter().map(reference).collect(), volumes };
     Ok((set, (allocs.len(), index), trace))
 }
 

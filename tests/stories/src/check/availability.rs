@@ -49,7 +49,7 @@ impl Checker {
         healthy
             && runs(state, alloc)
             && !is_of(job, alloc)
-            && !(is_canary(alloc) || alloc.desired_transition.migrate == Some(true) || is_surplus(job, alloc))
+            && !(is_canary(alloc) || alloc.is_moving() || is_surplus(job, alloc))
             && !excluded()
             && (on_every_node(job) || !reconnected())
     }
@@ -164,7 +164,7 @@ impl Checker {
         if stopped.is_some_and(|before| self.only_an_update_stops(state, job, before)) {
             self.availability.updated.entry(version(job)).or_default().insert(place(alloc));
         }
-        let marked = |alloc: &Allocation| alloc.desired_transition.migrate == Some(true);
+        let marked = Allocation::is_moving;
         let draining = state.node(alloc.node_id).is_some_and(|node| node.drain.is_some());
         if self.serves(state, alloc, machines) {
             if !marked(alloc) {

@@ -65,7 +65,8 @@ impl Checker {
             }
             let deployed = self.deployments_of(job).all(|own| own.status == DeploymentStatus::Successful);
             let troubled = allocs().any(|own| failed(own) || own.client_status == ClientStatus::Unknown);
-            if deployed && !troubled {
+            let surges = allocs().any(|own| own.surges() && is_wanted(own));
+            if deployed && !troubled && !surges && job.hold.is_none() {
                 self.runs_what_it_asks_for(state, job, machines);
             }
         }
@@ -73,7 +74,8 @@ impl Checker {
 
     /// Every job has a good version with enough room.
     pub(crate) fn at_the_end(&mut self, state: &State, machines: &[Machine]) {
-        for (_, job, _) in state.jobs() {
+        // `holds.rs` judges whether a job may still wait.
+        for (_, job, _) in state.jobs().filter(|(_, job, _)| job.hold.is_none()) {
             let refused = state.evals_of_job(&job.key()).any(|eval| {
                 eval.job_modify_index == job.job_modify_index
                     && eval.failed_tg_allocs.values().any(|own| own.nodes_exhausted > 0)

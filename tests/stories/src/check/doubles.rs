@@ -1,4 +1,4 @@
-//! NoDoubles: one process for each name, apart from canaries and nodes that cannot be reached.
+//! NoDoubles: one process for each name, apart from canaries, surges and nodes that cannot be reached.
 
 use model::Allocation;
 
@@ -26,6 +26,7 @@ impl Checker {
                 alive[at + 1..].iter().filter(|(_, other)| other.alloc.name == alloc.name)
             {
                 let apart = on_every_node(&alloc.job) && machine.id != other_machine.id;
+                let apart = apart || self.moves.surged.contains(&alloc.id);
                 if apart || self.canaries.contains(&alloc.id) || self.canaries.contains(&other.alloc.id) {
                     continue;
                 }

@@ -18,11 +18,14 @@ use crate::machine::Machine;
 pub(super) const COMPLETE: &str = "a deployment runs on although all are healthy";
 const STANDS: &str = "a drain stands still although the whole group runs";
 
-type Facts = Vec<(&'static str, String)>;
+pub(super) type Facts = Vec<(&'static str, String)>;
 
 impl Checker {
     pub(super) fn nothing_hangs(&mut self, state: &State, machines: &[Machine], now_ns: i64) {
         let mut facts = Facts::new();
+        super::holds::needless_waits(state, &mut facts);
+        super::moves::needless_waits(state, &mut facts);
+        super::restarts::needless_waits(state, &mut facts);
         for deployment in state.deployments().filter(|own| own.status == DeploymentStatus::Running) {
             of_deployment(state, deployment, now_ns, &mut facts);
         }
@@ -77,7 +80,9 @@ impl Checker {
                     .iter()
                     .filter_map(|id| state.alloc(*id))
                     .any(|own| !own.previous_allocation.is_nil() && super::verdict(own) != Some(true));
-            if whole && !may_wait {
+            // A surge waits for room, and for a healthy replacement.
+            let surges = allocs_of(state, job.key()).any(|own| own.surges() && is_wanted(own));
+            if whole && !may_wait && !surges {
                 facts.push((STANDS, format!("{} v{} {running:?}", job.id, job.version)));
             }
         }
@@ -105,6 +110,7 @@ fn says_why_it_waits(state: &State, deployment: &Deployment) -> bool {
         state.job(&key).is_some_and(|job| is_blocked(state, job) || no_node(job))
     };
     waits_for_promotion(state, deployment)
+        || untimed && state.job(&key).is_some_and(|job| job.hold.is_some())
         || untimed && (no_room() || state.allocs_of_job(&key).any(|own| stranded(own)))
 }
 

@@ -61,8 +61,6 @@ fn fill(agent: &Agent) {
         "service { name = \"noport\" }".to_owned(),
     ];
     run_job(agent, "services", &group.concat(), "");
-    request("PUT", api, "/v1/var/app", r#"{"Items": {"greeting": "hello", "empty": ""}}"#);
-    agent.run(&["var", "put", "app/conf", "json={\"a\":1}"]).ok();
 }
 
 /// Masks ids, indexes and the words of probes, drops Consul's own service, and orders what ids would order.
@@ -129,6 +127,9 @@ fn reads_and_dns_questions_get_consuls_answers() {
             |check: &&Value| check["Status"] == "passing" || check["Type"] == "http" && check["Output"] != "";
         (answer.body.as_array()?.iter().filter(probed).count() == 6).then_some(answer.index)
     });
+    // After the checks' results, because the index of the keys is compared with theirs.
+    request("PUT", api_port(&agent), "/v1/var/app", r#"{"Items": {"greeting": "hello", "empty": ""}}"#);
+    agent.run(&["var", "put", "app/conf", "json={\"a\":1}"]).ok();
     let id = get(port, "/v1/catalog/service/WEB").body[0]["ServiceID"].as_str().unwrap().to_owned();
     // `/` leads to Consul's web interface.
     for step in ["agent", "catalog", "health", "kv", "queries"]

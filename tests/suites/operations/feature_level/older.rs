@@ -136,6 +136,10 @@ impl Server for Release {
         cannot_lead()
     }
 
+    async fn call_about_volume(&self, _: Request<proto::v1::VolumeCall>) -> Answer<Payload> {
+        cannot_lead()
+    }
+
     async fn store_root_key(&self, _: Request<RootKeyMaterial>) -> Answer<RootKeyStored> {
         cannot_lead()
     }

@@ -10,7 +10,6 @@ use serde_json::json;
 use workdir::AllocDir;
 
 use super::Outcome;
-use crate::node::live::LiveNode;
 use crate::node::store::task_row::RestartTracker;
 use crate::peers::consul;
 use crate::task::config::{ConfigInputs, TaskSite, task_config};
@@ -27,8 +26,7 @@ const SECOND_NS: i64 = 1_000_000_000;
 
 pub(super) fn add(outcome: &mut Outcome, alloc: &Arc<Allocation>, node: &Node, scratch: &Path) {
     let (site, budget) = (site(alloc, scratch), Budget::default());
-    let live = Arc::new(LiveNode::new(node.clone(), String::new(), Default::default()));
-    let inputs = ConfigInputs { node: live, env: Default::default(), cores: Default::default(), vault: None };
+    let inputs = ConfigInputs::of(node.clone());
     let place = Site::of(&site, Scope::whole(&inputs, &site, Root::Image, &budget), &inputs.node);
     let task = &site.task;
     outcome.refusal.extend(unsupported_blocks::refusal(task));

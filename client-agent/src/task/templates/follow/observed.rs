@@ -32,7 +32,9 @@ pub(crate) fn reaction(template: &Template, site: &Site) -> String {
     effects.add(template, &|| 1.0);
     // The pause is counted from the clock, so only whole hours of it are compared.
     let splay_hours = effects.at.map(|at| (at - first).as_secs() / 3600);
-    let (changes, scripts) = effects.split();
+    let rolling = effects.take_rolling();
+    let (mut changes, scripts) = effects.split();
+    changes.extend(rolling);
     let scripts = scripts.iter().map(|script| {
         let after = change_script::script_outcome(script, &Ok(1));
         let fails = after.iter().any(|change| matches!(change, Change::Fail(_)));

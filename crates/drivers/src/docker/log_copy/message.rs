@@ -47,6 +47,9 @@ pub(super) fn split(output: LogOutput, line_ends: LineEnds, messages: &mut Vec<M
         if terminal && line_ends == LineEnds::MayBeDropped && !rest[length..].starts_with(&with_blank) {
             length = next_line(&rest[..length], &stamp, stamp == previous).unwrap_or(length);
         }
+        if terminal && line_ends == LineEnds::KeptInUnevenParts {
+            length = next_line(&rest, &stamp, true).unwrap_or(rest.len());
+        }
         previous = stamp.clone();
         messages.push(Message { is_stderr, stamp, text: rest.split_to(length) });
     }

@@ -7,6 +7,7 @@ use bollard::errors::Error;
 use bollard::query_parameters::LogsOptions;
 use futures::stream::FusedStream;
 use futures::{FutureExt, StreamExt};
+use jiff::Timestamp;
 use tokio::task::{JoinError, spawn_blocking};
 use tokio::time::sleep;
 
@@ -24,6 +25,25 @@ const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
 /// One stream's message may follow a newer one of the other, so the whole log is read from this long before, seconds.
 const OVERLAP_SECONDS: i64 = 5;
 
+/// How far a read goes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    /// To the end of what the engine has.
+    End,
+    /// Also what comes later.
+    Follow,
+    /// To the last message that is no newer than this.
+    Until(Timestamp),
+}
+
+impl Reach {
+    /// The first message that is left for a later read.
+    pub(super) fn cut(self, messages: &[Message]) -> Option<usize> {
+        let Reach::Until(limit) = self else { return None };
+        messages.iter().position(|message| message.time() > Some(limit))
+    }
+}
+
 /// How a read has ended.
 pub(super) enum Read {
     Complete,
@@ -36,25 +56,26 @@ pub(super) enum Read {
 }
 
 impl Output {
-    /// Reads the last `tail` messages, and those that come if it has to `follow`.
+    /// Reads the last `tail` messages, as far as `reach` says.
     pub(super) async fn read(
         &self,
         mut files: Files,
         tail: &str,
-        follow: bool,
+        reach: Reach,
     ) -> Result<(Files, Read), JoinError> {
         let client = match self.engine.long_poll_client() {
             Ok(client) => client,
             Err(error) => return Ok((files, Read::Failed(error))),
         };
-        let newest = files.newest();
+        let (newest, follow) = (files.newest(), reach == Reach::Follow);
         let since = newest.filter(|_| tail == WHOLE).map_or(0, |time| time.as_second() - OVERLAP_SECONDS);
         let options = LogsOptions { follow, since: i32::try_from(since).unwrap_or(0), ..options(tail) };
         let mut log = client.logs(&self.container, Some(options)).fuse();
         let (mut first, mut behind) = (true, false);
         loop {
-            let silence =
-                self.until_ended().then(|()| sleep(if follow { FOLLOW_TIMEOUT } else { REST_TIMEOUT }));
+            let silence = self
+                .until_ended()
+                .then(|()| sleep(if reach == Reach::End { REST_TIMEOUT } else { FOLLOW_TIMEOUT }));
             let next = tokio::select! {
                 biased;
                 next = log.next() => next,
@@ -62,12 +83,15 @@ impl Output {
             };
             let Some(next) = next else { return Ok((files, Read::Complete)) };
             let (mut messages, mut end) = batch(next, &mut log, self.line_ends).await;
+            let cut = reach.cut(&messages);
             if let Some(oldest) = messages.iter().filter(|_| first).find_map(Message::time) {
                 first = false;
                 files.rewind();
                 match newest {
                     // The parts of a long line have one time, so an equal time may be the middle of the line.
                     Some(newest) if oldest >= newest && tail != WHOLE => return Ok((files, Read::TooShort)),
+                    // The read that writes these messages marks the gap.
+                    _ if cut == Some(0) => {}
                     Some(newest) if oldest > newest => files.mark(gap::TEXT),
                     None if self.has_used_every_file().await => files.mark(gap::TEXT),
                     _ => {}
@@ -75,6 +99,10 @@ impl Output {
             } else if behind && let Some(index) = self.skip_in(&messages, files.newest()).await {
                 messages.truncate(index);
                 end = Some(Read::Skipped);
+            }
+            if let Some(index) = cut {
+                messages.truncate(index);
+                end = Some(Read::Complete);
             }
             files = spawn_blocking(move || files.write(&messages)).await?;
             behind = follow && files.newest().is_some_and(gap::is_behind);

@@ -117,7 +117,7 @@ impl Template {
             faults.add("destination escapes allocation directory");
         }
         match self.change_mode.as_ref().unwrap_or(&ChangeMode::Unset) {
-            ChangeMode::Noop | ChangeMode::Restart => {}
+            ChangeMode::Noop | ChangeMode::Restart | ChangeMode::Rolling => {}
             ChangeMode::Signal => {
                 if self.change_signal.as_deref().is_none_or(str::is_empty) {
                     faults.add("Must specify signal value when change mode is signal");
@@ -242,6 +242,7 @@ impl TaskGroup {
             let inner = volume.faults(everywhere, canaries, self.count);
             within(&format!("Task group volume validation for {name} failed"), inner, faults);
         }
+        faults.extend(self.clashing_claims());
     }
 }
 
@@ -280,7 +281,7 @@ impl VolumeRequest {
                 if self.access_mode == "multi-node-reader-only" && !self.read_only {
                     faults.add("multi-node-reader-only volumes must be read-only");
                 }
-                let one = ["single-node-reader-only", "single-node-writer"].contains(&&*self.access_mode);
+                let one = crate::csi::Sharing::of(&self.access_mode) == Some(crate::csi::Sharing::Alone);
                 if one && count > 1 && !self.per_alloc {
                     faults.add(format!(
                         "volume with {} access mode allows only one reader or writer",

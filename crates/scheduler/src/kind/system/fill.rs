@@ -1,6 +1,6 @@
 //! Fills the empty slots of a system job's group.
 
-use model::{JobType, Node};
+use model::{JobStatus, JobType, Node};
 
 use super::{SystemReconciler, nodes};
 use crate::reconcile::PlacementRequest;
@@ -13,13 +13,18 @@ impl<'a> SystemReconciler<'a> {
         // which users mistake for a change.
         let rolls = self.job.kind == JobType::System && changed;
         let mut wanted = Vec::new();
+        // Finished work does not follow the nodes, and neither does that of an older version while this one waits.
+        if self.job.kind == JobType::Sysbatch && (self.rollout.held || self.job.status == JobStatus::Dead) {
+            return wanted;
+        }
         for node in nodes(self.input.state, self.job) {
             for index in 0..self.group.count.unsigned_abs() {
                 let held = self.held.contains(&(node.id, index));
                 self.changes.updates.place += u64::from(rolls || !held);
                 let request = (!held).then(|| self.request(node, index, changed, staying));
-                // Before this region's turn, a node gets an older version or nothing.
-                wanted.extend(request.filter(|own| own.older_version.is_some() || !self.input.awaits_turn()));
+                // Before this region's turn, and while the version is held, a node gets an older version or nothing.
+                let may_start = !self.input.awaits_turn() && !self.rollout.held;
+                wanted.extend(request.filter(|own| own.older_version.is_some() || may_start));
             }
         }
         wanted
@@ -37,7 +42,7 @@ impl<'a> SystemReconciler<'a> {
         let previous = last.map(|alloc| alloc.id).unwrap_or_default();
         let mut wanted =
             PlacementRequest { index, previous, only: Some(node.id), ..PlacementRequest::default() };
-        let waits = !self.rollout.advances() && !self.rollout.proven;
+        let waits = self.rollout.held || !self.rollout.advances() && !self.rollout.proven;
         // The node's constraints are checked when it is placed. Here they matter only to an update.
         let feasible = !(changed || waits) || staying.filter(self.group).node(node);
         if waits {
@@ -51,7 +56,7 @@ impl<'a> SystemReconciler<'a> {
                 let versions = self.input.state.job_versions(self.input.key);
                 versions
                     .iter()
-                    .find(|job| job.stable && job.group(&self.group.name).is_some())
+                    .find(|job| job.stable && job.group(&self.group.name).is_some_and(|own| !job.holds(own)))
                     .map(|job| job.version)
             };
             let older = self.incumbent.or(before).map(|alloc| alloc.job_version).or_else(stable);

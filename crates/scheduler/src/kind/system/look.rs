@@ -104,7 +104,7 @@ impl<'a> SystemReconciler<'a> {
             return;
         }
         // An ineligible node takes no replacement, so its allocation waits for a later deployment.
-        if !node.ready() || self.rollout.is_halted() {
+        if !node.ready() || self.rollout.deployment_stands() {
             self.changes.updates.ignore += 1;
             return;
         }

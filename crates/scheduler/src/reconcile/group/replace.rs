@@ -17,7 +17,7 @@ const AFTER_MIGRATION_NS: i64 = 1_000_000_000;
 impl<'a> GroupReconciler<'a> {
     pub(super) fn tend(&mut self, index: u64, occupant: Occupant<'a>, canary: bool) {
         let (last, wanted) = match occupant {
-            Occupant::Present(alloc) if alloc.desired_transition.should_migrate() => {
+            Occupant::Present(alloc) if alloc.is_moving() && !self.may_stay(alloc) => {
                 (Some(alloc), self.migrate(index, alloc))
             }
             Occupant::Present(alloc) | Occupant::Awaited(alloc) => (Some(alloc), None),
@@ -59,6 +59,14 @@ impl<'a> GroupReconciler<'a> {
         }
     }
 
+    /// True for a surge whose drain was cancelled, or whose move was planned for an earlier version. The drainer is
+    /// about to give it up.
+    fn may_stay(&self, alloc: &Allocation) -> bool {
+        let is_drained = self.input.state.is_on_draining_node(alloc);
+        let is_asked = alloc.asked_move().is_some_and(|asked| asked.job_version == self.job.version);
+        !alloc.desired_transition.should_migrate() && !is_asked && !is_drained
+    }
+
     fn is_proven(&self, alloc: &Allocation) -> bool {
         alloc.serves() && self.input.state.node(alloc.node_id).is_some_and(|node| !node.is_unreachable())
     }
@@ -66,9 +74,13 @@ impl<'a> GroupReconciler<'a> {
     /// A migration stops the allocation even if its replacement does not fit. It trades a running version only for one
     /// that has been seen to work, because no deployment limits how many migrate.
     fn migrate(&mut self, index: u64, alloc: &Allocation) -> Option<PlacementRequest> {
-        self.changes.stop(alloc, MIGRATED, None);
+        // A surging allocation is told to migrate only when its replacement is healthy.
+        if alloc.desired_transition.should_migrate() {
+            self.changes.stop(alloc, MIGRATED, None);
+        }
         self.changes.updates.migrate += 1;
         let mut wanted = PlacementRequest { urgency: Urgency::Migration, ..self.successor(index, alloc) };
+        wanted.prefer = alloc.asked_move().map(|asked| asked.to).or(wanted.prefer);
         if self.rollout.is_paced() && !self.trusted && needs_replacing(alloc, self.job, self.group) {
             wanted.older_version = self.version_of(alloc);
             // The update may have waited for room for this very slot, and then nothing else would take it up again.

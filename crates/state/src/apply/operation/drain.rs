@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::alloc::DesiredTransition;
 use model::id::{AllocId, NodeId};
 use model::node::{DrainStatus, DrainStrategy, Eligibility, LastDrain, NodeEvent};
-use model::{EvalStatus, Evaluation, Node, Trigger};
+use model::{Evaluation, Node, Trigger};
 
 use crate::apply::Tx;
+use crate::apply::eval::pending_eval;
 use crate::command::Seed;
 use crate::event::Event;
 use crate::outcome::Refusal;
@@ -88,11 +88,15 @@ impl Tx<'_> {
             let Some(old) = self.state.alloc(*id).filter(|alloc| !alloc.terminal()).cloned() else {
                 continue;
             };
-            if self.state.node(old.node_id).is_none_or(|node| node.drain.is_none()) {
+            let Some(drain) = self.state.node(old.node_id).and_then(|node| node.drain.as_ref()) else {
                 continue;
-            }
+            };
             let mut alloc = (*old).clone();
-            alloc.desired_transition.merge(&DesiredTransition { migrate: Some(true), ..Default::default() });
+            if drain.forced(self.now_ns) {
+                alloc.desired_transition.migrate = Some(true);
+            } else {
+                self.begin_move(&mut alloc);
+            }
             alloc.modify_time_ns = self.now_ns;
             jobs.insert(alloc.job_key());
             self.put_alloc(alloc, true);
@@ -100,16 +104,8 @@ impl Tx<'_> {
         for (number, key) in jobs.into_iter().enumerate() {
             let Some(job) = self.state.job(&key) else { continue };
             let eval = Evaluation {
-                id: seed.eval_id(number as u64),
-                namespace: job.namespace.clone(),
-                priority: job.priority,
-                kind: job.kind.clone(),
-                triggered_by: Trigger::NodeDrain,
-                job_id: job.id.clone(),
-                job_modify_index: job.job_modify_index,
-                status: EvalStatus::Pending,
                 trace: self.trace.to_owned(),
-                ..Evaluation::default()
+                ..pending_eval(seed.eval_id(number as u64), job, Trigger::NodeDrain)
             };
             self.put_eval(eval);
         }
@@ -152,8 +148,19 @@ impl Tx<'_> {
         if self.state.node(id).is_none() {
             return Err(Refusal::UnknownNode);
         }
+        // The volume would be detached without asking the node, and its tasks would go on writing.
+        if let Some(key) = self.state.volumes_attached_to(id).find(|_| !self.state.node_is_gone(id)) {
+            let why = format!(
+                "node {} can be reached and has the volume {} attached; drain it, or stop its agent and wait until it \
+                 is down",
+                id.short(),
+                key.id
+            );
+            return Err(Refusal::Volume { why });
+        }
         let eval_ids = self.evaluate_node(id, seed);
         if let Some(node) = self.state.drop_node(id) {
+            self.follow_plugins(Some(&node), None);
             self.events.push(Event::NodeRemoved(node));
         }
         self.dirty.push(RowKey::node(id));

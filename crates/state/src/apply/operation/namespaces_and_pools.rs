@@ -48,6 +48,13 @@ impl Tx<'_> {
             let path = variable.path.clone();
             return Err(Refusal::NamespaceHasVariables { name: name.to_owned(), path });
         }
+        if let Some(volume) = self.state.csi_volumes(name, "").next() {
+            let why = format!(
+                "namespace {name:?} has the CSI volume {:?}; deregister or delete it first",
+                volume.id
+            );
+            return Err(Refusal::Volume { why });
+        }
         if let Some(old) = self.state.cluster.namespaces.remove(name) {
             self.state.recount_quota(&old.quota);
         }

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use imbl::OrdSet;
+use model::Job;
 use model::id::JobKey;
-use model::{Job, JobType};
 
 use crate::row::{CurrentJob, RowError, RowKey};
 use crate::state::State;
-use crate::table::jobs::{JobEntry, JobSummary, Record, VersionKey};
+use crate::table::job_links::JobLinks;
+use crate::table::jobs::{JobEntry, JobSummary, Record, VersionKey, follows_nodes};
 
 impl State {
     pub(super) fn load_jobs(
@@ -48,9 +49,14 @@ impl State {
         if let Some((of, _)) = summaries.next() {
             return Err(RowError::Dangling(RowKey::summary(&of, 0)));
         }
-        let everywhere = |job: &Job| matches!(job.kind, JobType::System | JobType::Sysbatch);
-        let on_every_node = entries.iter().filter(|(_, entry): &&(JobKey, JobEntry)| everywhere(&entry.job));
+        // A queue grows fastest at its end.
+        let mut linked: Vec<_> = entries.iter().filter(|(_, entry)| JobLinks::concern(&entry.job)).collect();
+        linked.sort_by_key(|(_, entry)| entry.job.hold.as_ref().map(|hold| hold.queued_index));
+        linked.into_iter().for_each(|(key, entry)| self.jobs.relink(key, None, Some(&entry.job)));
+        let on_every_node = entries.iter().filter(|(_, entry)| follows_nodes(&entry.job));
         self.jobs.on_every_node = on_every_node.map(|(key, _)| key.clone()).collect();
+        let with_plugins = entries.iter().filter(|(_, entry)| entry.job.runs_csi_plugin());
+        self.jobs.with_plugins = with_plugins.map(|(key, _)| key.clone()).collect();
         let scaled = entries.iter().filter(|(_, entry)| entry.job.scaling_policies().next().is_some());
         self.jobs.scaled = scaled.map(|(key, _)| key.clone()).collect();
         extend_sorted(

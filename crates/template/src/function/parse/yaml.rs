@@ -12,7 +12,7 @@ use crate::value::{MapKind, Value};
 type Read<T> = Result<T, String>;
 
 /// Reads the first document of a text.
-pub(super) fn read(text: &str) -> Read<Value> {
+pub(crate) fn read(text: &str) -> Read<Value> {
     budget::room_to_decode(text)?;
     let events = Parser::new_from_str(text);
     let events = events.map(|event| event.map(|(event, _)| event).map_err(|error| error.to_string()));

@@ -19,7 +19,9 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         let placements = alive.map(|alloc| placement(state, alloc)).collect();
         let failures = listed(failures.iter().filter(|failure| failure.group == group.name));
         let mut shown = GroupExplanation { placements, failures, ..of_group(group) };
-        shown.summary = shown.summarize(&halted);
+        // Free capacity is no explanation for a group that waits.
+        let is_held = halted.is_empty() && job.group(&shown.name).is_some_and(|group| job.holds(group));
+        shown.summary = shown.summarize(if is_held { "The group has to wait." } else { &halted });
         shown
     });
     let failed_deployment = explain::failed_deployment(state, job).map(|(own, failures)| FailedDeployment {
@@ -29,6 +31,8 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         status_description: own.status_description.clone(),
     });
     let drains = explain::drain_waits(state, state.allocs_of_job(&key).map(|alloc| &**alloc));
+    let volumes = explain::volume_waits(state, state.allocs_of_job(&key).map(|alloc| &**alloc));
+    let paced = explain::paced(state, job).into_iter().map(|notice| notice.text);
     JobExplanation {
         failed_deployment,
         groups: groups.collect(),
@@ -38,7 +42,7 @@ pub(super) fn explanation(state: &State, job: &Job) -> JobExplanation {
         namespace: job.namespace.clone(),
         status: job.reported_status().as_str().to_owned(),
         version: job.version,
-        waits: explain::deployment_wait(state, job).into_iter().chain(drains).collect(),
+        waits: paced.chain(explain::deployment_wait(state, job)).chain(volumes).chain(drains).collect(),
     }
 }
 

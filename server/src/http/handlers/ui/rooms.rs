@@ -22,7 +22,7 @@ use crate::open_pages::{Rendering, RoomKey};
 const REST_FACTOR: u64 = 15;
 /// The least time between two renderings of a room.
 const PAUSE: Duration = Duration::from_millis(400);
-/// How often a room looks at what the tables do not announce: agents' answers, the leader, a token's expiry.
+/// How often a room looks at what the tables do not announce: agents' answers, the leader, backups, a token's expiry.
 const POLL: Duration = Duration::from_secs(2);
 
 type Room = watch::Sender<Arc<Rendering>>;
@@ -78,7 +78,12 @@ async fn update(visit: &Visit, room: &Room) -> Option<()> {
     let app = &visit.viewer.app;
     let circumstances = async || {
         let has_leader = app.working_leader().is_some();
-        (app.state().last_index(&Table::ALL), has_leader, visit.viewer.rights().await.session)
+        (
+            app.state().last_index(&Table::ALL),
+            has_leader,
+            app.backup_failure(),
+            visit.viewer.rights().await.session,
+        )
     };
     let mut before = circumstances().await;
     // The first rendering is a request like any other and does not queue: a viewer who types a search waits for it.

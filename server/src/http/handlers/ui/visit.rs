@@ -40,6 +40,7 @@ impl Visit {
         let rights = self.viewer.rights().await;
         let (state, now_ns) = (app.state(), app.clock.now_ns());
         let has_leader = app.working_leader().is_some();
+        let backup_failure = app.backup_failure();
         let regions = regions::view(app, self.absence);
         let filter = page::parse_filter(self.url.param("filter"));
         let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
@@ -58,6 +59,8 @@ impl Visit {
                 rights: &rights,
                 now_ns,
                 has_leader,
+                backup_failure: &backup_failure,
+                autoscaler_status: &|job| app.autoscaler_status(&state, job),
                 regions: &regions,
                 preferences: Preferences::parse(
                     cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),

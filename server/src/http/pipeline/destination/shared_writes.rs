@@ -42,6 +42,10 @@ pub(super) async fn is_one(app: &App, request: &Request, route: &Route) -> bool 
             Asked { accessor_id, global, .. } if accessor_id.is_empty() => global,
             Asked { accessor_id, .. } => !is_local_token(app, &accessor_id).await,
         },
+        "/v1/acl/import" => {
+            let asked = api::json::from_slice::<api::acl::ImportRequest>(&request.body).unwrap_or_default();
+            asked.token.is_none_or(|token| token.global)
+        }
         "/v1/acl/login" | "/v1/acl/oidc/auth-url" | "/v1/acl/oidc/complete-auth" => {
             let state = app.state();
             let method = state.acl().auth_methods.get(&asked().auth_method_name);

@@ -6,7 +6,7 @@ use api::openapi::{no_query, query};
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::handlers::acl::{auth_methods, policies, roles, tokens};
+use crate::http::handlers::acl::{self, auth_methods, policies, roles, tokens};
 use crate::http::handlers::{keyring, unsupported};
 use crate::http::routes::{Access, Row, Verb};
 
@@ -92,6 +92,14 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 400: The token is unknown.
     Delete "/v1/acl/token/:token" Write [Management] => tokens::delete(token),
         no_query();
+    /// Import a token, a role or a binding rule
+    ///
+    /// Creates the object under the ids that another cluster gave it, which the other routes do not allow. `drover
+    /// import` uses this. The answer is the object.
+    ///
+    /// - 400: The object is invalid, or its id or its secret is taken.
+    Put "/v1/acl/import" Write [Management] => acl::import(),
+        no_query().takes(ImportRequest::schema).answers(&[Json(serde_json::Value::schema)]);
     /// List roles
     ///
     /// Rights: A management token sees all roles, and another token its own.

@@ -65,7 +65,7 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Read an allocation's resource usage
     ///
     /// - 404: The allocation is unknown.
-    Get "/v1/client/allocation/:alloc/stats" Session [Alloc(&[ReadJob])] => client::of_alloc(alloc),
+    Get "/v1/client/allocation/:alloc/stats" Session [OrServer(&Alloc(&[ReadJob]))] => client::of_alloc(alloc),
         query("namespace task history").answers(&[Json(AllocUsage::schema)]);
     /// Read the results of an allocation's checks
     ///

@@ -222,7 +222,8 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(Vec::<JobAction>::schema)]);
     /// Tag a job's version
     ///
-    /// The servers keep a tagged version, and a revert or a comparison can name it by its tag.
+    /// The servers keep a tagged version, and a revert or a comparison can name it by its tag. A job that has one is
+    /// not collected.
     ///
     /// - 500: The job or the version is unknown, or another version has this tag.
     Put "/v1/job/*job/versions/:tag/tag" Write [Namespace(&[SubmitJob, TagJobVersion])] => job_actions::tag(job, tag),

@@ -5,12 +5,15 @@ use api::keyring::{Jwks, RootKey, Rotated};
 use api::openapi::Content::{Bytes, Json};
 use api::openapi::{no_query, query};
 use api::operator::{Autopilot, AutopilotHealth, SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
+use api::rebalance::{Rebalance, RebalanceRequest};
 use api::replication::ReplicationStatus;
 use api::whatif::{WhatIf, WhatIfRequest};
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::handlers::{explain, keyring, operator, operator_config, snapshot, system, unsupported};
+use crate::http::handlers::{
+    explain, keyring, operator, operator_config, rebalance, snapshot, system, unsupported,
+};
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
@@ -66,6 +69,19 @@ pub(super) const ROWS: &[Row] = rows! {
     /// Changes nothing. Nomad does not have this endpoint.
     Put "/v1/operator/whatif" Read [OPERATOR_READ] => explain::what_if(),
         no_query().takes(WhatIfRequest::schema).answers(&[Json(WhatIf::schema)]);
+    /// List the moves of a rebalancing
+    ///
+    /// The moves mend a broken constraint, or better a spread or an affinity. Without `job` and `namespace`, they cover
+    /// all services that the token may read. Changes nothing. Nomad does not have this endpoint.
+    ///
+    /// - 404: The job does not exist.
+    Get "/v1/operator/rebalance" Write [OPERATOR_READ] => rebalance::list(),
+        query("job namespace pending").answers(&[Json(Rebalance::schema)]);
+    /// Begin the moves of a rebalancing
+    ///
+    /// The token also needs `alloc-lifecycle` in the namespaces of the moves. Nomad does not have this endpoint.
+    Put "/v1/operator/rebalance" Write [OPERATOR_WRITE] => rebalance::begin(),
+        no_query().takes(RebalanceRequest::schema).answers(&[Json(Rebalance::schema)]);
     /// Read the scheduler's configuration
     Get "/v1/operator/scheduler/configuration" Read [OPERATOR_READ] => operator_config::scheduler(),
         query("@read").answers(&[Json(SchedulerAnswer::schema)]);

@@ -1,35 +1,32 @@
-//! Routes for host volumes, CSI volumes and CSI plugins.
+//! Routes for host volumes, and the list of all volumes.
 
+use api::csi::{VolumesRequest, VolumesWritten};
 use api::openapi::Content::Json;
 use api::openapi::query;
-use api::volumes::{HostVolume, HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten, VolumesRequest};
+use api::volumes::{HostVolume, HostVolumeDeleted, HostVolumeRequest, HostVolumeWritten};
 use model::node::DynamicVolume;
 use model::openapi_schema::Described;
 
 use super::rows;
-use crate::http::handlers::{unsupported, volumes};
+use crate::http::handlers::{csi, volumes};
 use crate::http::routes::{Access, Row, Verb};
 
 pub(super) const ROWS: &[Row] = rows! {
     /// List volumes
     ///
-    /// `type=host` lists the host volumes that were made at run time. The list for `type=csi` is always empty.
+    /// `type=host` lists the host volumes that were made at run time. `type=csi` lists CSI volumes instead, with the
+    /// short fields of a `CsiVolume` and the counts `CurrentReaders` and `CurrentWriters`.
     ///
-    /// Rights: Lists the host volumes of the namespaces in which the token has `host-volume-read`.
+    /// Rights: Lists the host volumes of the namespaces in which the token has `host-volume-read`. CSI volumes need
+    /// `csi-list-volume`, `csi-read-volume`, `csi-mount-volume` or `list-jobs`.
     Get "/v1/volumes" Read [InHandler] => volumes::list(),
-        query("@read @page type node_id node_pool").answers(&[Json(Vec::<DynamicVolume>::schema)]);
-    /// Fails as in a Nomad cluster without CSI plugins, because Drover runs none.
-    Put "/v1/volumes" Local [CSI_WRITE] => unsupported::put_volumes(),
-        query("namespace").takes(VolumesRequest::schema).always_fails();
-    /// Fails as in a Nomad cluster without CSI plugins, because Drover runs none.
-    Get "/v1/volume/csi/:volume" Read [Namespace(&[CsiReadVolume, CsiMountVolume, ReadJob])] => unsupported::volume(),
-        query("@read").always_fails();
-    /// Fails as in a Nomad cluster without CSI plugins, because Drover runs none.
-    Put "/v1/volume/csi/:volume" Local [CSI_WRITE] => unsupported::put_volumes(),
-        query("namespace").takes(VolumesRequest::schema).always_fails();
-    /// Fails as in a Nomad cluster without CSI plugins, because Drover runs none.
-    Delete "/v1/volume/csi/:volume" Local [Namespace(&[CsiWriteVolume])] => unsupported::delete_volume(volume),
-        query("namespace").always_fails();
+        query("@read @page type node_id node_pool plugin_id")
+            .answers(&[Json(Vec::<DynamicVolume>::schema)]);
+    /// Register CSI volumes
+    ///
+    /// Does the same as `PUT /v1/volume/csi/:volume`.
+    Put "/v1/volumes" Write [CSI_WRITE] => csi::register(),
+        query("namespace").takes(VolumesRequest::schema).answers(&[Json(VolumesWritten::schema)]);
     /// Create a host volume
     ///
     /// The servers choose a node, whose plugin makes the directory. The volume is ready when the answer comes.
@@ -60,13 +57,4 @@ pub(super) const ROWS: &[Row] = rows! {
     /// - 500: The volume is unknown, or allocations use it.
     Delete "/v1/volume/host/:volume" Write [Namespace(&[HostVolumeDelete])] => volumes::delete(volume),
         query("namespace").answers(&[Json(HostVolumeDeleted::schema)]);
-    Other "/v1/volume/csi/:volume/:endpoint" Local [Public] => unsupported::no_resource();
-    /// List CSI plugins
-    ///
-    /// With `type=csi` the list is always empty, because Drover runs no CSI plugins.
-    Get "/v1/plugins" Read [Cluster(Scope::Plugin, List)] => unsupported::plugins(),
-        query("@read @page type").answers(&[Json(Vec::<()>::schema)]);
-    /// Fails as in a Nomad cluster without CSI plugins, because Drover runs none.
-    Get "/v1/plugin/csi/:plugin" Read [PLUGIN_READ] => unsupported::plugin(),
-        query("@read").always_fails();
 };

@@ -17,14 +17,7 @@ pub(in crate::http::routes) const ROWS: &[Row] = rows! {
     Get "/v1/agent/host" Local [AGENT_READ] => agent_debug::host(), no_query();
     Get "/v1/agent/pprof/*rest" Local [AGENT_WRITE] => agent_debug::profile(rest), no_query();
     Other "/v1/agent/keyring/*rest" Local [AGENT_WRITE] => unsupported::no_gossip_key();
-    Put "/v1/volume/csi/:volume/create" Local [CSI_WRITE] => unsupported::put_volumes(), no_query();
-    Delete "/v1/volume/csi/:volume/delete" Local [CSI_WRITE] => unsupported::delete_volume(volume), no_query();
-    Delete "/v1/volume/csi/:volume/detach" Local [Both(&Namespace(&[CsiMountVolume]), &PLUGIN_READ)]
-        => unsupported::delete_volume(volume), no_query();
     Delete "/v1/volume/host/:volume/delete" Write [Namespace(&[HostVolumeDelete])]
         => volumes::delete(volume), no_query();
-    Get "/v1/volumes/external" Local [Namespace(volumes::LIST_CSI)] => unsupported::no_csi_plugin(), no_query();
-    Get "/v1/volumes/snapshot" Local [Namespace(volumes::LIST_CSI)] => unsupported::no_csi_plugin(), no_query();
-    Other "/v1/volumes/snapshot" Local [CSI_WRITE] => unsupported::no_csi_plugin();
     Get "/v1/volumes/claims" Local [Namespace(&[HostVolumeRead])] => unsupported::volumes(), no_query();
 };

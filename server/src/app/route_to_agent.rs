@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::message::{Body, Request, Response};
 use crate::sessions::AgentRequest;
 
-pub(super) async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
+pub(crate) async fn ask_agent(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     if app.sessions.holds(node) {
         return ask_here(app, request, node).await;
     }

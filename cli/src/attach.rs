@@ -1,0 +1,107 @@
+//! `-attach`: follows one run of a batch job, prints its tasks' output and ends with their status.
+//!
+//! Standard output carries only what the tasks wrote there. Interrupting the command has no effect on the job.
+
+mod log;
+mod outcome;
+mod position;
+mod readers;
+mod run;
+
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep};
+
+use crate::console::{Console, Failure};
+use crate::http::{ApiClient, HttpError};
+use readers::Readers;
+use run::{Run, Sight};
+
+/// The pause between two looks at the job doubles from the first of these to the second.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_millis(500));
+/// How long the servers may be away, as during an election, before the command gives up.
+const PATIENCE: Duration = Duration::from_secs(300);
+
+/// Why a job cannot be followed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Refusal {
+    #[error("-attach and -detach exclude each other")]
+    Detached,
+    #[error("-attach needs a batch or sysbatch job, and this one has the type {0:?}")]
+    NeverEnds(String),
+    #[error("-attach cannot follow a periodic job, which only launches other jobs")]
+    Periodic,
+    #[error("-attach cannot follow a parameterized job; register it, then use: drover job dispatch -attach")]
+    Parameterized,
+    #[error("-attach cannot follow a multiregion job")]
+    Multiregion,
+}
+
+impl From<Refusal> for Failure {
+    fn from(refusal: Refusal) -> Failure {
+        Failure::new(refusal.to_string())
+    }
+}
+
+/// Follows the present version of a job until it has ended, and returns the exit status. `registered` is the index of
+/// the registration that the command has made, if it has made one.
+pub(crate) async fn follow(
+    client: &ApiClient,
+    console: Console,
+    id: &str,
+    registered: Option<u64>,
+    verbose: bool,
+) -> Result<u8, Failure> {
+    let mut run = patiently(console, id, async || Run::begin(client, id).await).await?;
+    if run.launches_others {
+        return Err(Refusal::Periodic.into());
+    }
+    let mut readers = Readers::new(client, console, run.has_one_task, verbose);
+    let (mut pause, mut said) = (PAUSE.0, Vec::new());
+    loop {
+        let sight = readers.during(patiently(console, id, async || Sight::of(client, id).await)).await?;
+        let waits = run.take(sight);
+        waits.iter().filter(|wait| !said.contains(*wait)).for_each(|wait| console.error(wait));
+        said = waits;
+        let ended = run.has_ended();
+        if ended && registered.is_some_and(|index| run.is_older_than(index)) {
+            console.error(format!(
+                "Job {id:?} is unchanged and has already run; -force runs it again. \
+                 The output and the exit status are those of its last run."
+            ));
+        }
+        readers.update(run.allocs());
+        if ended {
+            readers.finish().await;
+            return outcome::of(&run, id, verbose).map(|()| 0);
+        }
+        readers.during(sleep(pause)).await;
+        pause = (pause * 2).min(PAUSE.1);
+    }
+}
+
+/// Repeats a request while the servers do not answer.
+async fn patiently<T>(
+    console: Console,
+    id: &str,
+    ask: impl AsyncFn() -> Result<T, HttpError>,
+) -> Result<T, Failure> {
+    let mut since = None;
+    loop {
+        match ask().await {
+            Err(error)
+                if error.may_pass() && since.is_none_or(|since: Instant| since.elapsed() < PATIENCE) =>
+            {
+                if since.is_none() {
+                    console.error(format!("The servers do not answer; trying again: {error}"));
+                    since = Some(Instant::now());
+                }
+                sleep(PAUSE.1).await;
+            }
+            answer => {
+                let failed = format!("Job {id:?} is registered, but cannot be followed");
+                return answer.map_err(|error| Failure::because(&failed, &error));
+            }
+        }
+    }
+}

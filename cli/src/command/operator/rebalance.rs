@@ -1,0 +1,155 @@
+//! `operator rebalance`: move allocations to where their jobs' rules would put them today.
+
+use crate::args::General;
+use crate::command::shared::{Raw, decode, print_raw};
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::http::{ApiClient, HttpError, Query, path_segment};
+use crate::{find, output, view};
+use api::rebalance::{Move, Rebalance};
+use clap::Args;
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+const PATH: &str = "/v1/operator/rebalance";
+/// Polling interval.
+const PAUSE: Duration = Duration::from_millis(500);
+/// How many polls in a row may fail, as they do during an election.
+const FAILURES_MAX: u32 = 60;
+/// Exit status when the moves have ended and others are still possible.
+const MOVES_LEFT: u8 = 2;
+/// How long the command waits for the verdict on one replacement. Agents of the first releases give none.
+const VERDICT_MAX: Duration = Duration::from_secs(600);
+
+#[derive(Debug, Args)]
+struct OperatorRebalance {
+    #[command(flatten)]
+    general: General,
+    /// Move only the allocations of this job
+    #[arg(long, value_name = "job")]
+    job: Option<String>,
+    /// List the moves and make none
+    #[arg(long)]
+    dry_run: bool,
+    /// Make the moves without asking
+    #[arg(long)]
+    yes: bool,
+    /// Return immediately instead of waiting until the moves have ended
+    #[arg(long)]
+    detach: bool,
+    /// Output the moves in JSON format. Needs -dry-run or -yes
+    #[arg(long)]
+    json: bool,
+    /// Display full identifiers
+    #[arg(long)]
+    verbose: bool,
+}
+
+pub(super) fn command() -> Command {
+    Command::new("rebalance", "Move allocations to where their jobs' rules would put them today", run)
+        .note(
+            "The command lists the moves that mend a constraint or better a spread or an affinity, asks, and \
+             makes them at the pace of each group's migrate block. Without -job and a namespace, it covers all \
+             namespaces.",
+        )
+        .note("The exit status is 2 if moves are left afterwards, or a replacement is not healthy. Ctrl-C stops only the command, not the moves.")
+        .example("-job=web -dry-run")
+        .arity(Arity::none())
+}
+
+async fn run(args: &OperatorRebalance, console: Console) -> Result<u8, Failure> {
+    if args.json && !args.dry_run && !args.yes {
+        return Err(Failure::new("-json asks no question, so it needs -dry-run or -yes"));
+    }
+    let (mut client, mut job) = (client(&args.general)?, None);
+    if let Some(prefix) = &args.job {
+        let stub = find::job(&client, prefix).await?;
+        (client, job) = (client.in_namespace(&stub.namespace), Some(stub.id));
+    }
+    let query: Vec<_> = job.iter().map(|job| ("job", job.as_str())).collect();
+    let failed = "Error listing the moves";
+    let (answer, _) = client.get::<Value>(PATH, &query).await.map_err(|e| Failure::because(failed, &e))?;
+    let listed: Rebalance = decode(failed, &answer)?;
+    if !args.json {
+        console.line(view::rebalance::listing(&listed, args.verbose));
+    }
+    if args.dry_run || listed.moves.is_empty() {
+        return if args.json { print_raw(console, &Raw::Json, &answer) } else { Ok(0) };
+    }
+    let question = format!("\nMake {}?", view::rebalance::moves(listed.moves.len()));
+    if !args.yes && !console.confirm(&question, "Nothing was moved")? {
+        return Ok(0);
+    }
+    let (failed, body) = ("Error beginning the moves", json!({ "Moves": answer["Moves"] }));
+    let (answer, _) =
+        client.put::<_, Value>(PATH, &[], &body).await.map_err(|e| Failure::because(failed, &e))?;
+    let say = |text: &str| if args.json { console.error(text) } else { console.line(text) };
+    match args.json {
+        true => drop(print_raw(console, &Raw::Json, &answer)?),
+        false => say(&format!("\n{}", view::rebalance::begun(&decode(failed, &answer)?))),
+    }
+    if args.detach {
+        return Ok(0);
+    }
+    let mut status = follow(&client, &query, say).await?;
+    for moved in &decode::<Rebalance>(failed, &answer)?.moves {
+        let fault = replacement_fault(&client, moved).await;
+        if let Some(fault) = fault.map_err(|e| Failure::because("The moves cannot be followed", &e))? {
+            say(&format!("{}: {fault}", output::visible(&moved.alloc_name)));
+            status = MOVES_LEFT;
+        }
+    }
+    Ok(status)
+}
+
+/// Waits for the verdict on a move's replacement, and says what is wrong with it.
+async fn replacement_fault(client: &ApiClient, moved: &Move) -> Result<Option<&'static str>, HttpError> {
+    let client = client.clone().in_namespace(&moved.namespace);
+    let read =
+        async |id: &str| client.get::<Value>(&format!("/v1/allocation/{}", path_segment(id)), &[]).await;
+    let (old, _) = read(&moved.alloc_id).await?;
+    let Some(next) = old["NextAllocation"].as_str().filter(|id| !id.is_empty()) else {
+        let stays = old["DesiredStatus"] == "run";
+        return Ok(Some(if stays { "the move was given up" } else { "the replacement has found no node" }));
+    };
+    let began = Instant::now();
+    while began.elapsed() < VERDICT_MAX {
+        let (new, _) = read(next).await?;
+        match (new["ClientStatus"].as_str(), new["DeploymentStatus"]["Healthy"].as_bool()) {
+            (Some("failed" | "lost"), _) => return Ok(Some("the replacement has failed")),
+            (_, Some(healthy)) => return Ok((!healthy).then_some("the replacement is unhealthy")),
+            (Some("complete"), None) => return Ok(None),
+            _ => tokio::time::sleep(PAUSE).await,
+        }
+    }
+    Ok(Some("the replacement has not been found healthy yet"))
+}
+
+/// Waits until no move is pending, and says whether others are left.
+async fn follow(client: &ApiClient, query: Query<'_>, say: impl Fn(&str)) -> Result<u8, Failure> {
+    let (mut pending, mut failures) = (0, 0);
+    let counting = [query, &[("pending", "true")]].concat();
+    loop {
+        // A plan reads every node for every group, so the servers make one only at the end.
+        let answer = match client.get_typed::<Rebalance>(PATH, &counting).await {
+            Ok((now, _)) if now.pending == 0 => client.get_typed::<Rebalance>(PATH, query).await,
+            other => other,
+        };
+        match answer {
+            Ok((now, _)) if now.pending == 0 => {
+                say(&view::rebalance::ended(&now));
+                return Ok(if now.moves.is_empty() { 0 } else { MOVES_LEFT });
+            }
+            Ok((now, _)) => {
+                failures = 0;
+                if std::mem::replace(&mut pending, now.pending) != now.pending {
+                    let text = format!("Waiting for {}", view::rebalance::moves(now.pending));
+                    say(&output::monitor_line(runtime::Clock::system().now_ns(), false, &text));
+                }
+            }
+            Err(error) if error.may_pass() && failures < FAILURES_MAX => failures += 1,
+            Err(error) => return Err(Failure::because("The moves go on, but cannot be followed", &error)),
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}

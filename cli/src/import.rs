@@ -1,0 +1,28 @@
+//! Copies a Nomad cluster's objects into Drover, and hands its jobs over one by one. See `docs/design/import.md`.
+//!
+//! Objects stay JSON on their way, so that each cluster judges what it is sent.
+
+mod checks;
+mod cluster;
+mod connect;
+mod copy;
+mod decide;
+mod error;
+mod handover;
+mod health;
+mod job;
+mod kind;
+mod moves;
+mod object;
+mod obstacles;
+mod record;
+mod remains;
+mod report;
+mod write;
+
+pub(crate) use cluster::Name;
+pub(crate) use connect::{Clusters, SOURCE_PREFIX};
+pub(crate) use copy::Import;
+pub(crate) use error::Error;
+pub(crate) use handover::Rules;
+pub(crate) use moves::{Direction, Moves};

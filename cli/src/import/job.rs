@@ -1,0 +1,223 @@
+//! A job as either cluster shows it, and the requests about it that both understand.
+
+use serde_json::{Value, json};
+
+use super::cluster::{Cluster, items, number, text};
+use super::{Error, Name};
+
+/// The version tag that keeps a stopped job from being collected in Drover.
+const TAG: &str = "imported";
+/// Fields that a cluster sets itself. Without `Region`, a job belongs to the region that gets it.
+const OF_THE_CLUSTER: &str = "Region Status StatusDescription Stable Version VersionTag SubmitTime CreateIndex \
+    ModifyIndex JobModifyIndex NomadTokenID";
+/// Access modes with which both clusters can use a volume at once.
+const SHARED_MODES: [&str; 3] =
+    ["multi-node-multi-writer", "multi-node-reader-only", "single-node-multi-writer"];
+
+/// A job with its source, ready to be registered.
+pub(super) struct Submission {
+    pub(super) job: Value,
+    source: Value,
+}
+
+impl Submission {
+    /// Reads the source of a job that `cluster` has shown.
+    pub(super) async fn of(
+        cluster: &Cluster,
+        name: &Name,
+        job: &Value,
+        stop: bool,
+    ) -> Result<Submission, Error> {
+        let version = number(&job["Version"]).to_string();
+        let query = [("namespace", name.namespace.as_str()), ("version", &version)];
+        let source = cluster.find(&name.job_path("/submission"), &query).await?.unwrap_or_default();
+        Ok(Submission { job: portable(job, stop), source })
+    }
+
+    /// Registers the job if its modify index is still `index`, or 0 and it does not exist. `None` checks nothing.
+    pub(super) async fn register(
+        &self,
+        cluster: &Cluster,
+        name: &Name,
+        index: Option<u64>,
+        policy_override: bool,
+    ) -> Result<Value, Error> {
+        let body = json!({
+            "Job": self.job, "Submission": self.source, "PolicyOverride": policy_override,
+            "EnforceIndex": index.is_some(), "JobModifyIndex": index.unwrap_or(0),
+        });
+        cluster.put("/v1/jobs", &name.query(), &body).await
+    }
+}
+
+/// The job without what belongs to the cluster that showed it.
+pub(super) fn portable(job: &Value, stop: bool) -> Value {
+    let mut fields = job.as_object().cloned().unwrap_or_default();
+    fields.retain(|field, _| !OF_THE_CLUSTER.split(' ').any(|own| own == field));
+    fields.insert("Stop".to_owned(), stop.into());
+    for group in fields.get_mut("TaskGroups").and_then(Value::as_array_mut).into_iter().flatten() {
+        if let Some(constraints) = group.get_mut("Constraints").and_then(Value::as_array_mut) {
+            drop_implied(constraints);
+        }
+    }
+    Value::Object(fields)
+}
+
+/// Removes the constraints that Drover implies and Nomad does not. Drover adds them again where it needs them.
+fn drop_implied(constraints: &mut Vec<Value>) {
+    constraints.retain(|constraint| constraint["LTarget"] != "${attr.drover.feature_level}");
+    // Nomad implies these only for a group that does not ask for a version itself.
+    for (target, bound) in [("${attr.consul.version}", ">= 1.8.0"), ("${attr.vault.version}", ">= 0.6.1")] {
+        if constraints.iter().any(|own| own["LTarget"] == target && own["RTarget"] != bound) {
+            constraints.retain(|own| own["LTarget"] != target || own["RTarget"] != bound);
+        }
+    }
+}
+
+pub(super) async fn plan(
+    cluster: &Cluster,
+    name: &Name,
+    job: &Value,
+    policy_override: bool,
+) -> Result<Value, Error> {
+    let body = json!({"Job": job, "Diff": true, "PolicyOverride": policy_override});
+    cluster.put(&name.job_path("/plan"), &name.query(), &body).await
+}
+
+/// Tags the present version of a stopped job in Drover, and no other.
+pub(super) async fn hold(drover: &Cluster, name: &Name) -> Result<(), Error> {
+    let job = drover.get(&name.job_path(""), &name.query()).await?;
+    if job["VersionTag"]["Name"].is_string() {
+        return Ok(());
+    }
+    if number(&job["Version"]) > 0 {
+        release(drover, name).await?;
+    }
+    let body = json!({"Version": job["Version"], "Description": "Waits for drover import -move"});
+    drover.put(&name.job_path(&format!("/versions/{TAG}/tag")), &name.query(), &body).await.map(drop)
+}
+
+/// Removes the tag, if a version has it.
+pub(super) async fn release(drover: &Cluster, name: &Name) -> Result<(), Error> {
+    let listed = drover.get(&name.job_path("/versions"), &name.query()).await?;
+    if items(&listed["Versions"]).iter().any(|version| version["VersionTag"]["Name"] == TAG) {
+        drover.delete(&name.job_path(&format!("/versions/{TAG}/tag")), &name.query()).await?;
+    }
+    Ok(())
+}
+
+/// Says that the job has allocations of another version than its own, which a move would not start again.
+pub(super) async fn mixed_versions(
+    cluster: &Cluster,
+    name: &Name,
+    job: &Value,
+) -> Result<Option<String>, Error> {
+    let allocs = cluster.list(&name.job_path("/allocations"), &name.query()).await?;
+    let mut running =
+        allocs.iter().filter(|own| own["ClientStatus"] == "running" && own["DesiredStatus"] == "run");
+    Ok(running.find(|alloc| alloc["JobVersion"] != job["Version"]).map(|alloc| {
+        format!(
+            "its version on {} is {1}, but version {2} still runs; finish, promote or revert its deployment first, or \
+             give -force to start version {1}",
+            cluster.name, job["Version"], alloc["JobVersion"]
+        )
+    }))
+}
+
+/// True for a periodic or parameterized job, or its stub.
+pub(super) fn launches_children(job: &Value) -> bool {
+    ["Periodic", "ParameterizedJob"].iter().any(|field| job[field].is_object() || job[field] == true)
+}
+
+pub(super) fn is_batch(job: &Value) -> bool {
+    matches!(text(&job["Type"]), "batch" | "sysbatch")
+}
+
+pub(super) fn is_on_every_node(job: &Value) -> bool {
+    matches!(text(&job["Type"]), "system" | "sysbatch")
+}
+
+/// Why a job, or its stub, is neither imported nor moved.
+pub(super) fn left_out(job: &Value) -> Option<&'static str> {
+    if !text(&job["ParentID"]).is_empty() {
+        return Some("it is the child of another job");
+    }
+    (is_batch(job) && !launches_children(job) && job["Status"] == "dead").then_some("it has finished")
+}
+
+pub(super) fn groups(job: &Value) -> &[Value] {
+    items(&job["TaskGroups"])
+}
+
+pub(super) fn tasks(job: &Value) -> impl Iterator<Item = &Value> {
+    groups(job).iter().flat_map(|group| items(&group["Tasks"]))
+}
+
+pub(super) fn volumes(job: &Value) -> impl Iterator<Item = &Value> {
+    groups(job).iter().filter_map(|group| group["Volumes"].as_object()).flat_map(|all| all.values())
+}
+
+/// What the job has that only one cluster at a time can use.
+pub(super) fn exclusive(job: &Value) -> Option<&'static str> {
+    let of_groups = groups(job).iter().flat_map(|group| items(&group["Networks"]));
+    let mut networks = of_groups.chain(tasks(job).flat_map(|task| items(&task["Resources"]["Networks"])));
+    if networks.any(|network| !items(&network["ReservedPorts"]).is_empty()) {
+        return Some("a static port");
+    }
+    let is_shared = |volume: &Value| match text(&volume["AccessMode"]) {
+        mode if SHARED_MODES.contains(&mode) => true,
+        // A CSI volume for a single node is attached to one machine, also for readers.
+        mode if volume["Type"] == "csi" => mode.starts_with("multi-node") && volume["ReadOnly"] == true,
+        mode => volume["ReadOnly"] == true || mode == "single-node-reader-only",
+    };
+    volumes(job).any(|volume| !is_shared(volume)).then_some("a single-writer volume")
+}
+
+/// What makes a move stop the job in the old cluster before it starts it in the new one.
+pub(super) fn stops_first(job: &Value) -> Option<&'static str> {
+    let has_schedule = job["Periodic"].is_object() || tasks(job).any(|task| task["Schedule"].is_object());
+    let is_work = is_batch(job) && !launches_children(job);
+    exclusive(job)
+        .or(has_schedule.then_some("a schedule"))
+        .or(is_work.then_some("batch work, which begins again"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_job_stops_first_if_it_cannot_run_twice() {
+        let of_group = |group: Value| stops_first(&json!({"Type": "service", "TaskGroups": [group]}));
+        let ports = json!([{"ReservedPorts": [{"Value": 80}]}]);
+        assert_eq!(of_group(json!({"Networks": [{"DynamicPorts": [{}], "ReservedPorts": null}]})), None);
+        assert_eq!(of_group(json!({"Networks": ports})), Some("a static port"));
+        assert_eq!(of_group(json!({"Tasks": [{"Resources": {"Networks": ports}}]})), Some("a static port"));
+        assert_eq!(of_group(json!({"Tasks": [{"Schedule": {}}]})), Some("a schedule"));
+        for (kind, mode, read_only, is_exclusive) in [
+            ("host", "", false, true),
+            ("host", "", true, false),
+            ("host", "single-node-multi-writer", false, false),
+            ("csi", "single-node-reader-only", true, true),
+            ("csi", "multi-node-single-writer", false, true),
+            ("csi", "multi-node-single-writer", true, false),
+            ("csi", "multi-node-multi-writer", false, false),
+        ] {
+            let volume = json!({"Type": kind, "AccessMode": mode, "ReadOnly": read_only});
+            assert_eq!(of_group(json!({"Volumes": {"v": volume}})).is_some(), is_exclusive, "{volume}");
+        }
+        assert_eq!(stops_first(&json!({"Type": "batch", "Periodic": {}})), Some("a schedule"));
+        assert_eq!(stops_first(&json!({"Type": "batch", "ParameterizedJob": {}})), None);
+        assert!(stops_first(&json!({"Type": "batch"})).is_some());
+    }
+
+    #[test]
+    fn a_portable_job_has_nothing_of_its_cluster() {
+        let consul = |bound| json!({"LTarget": "${attr.consul.version}", "RTarget": bound});
+        let all =
+            [consul(">= 1.7.0"), consul(">= 1.8.0"), json!({"LTarget": "${attr.drover.feature_level}"})];
+        let job = json!({"ID": "a", "Region": "eu", "VersionTag": {}, "TaskGroups": [{"Constraints": all}]});
+        let groups = json!([{"Constraints": [consul(">= 1.7.0")]}]);
+        assert_eq!(portable(&job, true), json!({"ID": "a", "Stop": true, "TaskGroups": groups}));
+    }
+}

@@ -1,0 +1,106 @@
+//! Compares one object of Nomad's with what Drover and the record have under its name.
+
+use serde_json::Value;
+
+use super::cluster::{Cluster, items, text};
+use super::decide::{Action, Facts, same};
+use super::kind::{Kind, Listed};
+use super::record::Entry;
+use super::report::Outcome;
+use super::{Error, Name, job};
+
+/// An object of Nomad's, with what Drover and the record have under its name.
+pub(super) struct Object<'a> {
+    pub(super) kind: Kind,
+    pub(super) name: &'a Name,
+    pub(super) listed: &'a Listed,
+    pub(super) present: Option<&'a Listed>,
+    pub(super) recorded: Option<Entry>,
+}
+
+impl Object<'_> {
+    pub(super) fn facts(&self) -> Facts {
+        let is_built_in = self.kind == Kind::Scheduler
+            || self.kind == Kind::Namespace && self.name.key == model::id::DEFAULT_NAMESPACE;
+        let is_pristine = is_built_in && self.present.is_some_and(|own| own.stub["CreateIndex"] == own.index);
+        Facts {
+            nomad: self.listed.index,
+            drover: self.present.map(|own| own.index),
+            recorded: self.recorded,
+            is_pristine,
+        }
+    }
+
+    /// The outcome, if the two lists are enough to know it.
+    pub(super) fn settled(&self, dry_run: bool) -> Option<Outcome> {
+        let stub = &self.listed.stub;
+        if self.kind == Kind::Token && has_expired(stub) {
+            return Some(Outcome::of(Action::LeftOut));
+        }
+        if self.kind == Kind::Job {
+            if let Some(why) = job::left_out(stub) {
+                let route = if text(&stub["ParentID"]).is_empty() { why } else { "" };
+                return Some(Outcome { route: route.to_owned(), ..Outcome::of(Action::LeftOut) });
+            }
+            // Not even `-force` stops a job that runs in Drover.
+            if self.present.is_some_and(|own| own.stub["Stop"] != true) {
+                let route = if stub["Stop"] == true { "it has moved" } else { "it runs in both" };
+                let outcome = Outcome { route: route.to_owned(), ..Outcome::of(Action::Kept) };
+                return Some(if stub["Stop"] == true {
+                    outcome
+                } else {
+                    outcome.with("it runs in both clusters; -move stops it on Nomad")
+                });
+            }
+        }
+        // The other kinds are few, and each run repeats its remarks about them.
+        let is_many = matches!(self.kind, Kind::Token | Kind::Variable) || self.kind == Kind::Job && !dry_run;
+        (is_many && self.facts().is_as_recorded()).then(|| Outcome::of(Action::Unchanged))
+    }
+
+    /// Why an object would have no effect in Drover.
+    pub(super) fn without_use(&self, drover: &Cluster, object: &Value) -> Option<&'static str> {
+        let has_no_rights = || items(&object["Policies"]).is_empty() && items(&object["Roles"]).is_empty();
+        match self.kind {
+            Kind::Token if object["Type"] == "client" && has_no_rights() => {
+                Some("it has no policy and no role")
+            }
+            Kind::Token
+                if self.present.is_none() && object["SecretID"] == drover.client.connection().token =>
+            {
+                Some("NOMAD_TOKEN has its secret already")
+            }
+            Kind::Role if has_no_rights() => Some("it has no policy"),
+            Kind::Variable if object["Items"].as_object().is_none_or(|all| all.is_empty()) => {
+                Some("it has no items, and a lock stays in Nomad")
+            }
+            _ => None,
+        }
+    }
+
+    /// True if Drover has the same content as `object`.
+    pub(super) async fn is_equal(&self, drover: &Cluster, object: &Value) -> Result<bool, Error> {
+        let &Object { kind, name, .. } = self;
+        let Some(present) = self.present else { return Ok(false) };
+        let content = kind.content(object);
+        if kind == Kind::Job {
+            // Drover fills in a job's defaults, so only Drover can compare it.
+            return match job::plan(drover, name, &content, true).await {
+                Err(error) if error.refusal().is_some() => Ok(false),
+                plan => Ok(plan?["Diff"]["Type"] == "None"),
+            };
+        }
+        let Some(own) = kind.read(drover, name, &present.stub).await? else { return Ok(false) };
+        let mut own = kind.content(&own);
+        if kind == Kind::AuthMethod && own["Config"].is_object() {
+            // Neither cluster shows the secret.
+            own["Config"]["OIDCClientSecret"] = content["Config"]["OIDCClientSecret"].clone();
+        }
+        Ok(same(&content, &own))
+    }
+}
+
+/// True for a token whose time is over.
+pub(super) fn has_expired(stub: &Value) -> bool {
+    text(&stub["ExpirationTime"]).parse::<jiff::Timestamp>().is_ok_and(|end| end <= jiff::Timestamp::now())
+}

@@ -1,0 +1,59 @@
+//! Decides the count of a group from its `scaling` policy and from metrics. See `docs/autoscaling.md`.
+//!
+//! One evaluation has three steps: the leader reads the [`Query`] of each check, [`Policy::decide`] turns the readings
+//! into an [`Advice`], and [`next_event`] says what to write. All that the autoscaler remembers is in the group's
+//! scaling events, so a new leader goes on where the old one stopped.
+
+mod advice;
+mod block;
+mod event;
+mod pause;
+mod policy;
+mod query;
+mod schedule;
+mod status;
+mod strategy;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use model::job::{ScalingEvent, ScalingPolicy};
+use model::{Allocation, ClientStatus, Job, JobStatus, JobType, TaskGroup};
+use state::State;
+
+pub use advice::Advice;
+pub use block::PolicyError;
+pub use event::{failure_event, next_event};
+pub use pause::{Pause, pause};
+pub use policy::{Check, Policy};
+pub use query::{Query, Usage, UsageQuery};
+pub use status::status;
+
+/// The points of each check by its name, oldest first, or why there are none.
+pub type Readings = BTreeMap<String, Result<Vec<f64>, String>>;
+
+/// The groups that the autoscaler looks after, with their policies. A policy without checks only sets limits. A
+/// periodic or parameterized job runs nothing itself, and its children keep the count with which they were launched.
+pub fn managed(job: &Job) -> impl Iterator<Item = (&TaskGroup, &ScalingPolicy)> {
+    // A new count would run finished work again.
+    let is_finished = matches!(job.kind, JobType::Batch | JobType::Sysbatch) && job.status == JobStatus::Dead;
+    let is_scalable = !job.launches_children() && job.parent_id.is_empty() && !is_finished;
+    let groups = job.task_groups.iter().filter(move |_| is_scalable);
+    groups
+        .filter_map(|group| Some((group, group.scaling.as_ref()?)))
+        .filter(|(_, policy)| policy.enabled != Some(false) && policy.policy.contains_key("check"))
+}
+
+/// The allocations of a group that run and are meant to.
+pub fn running<'a>(state: &'a State, job: &Job, group: &str) -> Vec<&'a Arc<Allocation>> {
+    let runs = |alloc: &&Arc<Allocation>| {
+        alloc.task_group == group && !alloc.terminal() && alloc.client_status == ClientStatus::Running
+    };
+    state.allocs_of_job(&job.key()).filter(runs).collect()
+}
+
+/// The scaling events of a group, newest first.
+fn events<'a>(state: &'a State, job: &Job, group: &str) -> &'a [ScalingEvent] {
+    let events = state.scaling_events(&job.key()).and_then(|events| events.groups.get(group));
+    events.map_or(&[], |events| events.as_slice())
+}

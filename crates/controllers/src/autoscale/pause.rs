@@ -1,0 +1,72 @@
+//! When the autoscaler must leave a group alone, whatever its checks say.
+
+use std::fmt;
+
+use model::{DeploymentStatus, Job};
+use state::State;
+
+use super::{Policy, events};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pause {
+    Stopped,
+    /// The count was changed less than `length_ns` ago, by the autoscaler or by a user.
+    Cooldown {
+        length_ns: i64,
+        until_ns: i64,
+    },
+    Deploying,
+    /// The version waits for another job, and a higher count would start nothing.
+    Waiting,
+    /// A new count makes a new version, whose deployment would go on with an update that has failed.
+    UpdateFailed,
+}
+
+impl fmt::Display for Pause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Pause::Stopped => f.write_str("the job is stopped"),
+            Pause::Cooldown { length_ns, .. } => {
+                let length = model::go_duration::format(*length_ns);
+                write!(f, "the cooldown of {length} after the last change has not ended")
+            }
+            Pause::Deploying => f.write_str("the job has an active deployment"),
+            Pause::Waiting => f.write_str("the job's new version waits for another job"),
+            Pause::UpdateFailed => {
+                f.write_str("the job's update has failed, and a new count would deploy it further")
+            }
+        }
+    }
+}
+
+/// Why the group's count must not change now, if it must not.
+pub fn pause(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {
+    if job.stop {
+        return Some(Pause::Stopped);
+    }
+    let is_deploying = state.deployments_of_job(&job.key()).any(|deployment| deployment.status.active());
+    cooldown(state, job, group, policy, now_ns)
+        .or(is_deploying.then_some(Pause::Deploying))
+        .or(job.hold.is_some().then_some(Pause::Waiting))
+        .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed))
+}
+
+fn cooldown(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {
+    let last = events(state, job, group).iter().find(|event| event.count.is_some())?;
+    let length_ns =
+        if last.count > Some(last.previous_count) { policy.cooldown_up_ns } else { policy.cooldown_ns };
+    let until_ns = last.time_ns.saturating_add(length_ns);
+    (now_ns < until_ns).then_some(Pause::Cooldown { length_ns, until_ns })
+}
+
+/// True if the present version's deployment has failed and has left older allocations running. A version that only
+/// changed a count does not matter: its deployment fails when the cluster is full, and scaling down must still work.
+fn has_failed_update(state: &State, job: &Job) -> bool {
+    let key = job.key();
+    let changed_a_count = |group: &model::TaskGroup| {
+        events(state, job, &group.name).iter().any(|event| event.create_index == job.job_modify_index)
+    };
+    state.latest_deployment(&key).is_some_and(|own| own.is_of(job) && own.status == DeploymentStatus::Failed)
+        && !job.task_groups.iter().any(changed_a_count)
+        && state.allocs_of_job(&key).any(|alloc| !alloc.terminal() && alloc.job_version != job.version)
+}

@@ -1,0 +1,96 @@
+//! The moves and restarts of an allocation that wait for their turn. See `docs/design/pacing.md`.
+
+use serde::{Deserialize, Serialize};
+
+use super::Allocation;
+use crate::id::NodeId;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct Pacing {
+    /// The move that an operator has asked for.
+    pub asked: Option<AskedMove>,
+    /// It gets a replacement, and runs on until that is healthy.
+    pub surges: bool,
+    pub restart: Restart,
+    /// A task has restarted since the verdict, and the agent is judging the allocation again.
+    pub is_judged_again: bool,
+}
+
+/// One move of a rebalancing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct AskedMove {
+    pub to: NodeId,
+    /// The version of the job that the move was planned for.
+    pub job_version: u64,
+    /// The index of the request.
+    pub index: u64,
+    /// The move's place in the request.
+    pub number: u64,
+}
+
+/// Restarts for templates with `change_mode = "rolling"`. The agent numbers the changes in rising order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct Restart {
+    /// The newest change that the agent has reported.
+    pub wanted: u64,
+    /// The newest change for which the servers have given a turn.
+    pub granted: u64,
+    /// The newest change after whose restart the agent has judged the allocation.
+    pub judged: u64,
+    /// That verdict was bad, or the allocation replaces one whose turn went wrong, and it has not been healthy since.
+    pub suspect: bool,
+}
+
+/// What an agent says about those restarts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct RestartReport {
+    /// See [`Restart::wanted`].
+    pub wanted: u64,
+    /// See [`Restart::judged`].
+    pub judged: u64,
+    /// The verdict for `judged`.
+    pub healthy: bool,
+}
+
+impl Restart {
+    /// True from the grant until the verdict.
+    pub fn has_turn(&self) -> bool {
+        self.granted > self.judged
+    }
+
+    /// True if a change is newer than every turn so far.
+    pub fn is_owed(&self) -> bool {
+        self.wanted > self.granted.max(self.judged)
+    }
+}
+
+impl Allocation {
+    pub fn restart(&self) -> Restart {
+        self.pacing.as_ref().map(|pacing| pacing.restart).unwrap_or_default()
+    }
+
+    pub fn asked_move(&self) -> Option<AskedMove> {
+        self.pacing.as_ref()?.asked
+    }
+
+    /// True if it runs, or ran, beside its replacement.
+    pub fn surges(&self) -> bool {
+        self.pacing.as_ref().is_some_and(|pacing| pacing.surges)
+    }
+
+    /// True once it has begun to leave its node, with or without a surge.
+    pub fn is_moving(&self) -> bool {
+        self.surges() || self.desired_transition.should_migrate()
+    }
+
+    /// Changes the pacing. An allocation without any stores none.
+    pub fn change_pacing(&mut self, change: impl FnOnce(&mut Pacing)) {
+        let mut pacing = self.pacing.as_deref().copied().unwrap_or_default();
+        change(&mut pacing);
+        self.pacing = (pacing != Pacing::default()).then(|| Box::new(pacing));
+    }
+}

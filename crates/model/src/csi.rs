@@ -1,0 +1,32 @@
+//! Volumes and plugins of the Container Storage Interface. See `docs/design/csi.md`.
+
+mod attachment;
+pub mod call;
+mod claim;
+mod clash;
+pub mod grant;
+mod plugin;
+mod update;
+mod volume;
+
+pub use attachment::{Access, Attachment, Trouble};
+pub use claim::{Claim, Sharing};
+pub use plugin::{ControllerInfo, NodeInfo, PluginInfo, Topology};
+pub use update::Replaced;
+pub use volume::{Secrets, TopologyRequest, Volume, VolumeKey};
+
+/// The `type` of a group's volume that a plugin provides.
+pub const KIND: &str = "csi";
+
+/// What answers show in place of mount flags.
+pub const REDACTED: &str = "[REDACTED]";
+
+/// The type of the task event that says why a volume is not mounted or not unmounted yet. Its message is the text of a
+/// [`Trouble`], and its detail [`VOLUME_DETAIL`] has the volume's id.
+pub const WAITING_EVENT: &str = "Waiting for Volume";
+/// See [`WAITING_EVENT`].
+pub const VOLUME_DETAIL: &str = "volume";
+
+/// What is said about a volume that is marked for deletion.
+pub const BEING_DELETED: &str = "is being deleted, and its data may be gone. If that was interrupted, repeat `volume \
+    delete`, or forget the volume with `volume deregister`";

@@ -1,0 +1,61 @@
+//! What a version of a job waits for before it runs: other jobs, or a place in its parent's queue.
+
+use serde::{Deserialize, Serialize};
+
+use super::{DependencyCondition, Job, TaskGroup};
+use crate::wire::wire;
+
+wire! {
+    /// Another job of the namespace that first placements and new versions wait for. Replacements never wait. Nomad
+    /// does not have this block.
+    Dependency {
+        /// `healthy`, the default, waits until the other job runs all its allocations and they are healthy.
+        /// `complete` waits until all its batch work has succeeded.
+        "Condition" condition: DependencyCondition,
+        /// The id of the other job. It need not exist yet.
+        "Job" job: String,
+    }
+}
+
+/// Why a version does not run yet. `apply` sets it at the registration, and from then on only takes groups out.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, Default)]
+#[serde(default)]
+pub struct Hold {
+    /// The index at which a child joined its parent's queue; 0 outside of it. Dependencies come after the queue.
+    pub queued_index: u64,
+    /// The names of the groups that wait for other jobs, sorted.
+    pub groups: Vec<String>,
+    /// The dependencies of those groups that were not met at the last look.
+    pub awaited: Vec<Dependency>,
+}
+
+impl Job {
+    /// The dependencies of the job and of all its groups. They may repeat.
+    pub fn dependencies(&self) -> impl Iterator<Item = &Dependency> {
+        self.depends_on.iter().chain(self.task_groups.iter().flat_map(|group| &group.depends_on))
+    }
+
+    /// True while the group may neither get first placements nor be updated to this version.
+    pub fn holds(&self, group: &TaskGroup) -> bool {
+        let named = |hold: &Hold| hold.groups.binary_search(&group.name).is_ok();
+        self.is_queued() || self.hold.as_deref().is_some_and(named)
+    }
+
+    /// True for a child that waits in its parent's queue.
+    pub fn is_queued(&self) -> bool {
+        self.hold.as_ref().is_some_and(|hold| hold.queued_index > 0)
+    }
+
+    /// How many children of a parameterized job may run at once; `None` without a limit.
+    pub fn max_running(&self) -> Option<usize> {
+        usize::try_from(self.parameterized_job.as_ref()?.max_running?).ok().filter(|most| *most > 0)
+    }
+
+    /// True if the job needs [`crate::FeatureLevel::PACING`].
+    pub fn is_paced(&self) -> bool {
+        self.forced_ns != 0
+            || self.parameterized_job.as_ref().is_some_and(|own| own.max_running.is_some())
+            || self.dependencies().next().is_some()
+            || self.task_groups.iter().any(|group| group.asks_for_surge() || group.has_rolling_templates())
+    }
+}

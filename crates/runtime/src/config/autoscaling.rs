@@ -1,0 +1,38 @@
+//! The `server.autoscaling` block.
+
+use super::ValidateError;
+use serde::{Deserialize, Serialize, Serializer};
+
+/// `autoscaling { … }`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]
+pub struct Autoscaling {
+    /// Whether the leader acts on the `scaling` policies of groups. Leave it off while an external autoscaler runs.
+    pub enabled: bool,
+    /// The URL of the Prometheus that checks with `source = "prometheus"` ask. It may hold a user and a password.
+    #[serde(serialize_with = "without_password")]
+    pub prometheus_address: String,
+}
+
+impl Autoscaling {
+    pub(super) fn is_unset(&self) -> bool {
+        *self == Autoscaling::default()
+    }
+
+    pub(super) fn validate(&self, faults: &mut Vec<ValidateError>) {
+        let address = &self.prometheus_address;
+        let rest = address.strip_prefix("http://").or_else(|| address.strip_prefix("https://"));
+        let is_url = rest.is_some_and(|rest| !rest.is_empty() && !rest.contains([' ', '?', '#']));
+        if !address.is_empty() && !is_url {
+            let problem = "must be a URL such as \"http://prometheus:9090\"".to_owned();
+            faults.push(ValidateError::Range { key: "server.autoscaling.prometheus_address", problem });
+        }
+    }
+}
+
+fn without_password<S: Serializer>(address: &str, to: S) -> Result<S::Ok, S::Error> {
+    match address.split_once("://").zip(address.rsplit_once('@')) {
+        Some(((scheme, _), (_, host))) => to.serialize_str(&format!("{scheme}://<redacted>@{host}")),
+        None => to.serialize_str(address),
+    }
+}

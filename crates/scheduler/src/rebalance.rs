@@ -1,0 +1,100 @@
+//! Plans the moves of `operator rebalance`. See `docs/design/pacing.md`.
+
+mod board;
+mod group;
+mod site;
+
+use std::sync::Arc;
+
+use model::alloc::AskedMove;
+use model::{AllocId, Allocation, DeploymentStatus, Job, JobType, NodeId, TaskGroup};
+use state::State;
+
+use board::Board;
+use group::GroupBalance;
+
+#[derive(Debug, Clone)]
+pub struct Move {
+    pub alloc: Arc<Allocation>,
+    pub to: NodeId,
+    /// What the move mends or betters, in a few words.
+    pub reason: String,
+}
+
+impl Move {
+    /// The move as `Operation::AskMoves` takes it.
+    pub fn asked(&self) -> (AllocId, AskedMove) {
+        (
+            self.alloc.id,
+            AskedMove { to: self.to, job_version: self.alloc.job_version, ..AskedMove::default() },
+        )
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct Rebalancing {
+    /// In an order in which each finds room.
+    pub moves: Vec<Move>,
+    /// One sentence for each group that should change and cannot.
+    pub skipped: Vec<String>,
+}
+
+/// The moves for the `wanted` services. Once they are made, no single move betters any of those.
+pub fn plan(state: &State, wanted: impl Fn(&Job) -> bool) -> Rebalancing {
+    let jobs = state.jobs().map(|(_, job, _)| &**job);
+    let jobs: Vec<&Job> =
+        jobs.filter(|job| job.kind == JobType::Service && !job.stop && wanted(job)).collect();
+    let mut board = Board::new(state);
+    // A move may leave room for a group that has had its turn.
+    loop {
+        let (mut moved, mut skipped) = (false, Vec::new());
+        for (job, group) in jobs.iter().flat_map(|job| job.task_groups.iter().map(move |group| (*job, group)))
+        {
+            let Some(mut balance) = GroupBalance::new(&board, job, group) else { continue };
+            let subject = || format!("Group \"{}\" of job \"{}\"", group.name, job.id);
+            if let Some(obstacle) = obstacle(state, job, group) {
+                let could = balance.next(&board).is_some();
+                skipped.extend(could.then(|| format!("{} stays as it is, because {obstacle}.", subject())));
+                continue;
+            }
+            while let Some(step) = balance.next(&board) {
+                balance.make(&mut board, step);
+                moved = true;
+            }
+            let broken = balance.first_broken();
+            skipped.extend(
+                broken.map(|rule| format!("{} breaks {rule}, and no other node has room.", subject())),
+            );
+        }
+        if !moved {
+            return Rebalancing { moves: board.into_moves(), skipped };
+        }
+    }
+}
+
+/// Why the group's allocations may not be moved now.
+fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str> {
+    let key = job.key();
+    let deployment = state.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
+    let mut live = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
+    let has_data =
+        group.volumes.values().any(|own| own.kind == model::csi::KIND || !own.read_only || own.per_alloc);
+    Some(match () {
+        () if has_data => "it has a volume that is writable or of a CSI plugin",
+        () if group.ephemeral_disk.sticky && !group.ephemeral_disk.migrate => "its disk is sticky",
+        () if group.migrate.as_ref().is_some_and(|own| own.max_parallel == 0) => {
+            "its migrate block allows no move"
+        }
+        () if deployment == Some(DeploymentStatus::Failed) => "its deployment has failed",
+        () if deployment.is_some_and(DeploymentStatus::active) || job.hold.is_some() => {
+            "it is being deployed"
+        }
+        () if live.any(|own| {
+            own.is_moving() || own.asked_move().is_some() || state.is_on_draining_node(own) || !own.is_of(job)
+        }) =>
+        {
+            "allocations of the job are moving or being updated"
+        }
+        () => return None,
+    })
+}

@@ -1,0 +1,134 @@
+//! Whether the jobs that another depends on are ready, and whether dependencies form a cycle.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use model::id::JobKey;
+use model::injected_faults::{self, Bug};
+use model::job::{Dependency, DependencyCondition, Hold};
+use model::service_registration::Health;
+use model::{
+    Allocation, ClientStatus, DeploymentStatus, DesiredStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
+};
+
+use super::State;
+
+/// Why a dependency is not met.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Unmet {
+    Missing,
+    Stopped,
+    /// The job only launches children.
+    Launcher,
+    /// A service or system job never completes.
+    Endless,
+    /// The job itself waits.
+    Held,
+    /// Its deployment has failed, or it is dead without having succeeded.
+    Failed,
+    UnderWay,
+}
+
+impl State {
+    /// `None` if the dependency of a job in this namespace is met.
+    pub fn unmet(&self, namespace: &str, dependency: &Dependency) -> Option<Unmet> {
+        let key = JobKey::new(namespace, &dependency.job);
+        let Some(job) = self.job(&key) else { return Some(Unmet::Missing) };
+        let to_end = dependency.condition == DependencyCondition::Complete;
+        let is_dead = job.reported_status() == JobStatus::Dead;
+        let deployment = self.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
+        Some(match () {
+            () if job.stop => Unmet::Stopped,
+            () if job.launches_children() => Unmet::Launcher,
+            () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
+            () if job.hold.is_some() => Unmet::Held,
+            () if to_end && !is_dead || deployment.is_some_and(DeploymentStatus::active) => Unmet::UnderWay,
+            () if self.is_whole(job) => return None,
+            () if is_dead || deployment == Some(DeploymentStatus::Failed) => Unmet::Failed,
+            () => Unmet::UnderWay,
+        })
+    }
+
+    /// True if every place of the job's present version is healthy or has succeeded, and there is at least one.
+    fn is_whole(&self, job: &Job) -> bool {
+        let everywhere = matches!(job.kind, JobType::System | JobType::Sysbatch);
+        let mut ready: BTreeMap<&str, BTreeSet<(NodeId, &str)>> = BTreeMap::new();
+        let wanted = |alloc: &Allocation| alloc.desired_status == DesiredStatus::Run && alloc.is_of(job);
+        for alloc in self.allocs_of_job(&job.key()).filter(|alloc| wanted(alloc)) {
+            if self.is_ready(alloc) {
+                let node = if everywhere { alloc.node_id } else { NodeId::NIL };
+                ready.entry(&alloc.task_group).or_default().insert((node, &alloc.name));
+            } else if everywhere && alloc.next_allocation.is_nil() {
+                return false;
+            }
+        }
+        let count = |name: &str| ready.get(name).map_or(0, |places| places.len() as u64);
+        !ready.is_empty()
+            && job
+                .task_groups
+                .iter()
+                .all(|group| everywhere || count(&group.name) >= group.count.unsigned_abs())
+    }
+
+    fn is_ready(&self, alloc: &Allocation) -> bool {
+        if alloc.client_status != ClientStatus::Running {
+            let ends = matches!(alloc.job.kind, JobType::Batch | JobType::Sysbatch);
+            return ends && alloc.client_status == ClientStatus::Complete && alloc.next_allocation.is_nil();
+        }
+        // Outside of deployments, only services get a verdict, and only from agents of this level.
+        let judges =
+            || self.node(alloc.node_id).is_some_and(|own| own.feature_level() >= FeatureLevel::PROMISES);
+        let is_judged = !alloc.deployment_id.is_nil() || alloc.job.kind == JobType::Service && judges();
+        injected_faults::is_active(Bug::DependencyOnlyRuns)
+            || alloc.verdict().unwrap_or(!is_judged)
+                && !alloc.pacing.as_ref().is_some_and(|own| own.is_judged_again)
+                && self.services_of_alloc(alloc.id).all(|service| service.health() != Health::Critical)
+    }
+
+    /// What a version waits for in other jobs. Given what it waited for `before`, it gains no group, and work that was
+    /// seen complete stays so.
+    pub fn dependency_hold(&self, job: &Job, before: Option<&Hold>) -> Option<Hold> {
+        job.dependencies().next().filter(|_| !job.stop && !job.launches_children())?;
+        let (mut hold, mut known) = (Hold::default(), BTreeMap::new());
+        let was_complete = |own: &Dependency| {
+            own.condition == DependencyCondition::Complete
+                && before.is_some_and(|old| !old.awaited.contains(own))
+        };
+        for group in job.task_groups.iter().filter(|group| before.is_none() || job.holds(group)) {
+            let mut waits = false;
+            for own in job.depends_on.iter().chain(&group.depends_on) {
+                waits |= *known.entry((&own.job, &own.condition)).or_insert_with(|| {
+                    let waits = !was_complete(own) && self.unmet(&job.namespace, own).is_some();
+                    hold.awaited.extend(waits.then(|| own.clone()));
+                    waits
+                });
+            }
+            hold.groups.extend(waits.then(|| group.name.clone()));
+        }
+        hold.groups.sort_unstable();
+        (!hold.groups.is_empty()).then_some(hold)
+    }
+
+    /// The fault that shows the shortest cycle which this version would close. Stopped jobs wait for nothing.
+    pub fn dependency_cycle<'a>(&'a self, job: &'a Job) -> Option<String> {
+        job.dependencies().next().filter(|_| !job.stop)?;
+        let (mut open, mut reached_from) = (VecDeque::from([job]), BTreeMap::<&str, &str>::new());
+        while let Some(from) = open.pop_front() {
+            for id in from.dependencies().map(|own| own.job.as_str()) {
+                if id == job.id {
+                    let back =
+                        std::iter::successors(Some(from.id.as_str()), |id| reached_from.get(id).copied());
+                    let mut cycle: Vec<&str> = [id].into_iter().chain(back).collect();
+                    cycle.reverse();
+                    return Some(format!("depends_on would form a cycle: {}", cycle.join(" -> ")));
+                }
+                if !reached_from.contains_key(id) {
+                    reached_from.insert(id, &from.id);
+                    open.extend(
+                        self.job(&JobKey::new(&job.namespace, id)).filter(|own| !own.stop).map(|own| &**own),
+                    );
+                }
+            }
+        }
+        None
+    }
+}

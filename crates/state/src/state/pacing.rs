@@ -1,0 +1,97 @@
+//! Queues of children, moves under way, and rounds of restarts. See `docs/design/pacing.md`.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::id::JobKey;
+use model::injected_faults::{self, Bug};
+use model::{Allocation, ClientStatus, Job, JobType, NodeId, TaskGroup};
+
+use super::State;
+
+/// The restarts of one group for its templates.
+#[derive(Debug, Default)]
+pub struct Round<'a> {
+    /// They are restarting or being judged.
+    pub in_turn: Vec<&'a Arc<Allocation>>,
+    /// They were unhealthy after their turn, crashed in it, or replace such a one and are not healthy yet.
+    pub stopped_by: Vec<&'a Arc<Allocation>>,
+    /// They wait for a turn, in the order in which they get it.
+    pub waiting: Vec<&'a Arc<Allocation>>,
+}
+
+impl State {
+    /// A queued child's place, from 1.
+    pub fn queue_position(&self, job: &Job) -> Option<usize> {
+        let entry = (job.hold.as_ref().filter(|_| job.is_queued())?.queued_index, job.key());
+        let queue = self.jobs.links.queues.get(&job.parent_key()?)?;
+        queue.waiting.binary_search(&entry).ok().map(|at| at + 1)
+    }
+
+    /// How many dispatched children of a job run, and how many wait.
+    pub fn queue_lengths(&self, parent: &JobKey) -> (usize, usize) {
+        self.jobs.links.queues.get(parent).map_or((0, 0), |queue| (queue.running, queue.waiting.len()))
+    }
+
+    /// The limit for a dispatched child: that of its parent's present version, or its own copy after a purge.
+    pub fn queue_limit(&self, child: &Job) -> Option<usize> {
+        let parent = self.job(&child.parent_key().filter(|_| child.dispatched)?);
+        parent.filter(|parent| parent.awaits_dispatch()).map_or(child, |parent| parent).max_running()
+    }
+
+    /// The allocations that surge or have been asked to move, and have not ended, by job.
+    pub fn moving_allocs(&self) -> impl Iterator<Item = &Arc<Allocation>> {
+        self.allocs.moving.iter().filter_map(|(_, id)| self.alloc(*id))
+    }
+
+    /// The newest allocation that is meant to take over from a surging one. It may have failed.
+    pub fn relief_of(&self, alloc: &Allocation) -> Option<&Arc<Allocation>> {
+        let newer = self.allocs_of_job(&alloc.job_key()).filter(|other| {
+            let is_meant = !other.is_canary() && (!other.terminal() || other.awaits_rescheduling());
+            other.create_index > alloc.create_index && other.name == alloc.name && is_meant
+        });
+        newer.max_by_key(|other| other.create_index)
+    }
+
+    pub fn round(&self, job: &Job, group: &TaskGroup) -> Round<'_> {
+        let key = job.key();
+        let allocs = || {
+            let own = |alloc: &Allocation| alloc.job_create_index == job.create_index;
+            self.allocs_of_job(&key).filter(move |alloc| alloc.task_group == group.name && own(alloc))
+        };
+        let place = |alloc: &Allocation| {
+            (alloc.index(), if job.kind == JobType::System { alloc.node_id } else { NodeId::NIL })
+        };
+        let live = allocs().filter(|alloc| !alloc.terminal() && !alloc.is_canary() && !alloc.surges());
+        let filled: BTreeSet<_> = live.map(|alloc| place(alloc)).collect();
+        let leaves_gap = |alloc: &Allocation| {
+            alloc.awaits_rescheduling()
+                && alloc.next_allocation.is_nil()
+                && alloc.index() < Some(group.count.unsigned_abs())
+                && !filled.contains(&place(alloc))
+        };
+        let mut round = Round::default();
+        for alloc in allocs().filter(|alloc| alloc.pacing.is_some()) {
+            let restart = alloc.restart();
+            if alloc.terminal() {
+                round
+                    .stopped_by
+                    .extend(((restart.has_turn() || restart.suspect) && leaves_gap(alloc)).then_some(alloc));
+                continue;
+            }
+            let suspect = restart.suspect && !injected_faults::is_active(Bug::RoundIgnoresVerdict);
+            round.stopped_by.extend(suspect.then_some(alloc));
+            if restart.has_turn() {
+                round.in_turn.push(alloc);
+            } else if restart.is_owed() {
+                round.waiting.push(alloc);
+            }
+        }
+        // The service relies least on those that are not well, and the change may mend them.
+        round.waiting.sort_by_key(|alloc| {
+            let is_well = alloc.client_status == ClientStatus::Running && alloc.verdict() != Some(false);
+            (!alloc.restart().suspect, is_well, alloc.index())
+        });
+        round
+    }
+}

@@ -1,0 +1,106 @@
+//! Indexes of what ties current jobs to each other: dependencies, and the children of parameterized jobs.
+
+use imbl::{OrdMap, OrdSet, Vector};
+use model::id::JobKey;
+use model::job::DependencyCondition;
+use model::{Job, JobStatus};
+
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct JobLinks {
+    /// For a job and a condition, the jobs that wait for it now.
+    pub(crate) waiting: OrdMap<(JobKey, DependencyCondition), OrdSet<JobKey>>,
+    /// For a job, those that name it in `depends_on` and are not dead. Children are left out.
+    pub(crate) dependents: OrdMap<JobKey, OrdSet<JobKey>>,
+    /// By parent.
+    pub(crate) queues: OrdMap<JobKey, Queue>,
+    /// The child that a parent has dispatched for each idempotency token.
+    pub(crate) by_token: OrdMap<(JobKey, String), OrdSet<JobKey>>,
+}
+
+/// The dispatched children of one job that are not dead.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(crate) struct Queue {
+    /// Sorted by the index at which they joined. A vector tells a child's place without counting those before it.
+    pub(crate) waiting: Vector<(u64, JobKey)>,
+    /// How many do not wait.
+    pub(crate) running: usize,
+}
+
+impl JobLinks {
+    /// True if the job appears in any of the indexes.
+    pub(crate) fn concern(job: &Job) -> bool {
+        job.dispatched || job.dependencies().next().is_some()
+    }
+
+    /// Enters a job, or with `present` false takes out one that was entered.
+    pub(crate) fn note(&mut self, key: &JobKey, job: &Job, present: bool) {
+        let other = |id: &str| JobKey::new(&job.namespace, id);
+        for dependency in job.hold.iter().flat_map(|hold| &hold.awaited) {
+            note_in(&mut self.waiting, (other(&dependency.job), dependency.condition.clone()), key, present);
+        }
+        if job.parent_id.is_empty() && job.reported_status() != JobStatus::Dead {
+            job.dependencies().for_each(|own| note_in(&mut self.dependents, other(&own.job), key, present));
+        }
+        let Some(parent) = job.parent_key().filter(|_| job.dispatched) else { return };
+        if !job.dispatch_idempotency_token.is_empty() {
+            note_in(
+                &mut self.by_token,
+                (parent.clone(), job.dispatch_idempotency_token.clone()),
+                key,
+                present,
+            );
+        }
+        let queue = self.queues.entry(parent.clone()).or_default();
+        if let Some(hold) = job.hold.as_ref().filter(|_| job.is_queued()) {
+            let entry = (hold.queued_index, key.clone());
+            match (queue.waiting.binary_search(&entry), present) {
+                (Err(at), true) => queue.waiting.insert(at, entry),
+                (Ok(at), false) => drop(queue.waiting.remove(at)),
+                _ => {}
+            }
+        } else if job.status != JobStatus::Dead {
+            queue.running = if present { queue.running + 1 } else { queue.running - 1 };
+        }
+        if queue.running == 0 && queue.waiting.is_empty() {
+            self.queues.remove(&parent);
+        }
+    }
+}
+
+fn note_in<K: Ord + Clone>(index: &mut OrdMap<K, OrdSet<JobKey>>, under: K, key: &JobKey, present: bool) {
+    let keys = index.entry(under.clone()).or_default();
+    if present {
+        keys.insert(key.clone());
+    } else {
+        keys.remove(key);
+    }
+    if keys.is_empty() {
+        index.remove(&under);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::job::Hold;
+
+    use super::*;
+
+    #[test]
+    fn a_long_queue_keeps_its_order_when_children_leave_anywhere() {
+        let child = |number: u64| Job {
+            id: format!("p/{number}"),
+            parent_id: "p".into(),
+            dispatched: true,
+            hold: Some(Hold { queued_index: number, ..Hold::default() }.into()),
+            ..Job::default()
+        };
+        let mut links = JobLinks::default();
+        let mut note = |number, present| links.note(&child(number).key(), &child(number), present);
+        // 7,919 is prime, so its multiples visit every number once.
+        let shuffled = || (0..2_000).map(|number| number * 7_919 % 2_000 + 1);
+        shuffled().for_each(|number| note(number, true));
+        shuffled().filter(|number| number % 3 != 0).for_each(|number| note(number, false));
+        let left = links.queues[&JobKey::new("", "p")].waiting.iter().map(|(index, _)| *index);
+        assert!(left.eq((3..=2_000).step_by(3)));
+    }
+}

@@ -1,0 +1,112 @@
+//! Handlers that read CSI volumes and plugins.
+
+mod change;
+mod provider;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use acl::Capability;
+use api::csi::{PluginStub, VolumeStub};
+use http::StatusCode;
+use model::csi::VolumeKey;
+use state::{State, Table};
+
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
+use crate::csi_view;
+use crate::error::ApiError;
+use crate::http::blocking::{self, Found};
+use crate::http::filter_types::{self, FilterView};
+use crate::http::page::{self, Page, Token};
+use crate::message::{Request, Response};
+pub(crate) use change::{create, delete, deregister, detach, register};
+pub(crate) use provider::{create_snapshots, delete_snapshot, external_volumes, snapshots};
+
+/// Any of these lists CSI volumes.
+pub(crate) const LIST: &[Capability] =
+    &[Capability::CsiListVolume, Capability::CsiReadVolume, Capability::CsiMountVolume, Capability::ListJobs];
+
+/// `GET /v1/volumes?type=csi`
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
+    require(rights.namespace(namespace, LIST))?;
+    blocking::read(app, request, &[Table::Volumes], |state, options| {
+        let on_node =
+            Some(request.param("node_id")).filter(|id| !id.is_empty()).map(|id| volumes_of_node(state, id));
+        let mut wanted: Vec<_> = state.csi_volumes(namespace, &options.prefix).collect();
+        wanted.retain(|volume| {
+            rights.namespace(&volume.namespace, LIST)
+                && ["", &volume.plugin_id].contains(&request.param("plugin_id"))
+                && on_node.as_ref().is_none_or(|keys| keys.contains(&volume.key()))
+        });
+        let token = |namespace: &str, id: &str| Token::Text(format!("{namespace}.{id}"));
+        let wanted = page::in_order(wanted, options.reverse, |volume| token(&volume.namespace, &volume.id));
+        let mut plugins = BTreeMap::new();
+        let shown = wanted.into_iter().map(|volume| {
+            let plugin = plugins.entry(&volume.plugin_id);
+            let plugin = plugin.or_insert_with(|| csi_view::plugin(state, &volume.plugin_id, |_| false));
+            VolumeStub::from(csi_view::volume_in_brief(state, volume, plugin))
+        });
+        let view = FilterView::new("*CSIVolume", |volume| filter_types::json(volume));
+        let page =
+            page::take(shown, options, |volume: &VolumeStub| token(&volume.namespace, &volume.id), view);
+        Page::found(page, state.table_index(Table::Volumes), |volume| volume)
+    })
+    .await
+}
+
+/// The volumes that are claimed on a node or attached to it.
+fn volumes_of_node(state: &State, id: &str) -> BTreeSet<VolumeKey> {
+    let Ok(node) = id.parse() else { return BTreeSet::new() };
+    let allocs = state.allocs_of_node(node).filter(|alloc| alloc.occupies());
+    let claimed = allocs.flat_map(|alloc| alloc.csi_claims().map(|claim| claim.key(&alloc.namespace)));
+    claimed.chain(state.volumes_attached_to(node).cloned()).collect()
+}
+
+pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read(app, request, &[Table::Volumes], |state, _| {
+        let index = state.table_index(Table::Volumes);
+        match state.csi_volume(&key_of(request, id)) {
+            Some(volume) => Found::new(csi_view::volume(state, volume), index),
+            None => Found::missing("volume not found", index),
+        }
+    })
+    .await
+}
+
+fn key_of(request: &Request, id: &str) -> VolumeKey {
+    VolumeKey::new(namespace_or_default(request.namespace()), id)
+}
+
+/// What a plugin's counts follow from.
+const PLUGIN_TABLES: &[Table] = &[Table::Volumes, Table::Jobs];
+
+pub(crate) async fn plugins(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    match request.param("type") {
+        "csi" => {}
+        "" => return Ok(Response::json(&[(); 0], request.params.pretty())),
+        _ => return Ok(Response::empty(StatusCode::OK)),
+    }
+    blocking::read(app, request, PLUGIN_TABLES, |state, options| {
+        let ids = state.plugin_ids().into_iter().filter(|id| id.starts_with(&options.prefix));
+        let all = ids.map(|id| PluginStub::from(csi_view::plugin(state, id, |_| false))).collect();
+        let token = |plugin: &PluginStub| Token::Text(plugin.id.clone());
+        let view = FilterView::new("*CSIPlugin", |plugin| filter_types::json(plugin));
+        let page = page::take(page::in_order(all, options.reverse, token).into_iter(), options, token, view);
+        Page::found(page, state.last_index(PLUGIN_TABLES), |plugin| plugin)
+    })
+    .await
+}
+
+pub(crate) async fn plugin(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+    blocking::read(app, request, PLUGIN_TABLES, |state, _| {
+        if !state.plugin_ids().contains(id) {
+            return Found::missing("plugin not found", state.table_index(Table::Volumes));
+        }
+        let shows = |namespace: &str| request.caller.rights.namespace(namespace, &[Capability::ReadJob]);
+        Found::new(csi_view::plugin(state, id, shows), state.last_index(PLUGIN_TABLES))
+    })
+    .await
+}

@@ -1,0 +1,83 @@
+//! Handlers that only pass a question on to a CSI plugin: snapshots, and the storage provider's volumes.
+
+use std::sync::Arc;
+
+use api::csi::{ExternalVolumes, Snapshot, Snapshots};
+use model::csi::Secrets;
+use model::csi::call::{ControllerCall, Reply};
+
+use super::change::{AT_ONCE_MAX, secrets_of};
+use super::key_of;
+use crate::app::App;
+use crate::app::csi::unexpected_reply;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+pub(crate) async fn external_volumes(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (max_entries, starting_token) = page_of(request)?;
+    let call = ControllerCall::ListVolumes { max_entries, starting_token };
+    let reply =
+        app.csi().call_controller(required(request, "plugin_id")?, |can| can.list_volumes, call).await?;
+    let Reply::Volumes { volumes, next_token } = reply else { return Err(unexpected_reply()) };
+    let volumes = Some(volumes.into_iter().map(Into::into).collect());
+    Ok(Response::json(
+        &ExternalVolumes { next_token, volumes, ..Default::default() },
+        request.params.pretty(),
+    ))
+}
+
+pub(crate) async fn snapshots(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (plugin, (max_entries, starting_token)) = (required(request, "plugin_id")?, page_of(request)?);
+    let call = ControllerCall::ListSnapshots { max_entries, starting_token, secrets: secrets_of(request)? };
+    let reply = app.csi().call_controller(plugin, |can| can.list_snapshots, call).await?;
+    let Reply::Snapshots { snapshots, next_token } = reply else { return Err(unexpected_reply()) };
+    let snapshots = Some(snapshots.into_iter().map(|own| Snapshot::of(own, plugin)).collect());
+    Ok(Response::json(&Snapshots { next_token, snapshots, ..Default::default() }, request.params.pretty()))
+}
+
+pub(crate) async fn create_snapshots(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let wanted = api::json::from_slice::<Snapshots>(&request.body)?.snapshots.unwrap_or_default();
+    if !(1..=AT_ONCE_MAX).contains(&wanted.len()) {
+        return Err(ApiError::BadRequest(format!("a request must have 1 to {AT_ONCE_MAX} snapshots")));
+    }
+    let mut made = Vec::new();
+    for snapshot in wanted {
+        let id = &snapshot.source_volume_id;
+        let volume = app.state().csi_volume(&key_of(request, id)).cloned();
+        let volume = volume.ok_or_else(|| ApiError::Server(format!("no such volume {id:?}")))?;
+        let plugin = &volume.plugin_id;
+        if !["", plugin].contains(&snapshot.plugin_id.as_str()) {
+            return Err(ApiError::Server(format!("volume {id} belongs to plugin {plugin}")));
+        }
+        // The name is what makes a repeated call harmless, so the specification requires one.
+        let name = Some(snapshot.name).filter(|name| !name.is_empty()).unwrap_or_else(|| app.mint.id());
+        let secrets = volume.secrets.0.clone().into_iter().chain(snapshot.secrets.unwrap_or_default());
+        let call = ControllerCall::CreateSnapshot {
+            external_id: volume.external_id.clone(),
+            name,
+            secrets: Secrets(secrets.collect()),
+            parameters: snapshot.parameters.unwrap_or_default(),
+        };
+        let reply = app.csi().call_controller(plugin, |can| can.snapshot, call).await?;
+        let Reply::Snapshots { snapshots, .. } = reply else { return Err(unexpected_reply()) };
+        made.extend(snapshots.into_iter().map(|own| Snapshot::of(own, plugin)));
+    }
+    Ok(Response::json(&Snapshots { snapshots: Some(made), ..Default::default() }, request.params.pretty()))
+}
+
+pub(crate) async fn delete_snapshot(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let (plugin, id) = (required(request, "plugin_id")?, required(request, "snapshot_id")?.to_owned());
+    let call = ControllerCall::DeleteSnapshot { id, secrets: secrets_of(request)? };
+    app.csi().call_controller(plugin, |can| can.snapshot, call).await?;
+    Ok(Response::written(app.state().index()))
+}
+
+fn required<'a>(request: &'a Request, name: &str) -> Result<&'a str, ApiError> {
+    let value = Some(request.param(name)).filter(|value| !value.is_empty());
+    value.ok_or_else(|| ApiError::Server(format!("the parameter {name} is required")))
+}
+
+fn page_of(request: &Request) -> Result<(i32, String), ApiError> {
+    let options = request.params.read_options()?;
+    Ok((options.per_page.max(0), request.param("next_token").to_owned()))
+}

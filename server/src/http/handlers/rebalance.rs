@@ -1,0 +1,43 @@
+//! Handlers for `/v1/operator/rebalance`.
+
+use std::sync::Arc;
+
+use acl::Capability;
+use api::rebalance::RebalanceRequest;
+use model::id::JobKey;
+
+use crate::app::App;
+use crate::app::access::require;
+use crate::app::jobs::namespace_or_default;
+use crate::error::ApiError;
+use crate::message::{Request, Response};
+
+pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let id = request.params.get("job").filter(|id| !id.is_empty()).map(str::to_owned);
+    // A job is looked up in one namespace, as everywhere else. Without one, all namespaces are meant.
+    let namespace =
+        if id.is_some() { Some(namespace_or_default(request.namespace())) } else { request.namespace() };
+    let namespace = namespace.filter(|name| !["", "*"].contains(name)).map(str::to_owned);
+    if let Some((namespace, id)) = namespace.as_ref().zip(id.as_ref()) {
+        require(request.caller.rights.namespace(namespace, &[Capability::ReadJob]))?;
+        if app.state().job(&JobKey::new(namespace, id)).is_none() {
+            return Err(ApiError::NotFound("job not found".to_owned()));
+        }
+    }
+    let caller = request.caller.clone();
+    let wanted = move |job: &model::Job| {
+        namespace.as_ref().is_none_or(|name| *name == job.namespace)
+            && id.as_ref().is_none_or(|id| *id == job.id)
+            && caller.rights.namespace(&job.namespace, &[Capability::ReadJob])
+    };
+    let listed = app.jobs().list_moves(request.params.flag("pending")?, wanted).await?;
+    Ok(Response::json(&listed, request.params.pretty()))
+}
+
+pub(crate) async fn begin(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    let body: RebalanceRequest = api::json::from_slice(&request.body)?;
+    for agreed in &body.moves {
+        require(request.caller.rights.namespace(&agreed.namespace, &[Capability::AllocLifecycle]))?;
+    }
+    Ok(Response::json(&app.jobs().begin_moves(body.moves.0).await?, request.params.pretty()))
+}

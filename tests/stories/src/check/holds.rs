@@ -1,0 +1,133 @@
+//! DependenciesComeFirst, QueueKeepsOrder and ForceRunsAgain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::job::{Dependency, DependencyCondition};
+use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobKey, JobStatus, JobType};
+use state::{Event, State};
+
+use super::hangs::Facts;
+use super::{Checker, allocs_of, describe, is_healthy, is_of, on_every_node, verdict};
+
+#[derive(Default)]
+pub(super) struct Ledger {
+    /// For each job, the dependencies of its last registration that have not been met since.
+    unmet: BTreeMap<String, Vec<Dependency>>,
+    has_queues: bool,
+}
+
+impl Checker {
+    pub(crate) fn after_registration(&mut self, state: &State, job: &Job) {
+        self.holds.has_queues |= job.max_running().is_some();
+        let unmet = job.dependencies().filter(|dependency| !may_count_as_met(state, dependency));
+        self.holds.unmet.insert(job.id.clone(), unmet.cloned().collect());
+    }
+
+    pub(super) fn note_holds(&mut self, state: &State, events: &[Event]) {
+        for unmet in self.holds.unmet.values_mut() {
+            unmet.retain(|dependency| !may_count_as_met(state, dependency));
+        }
+        for event in events {
+            // An automatic revert does not wait.
+            if let Event::Deployment(own) = event
+                && own.status_description.contains("rolling back")
+            {
+                self.holds.unmet.remove(&own.job_id);
+            }
+        }
+        for (_, parent, _) in
+            state.jobs().filter(|(_, job, _)| self.holds.has_queues && job.awaits_dispatch())
+        {
+            let Some(most) = parent.max_running() else { continue };
+            let children = || state.jobs().map(|(_, job, _)| job).filter(|job| job.parent_id == parent.id);
+            let busy = children().filter(|job| state.allocs_of_job(&job.key()).any(|own| own.occupies()));
+            let admitted = children().filter(|job| !job.is_queued() && job.status != JobStatus::Dead);
+            let rule = match children().position(|job| job.is_queued()) {
+                _ if busy.count() > most => "more than max_running children run",
+                Some(_) if admitted.count() < most => "a child waits although there is a place",
+                Some(first) if children().skip(first).any(|job| !job.is_queued() && !job.stop) => {
+                    "a child overtakes an earlier one"
+                }
+                _ => continue,
+            };
+            self.breach.get_or_insert(super::Breach {
+                promise: "QueueKeepsOrder",
+                rule,
+                subject: parent.id.clone(),
+            });
+        }
+    }
+
+    pub(super) fn start_has_waited(
+        &mut self,
+        state: &State,
+        before: Option<&Allocation>,
+        alloc: &Allocation,
+    ) {
+        if before.is_some_and(|before| before.job.forced_ns != alloc.job.forced_ns) {
+            self.broken("ForceRunsAgain", "a forced version is updated in place", describe(alloc));
+        }
+        let Some(unmet) = self.holds.unmet.get(&alloc.job_id).filter(|unmet| !unmet.is_empty()) else {
+            return;
+        };
+        let Some((job, group)) = state.job(&alloc.job_key()).zip(alloc.group()) else { return };
+        let mut own = job.depends_on.iter().chain(&group.depends_on);
+        if is_of(job, alloc)
+            && before.is_none_or(|before| !is_of(job, before))
+            && own.any(|own| unmet.contains(own))
+        {
+            self.broken("DependenciesComeFirst", "a version starts before its dependency", describe(alloc));
+        }
+    }
+}
+
+pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
+    for (_, job, _) in state.jobs().filter(|(_, job, _)| job.hold.is_some() && !job.is_queued()) {
+        if job.dependencies().all(|dependency| is_surely_met(state, dependency)) {
+            facts.push(("a job waits although its dependencies are met", job.id.clone()));
+        }
+    }
+}
+
+fn may_count_as_met(state: &State, dependency: &Dependency) -> bool {
+    let to_end = dependency.condition == DependencyCondition::Complete;
+    let unjudged = |alloc: &Allocation| {
+        let is_old = state
+            .node(alloc.node_id)
+            .is_none_or(|node| !node.attributes.contains_key("drover.feature_level"));
+        alloc.deployment_id.is_nil() && (alloc.job.kind != JobType::Service || is_old)
+    };
+    fills(state, dependency, |alloc| match alloc.client_status {
+        ClientStatus::Running => !to_end && verdict(alloc).unwrap_or(unjudged(alloc)),
+        status => status == ClientStatus::Complete,
+    })
+}
+
+fn is_surely_met(state: &State, dependency: &Dependency) -> bool {
+    let Some(job) = state.job(&JobKey::new("default", &dependency.job)) else { return false };
+    let is_well = |alloc: &Allocation| match dependency.condition {
+        DependencyCondition::Complete => {
+            alloc.client_status == ClientStatus::Complete && job.status == JobStatus::Dead
+        }
+        _ => is_healthy(state, alloc),
+    };
+    let mut deployments = state.deployments().filter(|own| own.is_of(job));
+    job.hold.is_none()
+        && deployments.all(|own| own.status == DeploymentStatus::Successful)
+        && allocs_of(state, job.key()).all(|own| own.desired_status != DesiredStatus::Run || is_well(own))
+        && fills(state, dependency, |alloc| is_well(alloc) && alloc.next_allocation.is_nil())
+}
+
+/// True if the other job has allocations that are `ready`, and one in each place that its counts ask for.
+fn fills(state: &State, dependency: &Dependency, ready: impl Fn(&Allocation) -> bool) -> bool {
+    let Some(job) = state.job(&JobKey::new("default", &dependency.job)).filter(|job| !job.stop) else {
+        return false;
+    };
+    let allocs =
+        allocs_of(state, job.key()).filter(|own| is_of(job, own) && own.desired_status == DesiredStatus::Run);
+    let names: BTreeSet<_> =
+        allocs.filter(|own| ready(own)).map(|own| (&own.task_group, &own.name)).collect();
+    let count = |group: &str| names.iter().filter(|(own, _)| *own == group).count() as i64;
+    !names.is_empty()
+        && (on_every_node(job) || job.task_groups.iter().all(|group| count(&group.name) >= group.count))
+}

@@ -1,0 +1,109 @@
+//! SurgeKeepsServing and RebalanceSettles: nothing moves unasked, too fast, or before its replacement is healthy.
+
+use std::collections::BTreeSet;
+
+use model::{AllocId, Allocation, ClientStatus, DeploymentStatus};
+use state::{MoveSteps, State};
+
+use super::hangs::Facts;
+use super::{Checker, allocs_of, describe, is_canary, is_healthy, is_wanted, runs, verdict};
+use crate::machine::Machine;
+
+#[derive(Default)]
+pub(super) struct Ledger {
+    asked: BTreeSet<AllocId>,
+    /// These may run beside their replacements.
+    pub(super) surged: BTreeSet<AllocId>,
+}
+
+impl Checker {
+    pub(crate) fn asked_to_move(&mut self, allocs: impl Iterator<Item = AllocId>) {
+        self.moves.asked.extend(allocs);
+    }
+
+    /// True if a rebalancing of this story has found something to move.
+    pub(crate) fn has_moved(&self) -> bool {
+        !self.moves.asked.is_empty()
+    }
+
+    pub(super) fn move_was_asked(
+        &mut self,
+        state: &State,
+        before: Option<&Allocation>,
+        alloc: &Allocation,
+        now_ns: i64,
+    ) {
+        self.moves.surged.extend(alloc.surges().then_some(alloc.id));
+        let Some(before) = before.filter(|before| !before.is_moving() && alloc.is_moving()) else { return };
+        let Some(node) = state.node(alloc.node_id).filter(|_| !self.given_up.contains_key(&alloc.id)) else {
+            return;
+        };
+        let is_forced =
+            node.drain.as_ref().map_or(!self.moves.asked.contains(&alloc.id), |own| own.forced(now_ns));
+        // A forced drain ends in the command that marks its allocations.
+        let is_forced = is_forced || node.drain.is_none() && node.modify_index == alloc.modify_index;
+        let group = state.job(&alloc.job_key()).and_then(|job| job.group(&alloc.task_group));
+        if node.last_drain.is_none() && !self.moves.asked.contains(&alloc.id) {
+            self.broken("RebalanceSettles", "an allocation moves unasked", describe(alloc));
+        } else if group.is_some_and(|group| group.asks_for_surge())
+            && !(alloc.surges()
+                || is_forced
+                || is_canary(before)
+                || before.asked_move().is_none() && node.drain.is_none())
+            && is_healthy(state, before)
+        {
+            self.broken("SurgeKeepsServing", "a healthy allocation moves without a surge", describe(alloc));
+        }
+    }
+
+    /// Judges the drainer's steps by the state that they were made from.
+    pub(crate) fn before_moves(&mut self, state: &State, steps: &MoveSteps, machines: &[Machine]) {
+        for old in steps.finish.iter().filter_map(|id| state.alloc(*id)) {
+            let takes_over = |new: &Allocation| {
+                let is_old_agent = machines.iter().any(|own| own.id == new.node_id && own.old_agent);
+                let was_judged = verdict(new).unwrap_or(is_old_agent);
+                is_wanted(new) && runs(state, new) && was_judged
+            };
+            if !namesakes(state, old).any(takes_over) {
+                self.broken(
+                    "SurgeKeepsServing",
+                    "a surge ends before its replacement is healthy",
+                    describe(old),
+                );
+            }
+        }
+        for alloc in steps.begin.iter().filter_map(|id| state.alloc(*id)).filter(|own| is_healthy(state, own))
+        {
+            let Some(job) = state.job(&alloc.job_key()) else { continue };
+            let Some(group) = job.group(&alloc.task_group) else { continue };
+            let allocs = allocs_of(state, job.key()).filter(|own| own.task_group == group.name);
+            let staying = allocs.filter(|own| {
+                let goes = own.is_moving() || steps.begin.contains(&own.id) && is_healthy(state, own);
+                is_wanted(own) && own.client_status == ClientStatus::Running && !goes
+            });
+            let names: BTreeSet<_> = staying.map(|own| &own.name).collect();
+            let most = group.migrate.as_ref().map_or(1, |migrate| migrate.max_parallel);
+            let is_deployed = self.deployments_of(job).all(|own| own.status == DeploymentStatus::Successful);
+            if is_deployed && group.count - names.len() as i64 > most {
+                self.broken("Availability", "a rebalancing moves more than max_parallel", describe(alloc));
+            }
+        }
+    }
+}
+
+pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
+    for old in state.allocs().filter(|own| own.surges() && runs(state, own)) {
+        let newest = namesakes(state, old).filter(|own| own.desired_status == old.desired_status);
+        if newest
+            .max_by_key(|own| own.create_index)
+            .is_some_and(|new| is_healthy(state, new) && !is_canary(new))
+        {
+            facts.push(("a surge goes on although its replacement is healthy", describe(old)));
+        }
+    }
+}
+
+/// The later allocations of the same name.
+fn namesakes<'a>(state: &'a State, old: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {
+    state.allocs().map(|own| &**own).filter(|own| own.name == old.name && own.create_index > old.create_index)
+}

@@ -1,0 +1,68 @@
+//! Does what a client agent does with its grants.
+
+use model::csi::Trouble;
+use model::csi::call::Call;
+use model::csi::grant::Verdict;
+use model::{AllocId, NodeId};
+
+use crate::world::World;
+
+impl World {
+    /// Mounts what is granted and unmounts what has ended. Returns the allocations that still lack a volume.
+    pub(crate) fn mount_volumes(&mut self, at: usize) -> Vec<AllocId> {
+        let (machine, storage) = (&mut self.machines[at], &mut self.storage);
+        let node = machine.id;
+        if machine.node.csi_nodes.is_empty() {
+            return Vec::new();
+        }
+        if machine.connected() {
+            storage.told.insert(node, self.state.volumes_for_agent(node));
+        }
+        let unmounts = storage.works("unmount").is_ok() || machine.dead;
+        let goes_on = |alloc: &AllocId| machine.processes.get(alloc).is_some_and(|process| !process.ended());
+        storage.mounts.retain(|(own, _, alloc), _| *own != node || goes_on(alloc) || !unmounts);
+        let mut waiting = Vec::new();
+        for (id, process) in &mut machine.processes {
+            let alloc = process.alloc.clone();
+            for claim in alloc.csi_claims() {
+                let mount = (node, claim.source.clone(), *id);
+                let grant = storage
+                    .told
+                    .get(&node)
+                    .and_then(|told| told.grants.iter().find(|own| own.alloc_id == *id));
+                let is_attached = storage.disks.get(&claim.source).is_some_and(|nodes| nodes.contains(&node));
+                let is_stale = |attachment| {
+                    let mut mounts = storage.mounts.iter();
+                    mounts.any(|((own, id, _), (earlier, _))| {
+                        *own == node && *id == claim.source && *earlier != attachment
+                    })
+                };
+                match grant.map(|grant| &grant.verdict) {
+                    _ if process.ended() || storage.mounts.contains_key(&mount) => {}
+                    Some(Verdict::Mount(own))
+                        if is_attached && !is_stale(own.attachment) && storage.works("mount").is_ok() =>
+                    {
+                        storage.mounts.insert(mount.clone(), (own.attachment, !claim.request.read_only));
+                    }
+                    Some(Verdict::Hindered(trouble)) if trouble.permanent => process.fail(self.now_ns),
+                    _ => waiting.push(*id),
+                }
+                process.has_mounts = storage.mounts.contains_key(&mount);
+            }
+        }
+        waiting
+    }
+
+    /// The agent's answer to the leader.
+    pub(super) fn release(&self, node: NodeId, call: &Call) -> Result<(), Trouble> {
+        let Call::Release { volume, attachment } = call else { return Ok(()) };
+        let answers = self.machines.iter().any(|machine| machine.id == node && machine.connected());
+        let knows = self
+            .storage
+            .told
+            .get(&node)
+            .is_some_and(|told| told.releasing.contains(&(volume.clone(), *attachment)));
+        let is_mounted = self.storage.mounts.keys().any(|(own, id, _)| *own == node && *id == volume.id);
+        if answers && knows && !is_mounted { Ok(()) } else { Err(Trouble::new("release", "not yet")) }
+    }
+}

@@ -1,0 +1,59 @@
+//! `depends_on`.
+
+use tests::eventually::eventually;
+
+use super::once;
+use crate::job_file::{block, service, update};
+use crate::site::Site;
+
+#[tokio::test]
+async fn a_service_waits_for_a_batch_job_that_does_not_exist_yet() {
+    let site = Site::start(1).await;
+    let needs_schema = block("depends_on \"schema\"", r#"condition = "complete""#);
+    site.save(&service("api").with(update("")).with_on_job(needs_schema));
+    site.prints("job run api", 0, "schema").await;
+    site.run(&service("web").with(update("")).with("depends_on \"api\" {}")).await;
+    site.prints("job status api", 0, "schema").await;
+    site.prints("job explain web", 0, "api").await;
+    site.prints("job wait -timeout=300ms api", 1, "did not reach").await;
+    assert!(site.page("/ui/jobs/api@default").await.contains("schema (complete)"));
+
+    site.save(&once("schema", "true").with_on_job("depends_on \"web\" {}"));
+    site.prints("job run schema", 1, "cycle").await;
+
+    site.save(&once("schema", format!("[ -e {} ]", site.file("mended"))));
+    site.prints("job run -attach schema", 1, "has failed").await;
+    site.prints("job explain api", 0, "failed").await;
+    assert!(site.page("/ui/jobs?search=api").await.contains("Needs attention"));
+    assert!(site.evaluated("api").await.allocs.is_empty());
+
+    site.write("mended", "");
+    site.prints("job run -attach -force schema", 0, "").await;
+    site.until("web", "its start", |web| web.live().len() == 1).await;
+    assert_eq!(site.see("api").await.deployment(0), "successful");
+    site.await_attention(false).await;
+}
+
+#[tokio::test]
+async fn a_service_that_has_restarted_is_not_healthy_until_it_is_judged_again() {
+    let site = Site::start(1).await;
+    let db = |time: &str| {
+        let rules = format!(r#"health_check = "task_states", min_healthy_time = "{time}""#);
+        service("db").with(update("max_parallel = 0")).with(block("migrate", &rules))
+    };
+    site.run(&db("100ms")).await;
+    site.until("db", "the verdict", |db| db.healthy(0).len() == 1).await;
+    // The long time comes with an update in place, and counts only for the next verdict.
+    site.run(&db("1m")).await;
+    let before = site.until("db", "the update", |db| db.healthy(1).len() == 1).await;
+    site.prints(&format!("alloc restart {}", before.live()[0].id), 0, "").await;
+    let path = format!("/v1/allocation/{}", before.live()[0].id);
+    eventually("the restart", || async {
+        let task = site.get(&path).await["TaskStates"]["t"].take();
+        (task["Restarts"] == 1 && task["State"] == "running").then_some(())
+    })
+    .await;
+    site.run(&service("web").with(update("")).with("depends_on \"db\" {}")).await;
+    site.prints("job scale -detach web 2", 0, "db").await;
+    assert!(site.evaluated("web").await.allocs.is_empty());
+}
