@@ -169,7 +169,8 @@ async fn initialize(inner: &Inner) {
 async fn join(inner: &Inner, leader: Option<Member>) {
     let mut next = leader.or_else(|| reported_leader(inner));
     for _redirect in 0..MAX_REDIRECTS {
-        let Some(leader) = next.take() else { return };
+        // The notice of a removal may have come since this round began.
+        let Some(leader) = next.take().filter(|_| !inner.identity.has_left()) else { return };
         let reply = if leader.id == inner.me.id {
             Ok(membership::join(inner, inner.me.clone()).await)
         } else {

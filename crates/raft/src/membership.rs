@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use openraft::ChangeMembers;
 use openraft::error::{ChangeMembershipError, ClientWriteError, RaftError};
+use tokio::sync::MutexGuard;
 use tokio::time::Instant;
 use tonic::Status;
 
-use crate::feature_level;
+use crate::feature_level::{self, AgreedLevel};
 use crate::identity::IdentityError;
 use crate::inner::Inner;
 use crate::leadership::{member_of, members_of};
@@ -79,6 +80,9 @@ pub(crate) async fn join(inner: &Inner, member: Member) -> JoinReply {
     let Ok(agreed) = inner.change.try_lock() else {
         return JoinReply::Busy;
     };
+    if !may_change(inner) {
+        return JoinReply::NotLeader { leader: None };
+    }
     if let Some(objection) = feature_level::objection(inner, &agreed, &member) {
         if let JoinReply::Refused { why } = &objection
             && inner.may_log(member.id)
@@ -99,6 +103,12 @@ pub(crate) async fn join(inner: &Inner, member: Member) -> JoinReply {
             JoinReply::Busy
         }
     }
+}
+
+/// A leader that has removed itself goes on leading until openraft's next tick, and must change no membership in that
+/// time: it would take itself back in. Ask while you hold `inner.change`.
+fn may_change(inner: &Inner) -> bool {
+    is_leader(&inner.core) && member_of(&inner.core.metrics().borrow(), inner.me.id).is_some()
 }
 
 /// A wiped server comes back under its name with a new id; a living one keeps its name.
@@ -201,13 +211,14 @@ async fn caught_up(inner: &Inner, id: u64) -> bool {
 /// Removes a server and notifies it; it stays out until its directory is wiped. A server that misses the notice rejoins
 /// at its next start.
 pub(crate) async fn remove(inner: &Inner, id: u64) -> Result<(), MemberError> {
-    let member = member_of(&inner.core.metrics().borrow(), id);
-    drop_member(inner, id).await?;
+    // The turn lasts until the server has the notice, because it may see its removal first and ask to join.
+    let _one_at_a_time = take_turn(inner).await?;
+    let member = take_out(inner, id).await?;
     // Nothing is replicated to a removed server, so it needs its own message.
-    let told: Result<(), Status> = match member {
-        Some(_) if id == inner.me.id => leave(inner).map_err(|error| Status::internal(error.to_string())),
-        Some(member) => call(&inner.peers, &member.rpc_addr, id, Method::Leave, (), LEAVE_TIMEOUT).await,
-        None => Ok(()),
+    let told: Result<(), Status> = if id == inner.me.id {
+        leave(inner).map_err(|error| Status::internal(error.to_string()))
+    } else {
+        call(&inner.peers, &member.rpc_addr, id, Method::Leave, (), LEAVE_TIMEOUT).await
     };
     if let Err(status) = told {
         tracing::info!(id, %status, "cannot notify a removed server");
@@ -222,23 +233,34 @@ pub(crate) fn leave(inner: &Inner) -> Result<(), IdentityError> {
 
 /// Takes a server out of the membership, voter or not. If it lives, it joins again.
 pub(crate) async fn drop_member(inner: &Inner, id: u64) -> Result<(), MemberError> {
+    let _one_at_a_time = take_turn(inner).await?;
+    take_out(inner, id).await.map(|_member| ())
+}
+
+/// Waits for the right to change the membership. A joining server retries, but an operator does not.
+async fn take_turn(inner: &Inner) -> Result<MutexGuard<'_, AgreedLevel>, MemberError> {
     if !is_leader(&inner.core) {
         return Err(MemberError::NotLeader);
     }
-    // A joining server retries but an operator does not, so wait for the lock.
     let turn = tokio::time::timeout(CHANGE, inner.change.lock()).await;
-    let _one_at_a_time = turn.map_err(|_elapsed| MemberError::Busy)?;
+    let turn = turn.map_err(|_elapsed| MemberError::Busy)?;
+    may_change(inner).then_some(turn).ok_or(MemberError::NotLeader)
+}
+
+/// Returns the member that is gone.
+async fn take_out(inner: &Inner, id: u64) -> Result<Member, MemberError> {
     let members = members_of(&inner.core.metrics().borrow());
     let member = members.iter().find(|member| member.id == id).ok_or(MemberError::Unknown(id))?;
-    if !member.voter {
-        return within(inner.core.change_membership(ChangeMembers::RemoveNodes([id].into()), false)).await;
-    }
     let voters: BTreeSet<u64> =
         members.iter().filter(|member| member.voter && member.id != id).map(|member| member.id).collect();
-    if voters.is_empty() {
+    if !member.voter {
+        within(inner.core.change_membership(ChangeMembers::RemoveNodes([id].into()), false)).await?;
+    } else if voters.is_empty() {
         return Err(MemberError::LastVoter);
+    } else {
+        within(inner.core.change_membership(voters, false)).await?;
     }
-    within(inner.core.change_membership(voters, false)).await
+    Ok(member.clone())
 }
 
 async fn within<T>(change: impl Future<Output = Result<T, ChangeError>>) -> Result<(), MemberError> {

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use raft::StartError;
+use raft::{MemberError, StartError};
 
 use crate::server::{Server, eventually, leader, noop, settle, stop_all, three, write};
 
@@ -91,6 +91,18 @@ async fn a_fourth_server_joins_and_is_removed_again() {
     };
     servers[at].raft().remove_member(gone).await.unwrap();
     assert_eq!(servers[at].raft().members().len(), 3);
+    stop_all(&mut servers).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_that_has_removed_itself_changes_no_membership() {
+    let mut servers = three([0, 1, 2], |_| {}).await;
+    let at = leader(&servers).await;
+    let (removed, other) = (servers[at].raft(), servers[(at + 1) % 3].raft());
+    removed.remove_member(removed.server_id()).await.unwrap();
+    // openraft still calls it the leader.
+    assert_eq!(removed.remove_member(other.server_id()).await, Err(MemberError::NotLeader));
+    eventually("two members", || other.members().len() == 2).await;
     stop_all(&mut servers).await;
 }
 
