@@ -116,3 +116,16 @@ async fn usage_is_read_through_the_server_that_holds_the_session() {
     eventually("a registration", || cluster.put(0, "/v1/jobs", &web)).await;
     until(&cluster, "/v1/job/web/scale", |status| status["TaskGroups"]["g"]["Running"] == 2).await;
 }
+
+#[tokio::test]
+async fn the_usage_of_a_group_is_unknown_while_one_of_its_nodes_is_disconnected() {
+    let setup = Setup { server_lines: "autoscaling {\nenabled = true\n}\n".into(), ..Setup::default() };
+    let mut cluster = Cluster::start_with(bin(), &std::env::temp_dir(), 1, 1, &setup).await.unwrap();
+    let strategy = json!([{ "threshold": [{ "lower_bound": 0, "value": 1, "within_bounds_trigger": 1 }] }]);
+    let mut web = job("web", "0s", &json!({ "query": "sum_memory", "strategy": strategy }));
+    web["Job"]["TaskGroups"][0]["Disconnect"] = json!({ "LostAfter": 3_600_000_000_000_i64 });
+    eventually("a registration", || cluster.put(0, "/v1/jobs", &web)).await;
+    until(&cluster, "/v1/job/web/deployment", |deployment| deployment["Status"] == "successful").await;
+    cluster.kill(1).unwrap();
+    assert_eq!(says(&cluster, "web", "its node is disconnected").await, 1);
+}

@@ -42,6 +42,8 @@ pub struct Restart {
     pub judged: u64,
     /// That verdict was bad, or the allocation replaces one whose turn went wrong, and it has not been healthy since.
     pub suspect: bool,
+    /// The newest change that gets no turn, because the allocation that had stopped its round was removed.
+    pub given_up: u64,
 }
 
 /// What an agent says about those restarts.
@@ -62,15 +64,28 @@ impl Restart {
         self.granted > self.judged
     }
 
-    /// True if a change is newer than every turn so far.
+    /// True if a change is newer than every turn so far, and waits for its own.
     pub fn is_owed(&self) -> bool {
-        self.wanted > self.granted.max(self.judged)
+        self.wanted > self.granted.max(self.judged).max(self.given_up)
+    }
+
+    /// True if the newest change gets no turn.
+    pub fn is_given_up(&self) -> bool {
+        self.wanted > self.granted.max(self.judged) && !self.is_owed()
     }
 }
 
 impl Allocation {
     pub fn restart(&self) -> Restart {
         self.pacing.as_ref().map(|pacing| pacing.restart).unwrap_or_default()
+    }
+
+    /// True if it has ended after a bad turn, or failed in its turn, and nothing has replaced it.
+    pub fn left_bad_turn(&self) -> bool {
+        let restart = self.restart();
+        (restart.suspect || restart.has_turn() && self.awaits_rescheduling())
+            && self.terminal()
+            && self.next_allocation.is_nil()
     }
 
     pub fn asked_move(&self) -> Option<AskedMove> {

@@ -53,6 +53,8 @@ pub fn dependencies(state: &State, job: &Job, hold: &Hold) -> Vec<Notice> {
             Some(Unmet::Launcher) => (true, " That job only launches others, so it never will be."),
             Some(Unmet::Endless) => (true, " That job is no batch job, so it never will be."),
             Some(Unmet::Failed) => (true, " That job has failed."),
+            Some(Unmet::Empty) => (true, " That job has a count of 0."),
+            Some(Unmet::Unhealthy) => (true, " That job has an unhealthy allocation."),
             Some(Unmet::Held) => (false, " That job is waiting itself."),
             Some(Unmet::UnderWay) | None => (false, ""),
         };
@@ -120,7 +122,8 @@ fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
         .find(|alloc| alloc.terminal() || alloc.restart().judged == 0 || !alloc.restart().has_turn())
     {
         let why = match alloc.restart().judged {
-            _ if alloc.terminal() => "has failed",
+            _ if alloc.awaits_rescheduling() => "has failed",
+            _ if alloc.terminal() => "has ended after a restart that went wrong",
             0 => "replaces one whose restart went wrong, and is not healthy yet",
             _ => "was unhealthy after its restart",
         };
@@ -128,6 +131,14 @@ fn round(state: &State, job: &Job, group: &TaskGroup) -> Option<Notice> {
             "The rolling restart of group \"{name}\" has stopped with {waiting} left, because {} on {} {why}. It goes \
              on when that one is healthy after another change, or has a healthy replacement.",
             alloc.name, alloc.node_name
+        );
+        return Some(notice(true, text));
+    }
+    if !round.given_up.is_empty() {
+        let text = format!(
+            "The rolling restart of group \"{name}\" was given up with {} left, because the allocation that had \
+             stopped it was removed. The next change begins a new round, and `drover job run -force` replaces all.",
+            counted(round.given_up.len(), "allocation")
         );
         return Some(notice(true, text));
     }

@@ -11,19 +11,18 @@ use super::eval::pending_eval;
 impl Tx<'_> {
     /// What a version that is being registered has to wait for.
     pub(super) fn first_hold(&self, job: &Job, existing: Option<&Job>) -> Option<Hold> {
+        self.queue_hold(job, existing).or_else(|| self.state.dependency_hold(job, None))
+    }
+
+    /// A child keeps its place in the queue through a new version. One that had ended goes to the back.
+    pub(super) fn queue_hold(&self, job: &Job, existing: Option<&Job>) -> Option<Hold> {
         if let Some(queued) = existing.filter(|old| old.is_queued() && !job.stop) {
             return queued.hold.as_deref().cloned();
         }
         let needs_place = !job.stop && existing.is_none_or(|old| old.status == JobStatus::Dead);
-        if let Some((most, parent)) =
-            self.state.queue_limit(job).filter(|_| needs_place).zip(job.parent_key())
-        {
-            let (running, waiting) = self.state.queue_lengths(&parent);
-            if running >= most || waiting > 0 {
-                return Some(Hold { queued_index: self.index, ..Hold::default() });
-            }
-        }
-        self.state.dependency_hold(job, None)
+        let most = self.state.queue_limit(job).filter(|_| needs_place)?;
+        let (running, waiting) = self.state.queue_lengths(&job.parent_key()?);
+        (running >= most || waiting > 0).then(|| Hold { queued_index: self.index, ..Hold::default() })
     }
 
     /// Lets as many children out of this job's queue as may run.

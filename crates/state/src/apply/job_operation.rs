@@ -125,6 +125,7 @@ impl Tx<'_> {
         };
         let mut eval_id = EvalId::NIL;
         if let Some(count) = count {
+            let hold = self.queue_hold(&job, Some(&job)).map(Box::new).or_else(|| job.hold.clone());
             let mut job = Job {
                 version: job.version + 1,
                 stable: false,
@@ -133,6 +134,7 @@ impl Tx<'_> {
                 submit_time_ns: self.now_ns,
                 modify_index: self.index,
                 job_modify_index: self.index,
+                hold,
                 ..(*job).clone()
             };
             if let Some(group) = job.task_groups.iter_mut().find(|own| own.name == group) {

@@ -5,28 +5,44 @@ use model::id::JobKey;
 use model::{Allocation, ClientStatus, TaskGroup};
 
 use super::Tx;
+use crate::Round;
 
 impl Tx<'_> {
     pub(super) fn grant_restarts(&mut self, key: &JobKey) {
-        if !self.state.allocs.is_owed_restarts(key) {
+        if !self.state.allocs.has_open_round(key) {
             return;
         }
         let Some(job) = self.state.job(key).filter(|job| !job.stop).cloned() else { return };
-        let mut granted: Vec<Allocation> = Vec::new();
-        for group in &job.task_groups {
-            let round = self.state.round(&job, group);
-            let room = group.restarts_at_once().saturating_sub(round.in_turn.len());
-            let answers = |alloc: &Allocation| alloc.client_status != ClientStatus::Unknown;
-            let may_go = |alloc: &Allocation| round.stopped_by.is_empty() || alloc.restart().suspect;
-            let next = round.waiting.iter().filter(|alloc| answers(alloc) && may_go(alloc));
-            granted.extend(next.take(room).map(|alloc| Allocation::clone(alloc)));
-        }
-        for mut alloc in granted {
-            alloc.change_pacing(|pacing| pacing.restart.granted = pacing.restart.wanted);
-            alloc.modify_time_ns = self.now_ns;
-            self.put_alloc(alloc, true);
+        let rounds = job.task_groups.iter().map(|group| (self.state.round(&job, group), group));
+        let changes: Vec<_> = rounds.flat_map(|(round, group)| next_steps(&round, group)).collect();
+        for (mut alloc, restart) in changes {
+            let is_granted = restart.granted != alloc.restart().granted;
+            alloc.change_pacing(|pacing| pacing.restart = restart);
+            if is_granted {
+                alloc.modify_time_ns = self.now_ns;
+            }
+            self.put_alloc(alloc, is_granted);
         }
     }
+}
+
+/// The allocations whose part in the round changes now, each with its new part.
+fn next_steps(round: &Round<'_>, group: &TaskGroup) -> Vec<(Allocation, Restart)> {
+    let step = |alloc: &Allocation, change: fn(Restart) -> Restart| (alloc.clone(), change(alloc.restart()));
+    let closed = |own: Restart| Restart { judged: own.judged.max(own.granted), suspect: false, ..own };
+    let mut steps: Vec<_> = round.removed.iter().map(|alloc| step(alloc, closed)).collect();
+    // No allocation is left that could show the change to be good, so it must not reach the healthy ones.
+    if !round.removed.is_empty() && round.stopped_by.is_empty() {
+        let given_up = |own: Restart| Restart { given_up: own.wanted, ..own };
+        steps.extend(round.waiting.iter().map(|alloc| step(alloc, given_up)));
+        return steps;
+    }
+    let room = group.restarts_at_once().saturating_sub(round.in_turn.len());
+    let answers = |alloc: &Allocation| alloc.client_status != ClientStatus::Unknown;
+    let may_go = |alloc: &Allocation| round.stopped_by.is_empty() || alloc.restart().suspect;
+    let next = round.waiting.iter().filter(|alloc| answers(alloc) && may_go(alloc)).take(room);
+    steps.extend(next.map(|alloc| step(alloc, |own| Restart { granted: own.wanted, ..own })));
+    steps
 }
 
 /// Applies what an agent says about restarts. `alloc` already has the rest of the report.
@@ -52,7 +68,7 @@ pub(super) fn inherit(previous: &Allocation, alloc: &mut Allocation) {
     if (before.suspect || before.has_turn()) && alloc.group().is_some_and(TaskGroup::has_rolling_templates) {
         let change = before.wanted.max(before.granted);
         alloc.change_pacing(|pacing| {
-            pacing.restart = Restart { wanted: change, granted: change, judged: 0, suspect: true }
+            pacing.restart = Restart { wanted: change, granted: change, suspect: true, ..Restart::default() }
         });
     }
 }

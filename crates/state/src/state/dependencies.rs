@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use model::id::JobKey;
 use model::injected_faults::{self, Bug};
 use model::job::{Dependency, DependencyCondition, Hold};
-use model::service_registration::Health;
 use model::{
     Allocation, ClientStatus, DeploymentStatus, DesiredStatus, FeatureLevel, Job, JobStatus, JobType, NodeId,
 };
@@ -21,10 +20,14 @@ pub enum Unmet {
     Launcher,
     /// A service or system job never completes.
     Endless,
+    /// Every group has a count of 0.
+    Empty,
     /// The job itself waits.
     Held,
     /// Its deployment has failed, or it is dead without having succeeded.
     Failed,
+    /// No deployment is under way, and an allocation runs with a bad verdict or a failing check.
+    Unhealthy,
     UnderWay,
 }
 
@@ -40,10 +43,14 @@ impl State {
             () if job.stop => Unmet::Stopped,
             () if job.launches_children() => Unmet::Launcher,
             () if to_end && !matches!(job.kind, JobType::Batch | JobType::Sysbatch) => Unmet::Endless,
+            () if job.task_groups.iter().all(|group| group.count == 0) => Unmet::Empty,
             () if job.hold.is_some() => Unmet::Held,
             () if to_end && !is_dead || deployment.is_some_and(DeploymentStatus::active) => Unmet::UnderWay,
             () if self.is_whole(job) => return None,
             () if is_dead || deployment == Some(DeploymentStatus::Failed) => Unmet::Failed,
+            () if self.allocs_of_job(&key).any(|own| !own.terminal() && self.is_unhealthy(own)) => {
+                Unmet::Unhealthy
+            }
             () => Unmet::UnderWay,
         })
     }
@@ -81,7 +88,7 @@ impl State {
         injected_faults::is_active(Bug::DependencyOnlyRuns)
             || alloc.verdict().unwrap_or(!is_judged)
                 && !alloc.pacing.as_ref().is_some_and(|own| own.is_judged_again)
-                && self.services_of_alloc(alloc.id).all(|service| service.health() != Health::Critical)
+                && !self.is_unhealthy(alloc)
     }
 
     /// What a version waits for in other jobs. Given what it waited for `before`, it gains no group, and work that was

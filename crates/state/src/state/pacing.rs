@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use model::id::JobKey;
 use model::injected_faults::{self, Bug};
+use model::service_registration::Health;
 use model::{Allocation, ClientStatus, Job, JobType, NodeId, TaskGroup};
 
 use super::State;
@@ -18,6 +19,10 @@ pub struct Round<'a> {
     pub stopped_by: Vec<&'a Arc<Allocation>>,
     /// They wait for a turn, in the order in which they get it.
     pub waiting: Vec<&'a Arc<Allocation>>,
+    /// They had stopped the round, and the group needs no replacement for them.
+    pub removed: Vec<&'a Arc<Allocation>>,
+    /// Their newest change gets no turn.
+    pub given_up: Vec<&'a Arc<Allocation>>,
 }
 
 impl State {
@@ -53,6 +58,12 @@ impl State {
         newer.max_by_key(|other| other.create_index)
     }
 
+    /// True after a bad verdict, and while a check fails.
+    pub(super) fn is_unhealthy(&self, alloc: &Allocation) -> bool {
+        alloc.verdict() == Some(false)
+            || self.services_of_alloc(alloc.id).any(|service| service.health() == Health::Critical)
+    }
+
     pub fn round(&self, job: &Job, group: &TaskGroup) -> Round<'_> {
         let key = job.key();
         let allocs = || {
@@ -64,19 +75,25 @@ impl State {
         };
         let live = allocs().filter(|alloc| !alloc.terminal() && !alloc.is_canary() && !alloc.surges());
         let filled: BTreeSet<_> = live.map(|alloc| place(alloc)).collect();
+        let count = group.count.unsigned_abs();
         let leaves_gap = |alloc: &Allocation| {
-            alloc.awaits_rescheduling()
-                && alloc.next_allocation.is_nil()
-                && alloc.index() < Some(group.count.unsigned_abs())
-                && !filled.contains(&place(alloc))
+            let is_needed = if job.kind == JobType::System {
+                alloc.awaits_rescheduling()
+            } else {
+                (filled.len() as u64) < count
+            };
+            is_needed && alloc.index() < Some(count) && !filled.contains(&place(alloc))
+        };
+        // The stand-in has inherited its part in the round.
+        let has_stand_in = |alloc: &Allocation| {
+            alloc.client_status == ClientStatus::Unknown && !alloc.next_allocation.is_nil()
         };
         let mut round = Round::default();
-        for alloc in allocs().filter(|alloc| alloc.pacing.is_some()) {
+        for alloc in allocs().filter(|alloc| alloc.pacing.is_some() && !has_stand_in(alloc)) {
             let restart = alloc.restart();
             if alloc.terminal() {
-                round
-                    .stopped_by
-                    .extend(((restart.has_turn() || restart.suspect) && leaves_gap(alloc)).then_some(alloc));
+                let list = if leaves_gap(alloc) { &mut round.stopped_by } else { &mut round.removed };
+                list.extend(alloc.left_bad_turn().then_some(alloc));
                 continue;
             }
             let suspect = restart.suspect && !injected_faults::is_active(Bug::RoundIgnoresVerdict);
@@ -85,11 +102,13 @@ impl State {
                 round.in_turn.push(alloc);
             } else if restart.is_owed() {
                 round.waiting.push(alloc);
+            } else if restart.is_given_up() {
+                round.given_up.push(alloc);
             }
         }
         // The service relies least on those that are not well, and the change may mend them.
         round.waiting.sort_by_key(|alloc| {
-            let is_well = alloc.client_status == ClientStatus::Running && alloc.verdict() != Some(false);
+            let is_well = alloc.client_status == ClientStatus::Running && !self.is_unhealthy(alloc);
             (!alloc.restart().suspect, is_well, alloc.index())
         });
         round

@@ -23,8 +23,8 @@ pub(crate) struct Allocs {
     by_awaited: OrdSet<(AllocId, AllocId)>,
     /// Those that occupy their nodes, and surge or have been asked to move.
     pub(crate) moving: OrdSet<(JobKey, AllocId)>,
-    /// Those that should run and are owed a restart.
-    pub(crate) owed_restarts: OrdSet<(JobKey, AllocId)>,
+    /// Those that are owed a restart, or have ended after a bad one.
+    pub(crate) in_open_round: OrdSet<(JobKey, AllocId)>,
 }
 
 const FIRST: AllocId = AllocId::NIL;
@@ -67,8 +67,8 @@ impl Allocs {
         if alloc.occupies() && (alloc.surges() || alloc.asked_move().is_some()) {
             self.moving.insert((alloc.job_key(), alloc.id));
         }
-        if !alloc.terminal() && alloc.restart().is_owed() {
-            self.owed_restarts.insert((alloc.job_key(), alloc.id));
+        if !alloc.terminal() && alloc.restart().is_owed() || alloc.left_bad_turn() {
+            self.in_open_round.insert((alloc.job_key(), alloc.id));
         }
     }
 
@@ -76,7 +76,7 @@ impl Allocs {
         self.by_eval.remove(&(alloc.eval_id, alloc.id));
         if alloc.pacing.is_some() {
             self.moving.remove(&(alloc.job_key(), alloc.id));
-            self.owed_restarts.remove(&(alloc.job_key(), alloc.id));
+            self.in_open_round.remove(&(alloc.job_key(), alloc.id));
         }
         for before in &alloc.awaits {
             self.by_awaited.remove(&(*before, alloc.id));
@@ -97,9 +97,9 @@ impl Allocs {
         Some(old)
     }
 
-    pub(crate) fn is_owed_restarts(&self, key: &JobKey) -> bool {
-        !self.owed_restarts.is_empty()
-            && self.owed_restarts.range((key.clone(), FIRST)..=(key.clone(), LAST)).next().is_some()
+    pub(crate) fn has_open_round(&self, key: &JobKey) -> bool {
+        !self.in_open_round.is_empty()
+            && self.in_open_round.range((key.clone(), FIRST)..=(key.clone(), LAST)).next().is_some()
     }
 
     pub(crate) fn waiting_for(&self, before: AllocId) -> impl Iterator<Item = AllocId> {

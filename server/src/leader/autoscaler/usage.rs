@@ -9,7 +9,7 @@ use bytes::Bytes;
 use controllers::autoscale::{Usage, running};
 use futures::{FutureExt, StreamExt, TryStreamExt};
 use http::{HeaderMap, Method};
-use model::{Allocation, JobKey};
+use model::{Allocation, ClientStatus, JobKey};
 use tokio::time::Instant;
 
 use super::sources::SourceError;
@@ -56,6 +56,15 @@ impl Usages {
 async fn measure(app: &Arc<App>, job: &JobKey, group: &str) -> Measured {
     let allocs: Vec<Arc<Allocation>> = {
         let state = app.state();
+        // The others' usage would stand for the whole group's.
+        let is_missing = |alloc: &Allocation| {
+            let is_unknown = alloc.client_status == ClientStatus::Unknown && !alloc.terminal();
+            alloc.task_group == group && is_unknown && alloc.next_allocation.is_nil()
+        };
+        if let Some(alloc) = state.allocs_of_job(job).find(|alloc| is_missing(alloc)) {
+            let why = "its node is disconnected".to_owned();
+            return Err(SourceError::NoUsage { alloc: alloc.name.clone(), why });
+        }
         state.job(job).into_iter().flat_map(|job| running(&state, job, group)).cloned().collect()
     };
     // Another server may hold an agent's session, and checks the request like any other.

@@ -1,6 +1,6 @@
 //! RestartsTakeTurns: few allocations restart for a template at a time, and none after one was unhealthy.
 
-use model::{AllocUpdate, Allocation};
+use model::{AllocUpdate, Allocation, ClientStatus, DesiredStatus};
 use state::State;
 
 use super::hangs::Facts;
@@ -30,29 +30,42 @@ impl Checker {
             .group(&alloc.task_group)
             .and_then(|group| group.update.as_ref())
             .map_or(0, |own| own.max_parallel);
-        let live = || group_of(state, alloc).filter(|own| is_wanted(own));
+        let live = || group_of(state, alloc).filter(|own| takes_part(own));
+        let is_removed_now = |own: &Allocation| {
+            own.desired_status == DesiredStatus::Stop
+                && own.alloc_modify_index == alloc.alloc_modify_index
+                && own.next_allocation.is_nil()
+        };
+        let mut holders = live().chain(group_of(state, alloc).filter(|own| is_removed_now(own)));
         let in_turn = live().filter(|own| own.restart().granted > own.restart().judged).count() as i64;
         if most > 0 && in_turn > most {
             self.broken("RestartsTakeTurns", "more than max_parallel restart", describe(alloc));
-        } else if !alloc.restart().suspect && live().any(|own| self.sick.contains(&own.id)) {
+        } else if !alloc.restart().suspect && holders.any(|own| self.sick.contains(&own.id)) {
             self.broken("RestartsTakeTurns", "a round goes on after an unhealthy restart", describe(alloc));
         }
     }
 }
 
 pub(super) fn needless_waits(state: &State, facts: &mut Facts) {
-    for alloc in state.allocs().filter(|own| own.restart().wanted > own.restart().judged && runs(state, own))
-    {
+    let waits = |own: &Allocation| own.restart().wanted > own.restart().judged.max(own.restart().given_up);
+    for alloc in state.allocs().filter(|own| waits(own) && runs(state, own)) {
         let holds_up = |own: &Allocation| {
             let is_open =
                 own.restart().suspect || own.id != alloc.id && own.restart().granted > own.restart().judged;
-            is_open && (is_wanted(own) || own.awaits_rescheduling() && own.next_allocation.is_nil())
+            is_open
+                && (takes_part(own)
+                    || own.next_allocation.is_nil() && (own.restart().suspect || own.awaits_rescheduling()))
         };
         if !group_of(state, alloc).any(holds_up) {
             let subject = format!("{} {:?}", describe(alloc), alloc.restart());
             facts.push(("a restart waits although nothing holds it up", subject));
         }
     }
+}
+
+/// An allocation that cannot be reached leaves its part in the round to its stand-in.
+fn takes_part(alloc: &Allocation) -> bool {
+    is_wanted(alloc) && (alloc.client_status != ClientStatus::Unknown || alloc.next_allocation.is_nil())
 }
 
 fn group_of<'a>(state: &'a State, alloc: &'a Allocation) -> impl Iterator<Item = &'a Allocation> {

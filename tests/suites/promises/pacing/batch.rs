@@ -45,3 +45,16 @@ async fn children_wait_in_order_and_show_their_place() {
     assert_eq!((exit, out.as_str()), (2, "done\n"));
     assert_eq!(site.words("marks"), ["+0", "-0", "+1", "-1", "+2", "-2"]);
 }
+
+#[tokio::test]
+async fn a_finished_child_that_is_scaled_goes_to_the_back_of_the_queue() {
+    let site = Site::start(1).await;
+    let script = "[ $NOMAD_META_n = 0 ] || exec sleep 3600";
+    let queue = block("parameterized", r#"max_running = 1, meta_required = ["n"]"#);
+    site.run(&once("report", script).with_on_job(queue)).await;
+    site.prints("job dispatch -attach -meta=n=0 report", 0, "").await;
+    let finished = text(&site.children("report").await[0]["ID"]);
+    site.prints("job dispatch -detach -meta=n=1 report", 0, "").await;
+    site.prints(&format!("job scale -detach {finished} 2"), 0, "").await;
+    site.prints(&format!("job status {finished}"), 0, "Queue Position = 1").await;
+}

@@ -3,7 +3,7 @@
 use tests::eventually::eventually;
 
 use super::once;
-use crate::job_file::{block, service, update};
+use crate::job_file::{CHECK, block, service, update};
 use crate::site::Site;
 
 #[tokio::test]
@@ -56,4 +56,18 @@ async fn a_service_that_has_restarted_is_not_healthy_until_it_is_judged_again() 
     site.run(&service("web").with(update("")).with("depends_on \"db\" {}")).await;
     site.prints("job scale -detach web 2", 0, "db").await;
     assert!(site.evaluated("web").await.allocs.is_empty());
+}
+
+#[tokio::test]
+async fn a_dependency_that_stays_unhealthy_or_empty_is_named() {
+    let site = Site::start(1).await;
+    site.run(&service("db").with(update("max_parallel = 0")).with(CHECK)).await;
+    site.run(&service("web").with("depends_on \"db\" {}")).await;
+    eventually("the reason", || async {
+        let (_, said) = site.command("job explain web").await;
+        if said.contains("has an unhealthy allocation") { Ok(()) } else { Err(said) }
+    })
+    .await;
+    site.prints("job scale -detach db 0", 0, "").await;
+    site.prints("job explain web", 0, "has a count of 0").await;
 }

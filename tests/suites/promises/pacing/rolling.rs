@@ -98,3 +98,20 @@ async fn the_replacement_of_an_unhealthy_allocation_is_judged_as_that_one_was() 
     assert_eq!((after.allocs.len(), after.live().len()), (3, 1), "{after:?}");
     assert_eq!(site.words("starts"), ["old", "old", "bad", "bad"]);
 }
+
+#[tokio::test]
+async fn a_lower_count_does_not_let_a_bad_value_reach_the_rest() {
+    let site = Site::start(1).await;
+    set(&site, "old").await;
+    let web = reader(&site, "[ $V = bad ] && exit 1; exec sleep 3600").with(NO_RESTART).with(NEVER);
+    site.deploy(&web.count(3).with(update(r#"min_healthy_time = "1s""#))).await;
+    set(&site, "bad").await;
+    site.until("web", "the crash", |web| web.count("failed") == 1).await;
+    await_events(&site, "waits for its turn", 3).await;
+    site.prints("job scale -detach web 2", 0, "").await;
+    site.await_evaluations().await;
+    site.prints("job explain web", 0, "was given up").await;
+    assert_eq!(await_events(&site, "change_mode rolling", 1).await.len(), 1);
+    set(&site, "good").await;
+    await_events(&site, "is healthy after its rolling restart", 1).await;
+}
