@@ -27,7 +27,9 @@ pub(super) fn of(run: &Run, id: &str, verbose: bool) -> Result<(), Failure> {
     let completed = done.max(i64::try_from(last.len()).unwrap_or(i64::MAX));
     // A node may join just as a sysbatch job ends.
     let wanted = if run.on_every_node && run.stage == Stage::Dead { 1 } else { run.wanted.max(1) };
-    match (completed >= wanted, run.stage) {
+    // The new version took over an allocation that had not ended, and may have more work than this one knew of.
+    let was_taken_over = last.values().any(|alloc| alloc.job_version != run.version);
+    match (completed >= wanted && !was_taken_over, run.stage) {
         (true, _) => Ok(()),
         (false, Stage::Superseded) => {
             Err(Failure::new(format!("Job {id:?} was stopped, changed or purged before it had finished")))
@@ -114,6 +116,7 @@ mod tests {
         assert_eq!(exit(3, vec![failed("a", 1, 3, 7), failed("b", 2, 4, 5), good("c", 3)]), 4);
         assert_eq!(exit(2, vec![good("a", 1)]), 1);
         assert_eq!(exit(0, Vec::new()), 1);
+        assert_eq!(exit(1, vec![AllocStub { job_version: 1, ..good("a", 1) }]), 1);
     }
 
     #[test]

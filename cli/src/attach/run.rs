@@ -40,7 +40,7 @@ pub(super) enum Stage {
 
 #[derive(Default)]
 pub(super) struct Run {
-    version: u64,
+    pub(super) version: u64,
     pub(super) launches_others: bool,
     pub(super) has_one_task: bool,
     pub(super) on_every_node: bool,

@@ -114,11 +114,8 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
     };
     let leaving =
         job.task_groups.iter().flat_map(|own| group::leaving(state, job, own, &allocs, &is_due, now_ns));
-    // The scheduler keeps a removed group while the new version waits.
-    let spared = allocs.iter().filter(|own| job.hold.is_some() && job.group(&own.task_group).is_none());
-    let spared = spared.filter(|own| stays(own) && is_drained(own)).map(|own| own.id);
     let (drained, asked): (Vec<_>, Vec<_>) =
-        leaving.chain(spared).partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
+        leaving.partition(|id| state.alloc(*id).is_some_and(|alloc| is_drained(alloc)));
     steps.begin.extend(asked);
     drained
 }

@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::id::Seed;
 use model::metric::NodeScore;
 use model::resources::Assigned;
-use model::{AllocatedResources, ClientStatus, DesiredStatus, Job, JobType, TaskGroup};
+use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Job, JobType, NodeId, TaskGroup};
 use state::State;
 use uuid::Uuid;
 
@@ -112,15 +112,19 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     let live = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
     let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).collect();
     let index = (0..group.count.unsigned_abs()).find(|index| !taken.contains(index)).unwrap_or(0);
-    let choice = stack.select(group, &PlacementHints { index, ..PlacementHints::default() }).ok();
+    // Room on a node that has its allocation already is of no use to a system job.
+    let served = served_nodes(state, job, group);
+    let open = || funnel.feasible().filter(|(node, _)| !served.contains(node));
+    let only = open().next().map(|(node, _)| node).filter(|_| !served.is_empty());
+    let choice = stack.select(group, &PlacementHints { index, only, ..PlacementHints::default() }).ok();
     let (found, over_quota) =
         (choice.is_some(), choice.and_then(|choice| quota_rule(state, job, group, &choice.given)));
     let best =
         stack.placed().filter(|_| over_quota.is_none()).map(|metric| metric.scores).unwrap_or_default();
     let room = stack.leave_group().unwrap_or_default();
+    let nearest = if found { Vec::new() } else { nearest(state, group, open()) };
     funnel.by_count(&room.constraint_filtered, &told);
     funnel.by_count(&room.dimension_exhausted, &BTreeMap::new());
-    let nearest = if found { Vec::new() } else { nearest(state, group, funnel.feasible()) };
     if let Some(rule) = over_quota {
         funnel.step(&rule, u64::MAX, Vec::new());
     }
@@ -135,6 +139,16 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
         best,
         nearest,
     }
+}
+
+/// The nodes on which a group that runs everywhere has an allocation that is alive or has done its work.
+fn served_nodes(state: &State, job: &Job, group: &TaskGroup) -> BTreeSet<NodeId> {
+    let everywhere = matches!(job.kind, JobType::System | JobType::Sysbatch);
+    let serves = |own: &Allocation| {
+        let is_done = own.client_status == ClientStatus::Complete && own.desired_status == DesiredStatus::Run;
+        own.task_group == group.name && (!own.terminal() || batch(job) && is_done)
+    };
+    state.allocs_of_job(&job.key()).filter(|own| everywhere && serves(own)).map(|own| own.node_id).collect()
 }
 
 /// The limits that one more allocation would exceed, if any.

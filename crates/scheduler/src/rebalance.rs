@@ -77,6 +77,9 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str>
     let key = job.key();
     let deployment = state.latest_deployment(&key).filter(|own| own.is_of(job)).map(|own| own.status);
     let mut live = state.allocs_of_job(&key).filter(|alloc| !alloc.terminal());
+    let is_short = (state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal()))
+        .count()
+        < group.count.unsigned_abs() as usize;
     let has_data =
         group.volumes.values().any(|own| own.kind == model::csi::KIND || !own.read_only || own.per_alloc);
     Some(match () {
@@ -95,6 +98,8 @@ fn obstacle(state: &State, job: &Job, group: &TaskGroup) -> Option<&'static str>
         {
             "allocations of the job are moving or being updated"
         }
+        // The replacements would change what is best, and an empty place uses up `max_parallel`.
+        () if is_short => "some of its allocations are missing",
         () => return None,
     })
 }

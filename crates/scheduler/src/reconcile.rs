@@ -155,12 +155,10 @@ impl<'a> ReconcileInput<'a> {
         self.deployment.is_some_and(|deployment| deployment.awaits_turn)
     }
 
-    /// True for an allocation that the version does not want, and that stays until this region's turn, or whose group
-    /// a waiting version has removed. One that has been replaced while its node was away does not stay: it would run
-    /// beside its successor.
+    /// True for an allocation that the version does not want, and that stays until this region's turn. One that
+    /// has been replaced while its node was away does not stay: it would run beside its successor.
     pub(crate) fn spares(&self, alloc: &Allocation) -> bool {
-        let is_removed = |job: &Job| job.hold.is_some() && job.group(&alloc.task_group).is_none();
-        (self.awaits_turn() || self.job.is_some_and(is_removed))
+        self.awaits_turn()
             && self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
             && !alloc.desired_transition.should_migrate()
             && alloc.next_allocation.is_nil()
@@ -195,6 +193,8 @@ pub fn reconcile(input: &ReconcileInput<'_>) -> Vec<GroupChanges> {
             canaries_left -= canaries_max;
             let allocs = existing.remove(group.name.as_str()).unwrap_or_default();
             let mut own = match job.kind {
+                // A child that was queued again has ended allocations, which must not be replaced yet.
+                _ if job.is_queued() => GroupChanges::new(&group.name),
                 JobType::System | JobType::Sysbatch => {
                     kind::system::reconcile(input, job, group, &allocs, &mut staying)
                 }

@@ -361,6 +361,7 @@ impl<'a> Tx<'a> {
 
     /// Recomputes a job's status from its allocations, deployments and evaluations.
     fn settle_job_status(&mut self, key: &JobKey) {
+        self.queue_again(key);
         let Some(job) = self.state.job(key) else { return };
         let tally = self.state.jobs.tally(key);
         // A child with a place in a queue keeps it until its tasks have ended.

@@ -134,7 +134,7 @@ impl Jobs<'_> {
         if job.periodic.is_some() {
             return Err(refuse("can't evaluate periodic job"));
         }
-        if job.parameterized_job.is_some() {
+        if job.awaits_dispatch() {
             return Err(refuse("can't evaluate parameterized job"));
         }
         if force {

@@ -2,7 +2,7 @@
 
 use controllers::autoscale::{Policy, Readings, managed, next_event, running};
 use model::job::ScalingPolicy;
-use model::{Job, Trigger};
+use model::{Allocation, ClientStatus, Job, TaskGroup, Trigger};
 use serde_json::json;
 use state::{Command, JobOperation};
 
@@ -37,7 +37,7 @@ impl World {
                     continue;
                 };
                 if let Some(count) = event.count {
-                    self.judge_scaling(job, group.count, count);
+                    self.judge_scaling(job, group, count);
                 }
                 let (eval, enforce_index) =
                     (self.eval(job, Trigger::JobScaling).into(), Some(job.job_modify_index));
@@ -48,8 +48,13 @@ impl World {
         }
     }
 
-    fn judge_scaling(&mut self, job: &Job, from: i64, to: i64) {
-        let key = job.key();
+    fn judge_scaling(&mut self, job: &Job, group: &TaskGroup, to: i64) {
+        let (key, from) = (job.key(), group.count);
+        let stops_round = |own: &Allocation| {
+            let is_here = own.client_status == ClientStatus::Running && !own.terminal();
+            let is_own = own.task_group == group.name && own.job_create_index == job.create_index;
+            is_own && is_here && own.restart().suspect && group.has_rolling_templates()
+        };
         let events =
             self.state.scaling_events(&key).into_iter().flat_map(|own| own.groups.values().flatten());
         let last_ns = events.filter(|event| event.count.is_some()).map(|event| event.time_ns).max();
@@ -61,6 +66,9 @@ impl World {
             () if last_ns > Some(self.now_ns - COOLDOWN_S * SECOND_NS) => "a count changes in the cooldown",
             () if job.stop || self.state.deployments_of_job(&key).any(|own| own.status.active()) => {
                 "a job is scaled that is stopped or being deployed"
+            }
+            () if self.state.allocs_of_job(&key).any(|own| stops_round(own)) => {
+                "a group is scaled whose round of restarts has stopped"
             }
             () => return,
         };

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use model::{DeploymentStatus, Job};
+use model::{Allocation, ClientStatus, DeploymentStatus, DesiredStatus, Job, JobType};
 use state::State;
 
 use super::{Policy, events};
@@ -20,6 +20,10 @@ pub enum Pause {
     Waiting,
     /// A new count makes a new version, whose deployment would go on with an update that has failed.
     UpdateFailed,
+    /// A lower count could remove the allocations that still work, and a higher one would start more that do not.
+    RestartFailed,
+    /// A new count makes a new version, which for a batch job is new work.
+    WorkFinished,
 }
 
 impl fmt::Display for Pause {
@@ -35,6 +39,8 @@ impl fmt::Display for Pause {
             Pause::UpdateFailed => {
                 f.write_str("the job's update has failed, and a new count would deploy it further")
             }
+            Pause::RestartFailed => f.write_str("the group's rolling restart has stopped"),
+            Pause::WorkFinished => f.write_str("a new count would run finished batch work again"),
         }
     }
 }
@@ -49,6 +55,20 @@ pub fn pause(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64
         .or(is_deploying.then_some(Pause::Deploying))
         .or(job.hold.is_some().then_some(Pause::Waiting))
         .or_else(|| has_failed_update(state, job).then_some(Pause::UpdateFailed))
+        .or_else(|| has_stopped_round(state, job, group).then_some(Pause::RestartFailed))
+        .or_else(|| has_finished_work(state, job).then_some(Pause::WorkFinished))
+}
+
+fn has_stopped_round(state: &State, job: &Job, group: &str) -> bool {
+    let group = job.group(group).filter(|group| group.has_rolling_templates());
+    group.is_some_and(|group| !state.round(job, group).stopped_by.is_empty())
+}
+
+fn has_finished_work(state: &State, job: &Job) -> bool {
+    let is_done = |alloc: &Allocation| {
+        alloc.client_status == ClientStatus::Complete && alloc.desired_status == DesiredStatus::Run
+    };
+    job.kind == JobType::Batch && state.allocs_of_job(&job.key()).any(|own| own.is_of(job) && is_done(own))
 }
 
 fn cooldown(state: &State, job: &Job, group: &str, policy: &Policy, now_ns: i64) -> Option<Pause> {

@@ -21,8 +21,11 @@ pub(super) enum Target {
 
 /// Adds the job's surges that may end, and the moves that are given up. `allocs` are all of the job's.
 pub(super) fn settle(state: &State, job: &Job, allocs: &[&Allocation], now_ns: i64, steps: &mut MoveSteps) {
-    let last_bad =
-        allocs.iter().filter(|own| own.went_wrong()).map(|own| own.create_index).max().unwrap_or(0);
+    let bad_since = |own: &Allocation| {
+        let leaves_gap = own.awaits_rescheduling() && own.next_allocation.is_nil();
+        if leaves_gap { Some(own.modify_index) } else { own.went_wrong().then_some(own.create_index) }
+    };
+    let last_bad = allocs.iter().filter_map(|own| bad_since(own)).max().unwrap_or(0);
     for alloc in allocs.iter().filter(|own| stays(own) && (own.surges() || own.asked_move().is_some())) {
         if let Some(relief) = alloc.surges().then(|| state.relief_of(alloc)).flatten() {
             steps.finish.extend(has_taken_over(state, job, relief, now_ns).then_some(alloc.id));
@@ -31,7 +34,7 @@ pub(super) fn settle(state: &State, job: &Job, allocs: &[&Allocation], now_ns: i
             steps.cancel.extend((has_failed || relief.starts_after(alloc)).then_some(alloc.id));
             continue;
         }
-        // A replacement that has gone wrong ends the rebalancing, or the other moves could follow days later.
+        // A failure or an unhealthy replacement ends the rebalancing, or the other moves could follow days later.
         let is_asked = alloc.asked_move().is_some_and(|asked| asked.index > last_bad)
             && target(state, job, alloc) != Target::Closed;
         let is_drained = alloc.surges() && state.is_on_draining_node(alloc);

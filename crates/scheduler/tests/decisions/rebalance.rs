@@ -1,6 +1,6 @@
 //! The moves that `operator rebalance` lists.
 
-use model::{Node, NodeId};
+use model::{AllocUpdate, ClientStatus, Node, NodeId};
 use serde_json::{Value, json};
 use state::{Command, Seed};
 
@@ -90,4 +90,24 @@ fn a_group_with_data_on_its_node_stays() {
     cluster.add_node(node("b"));
     let why = "Group \"g\" of job \"db\" stays as it is, because its disk is sticky.".to_owned();
     assert_eq!(listed(&cluster), (vec![], vec![why]));
+}
+
+#[test]
+fn a_group_that_lacks_an_allocation_stays() {
+    let mut cluster = Cluster::default();
+    cluster.add_node(node("a"));
+    let never = json!({"Attempts": 0, "Unlimited": false});
+    run(
+        &mut cluster,
+        "web",
+        4,
+        100,
+        &json!({"Spreads": [{"Attribute": "${meta.rack}"}], "ReschedulePolicy": never}),
+    );
+    cluster.add_node(node("b"));
+    assert_eq!(listed(&cluster).0.len(), 2);
+    let id = cluster.state.allocs().next().unwrap().id;
+    cluster.report(AllocUpdate { id, client_status: ClientStatus::Failed, ..AllocUpdate::default() });
+    let (moves, skipped) = listed(&cluster);
+    assert!(moves.is_empty() && skipped[0].contains("allocations are missing"), "{moves:?} {skipped:?}");
 }

@@ -1,9 +1,11 @@
 //! Jobs that wait for other jobs.
 
-use model::{AllocUpdate, ClientStatus, Job, JobKey, JobStatus};
+use controllers::autoscale::{Pause, Policy, pause};
+use model::job::ScalingPolicy;
+use model::{AllocUpdate, ClientStatus, Job, JobKey, JobStatus, JobType, Node};
 use serde_json::json;
 
-use crate::cluster::{Cluster, job};
+use crate::cluster::{Cluster, job, one_node};
 
 fn batch(id: &str, needs: &[&str]) -> Job {
     let needs: Vec<_> = needs.iter().map(|job| json!({"Job": job, "Condition": "complete"})).collect();
@@ -43,8 +45,24 @@ fn a_job_says_what_it_waits_for_until_that_has_succeeded() {
 
     let may_be_collected = |cluster: &Cluster| cluster.state.is_finished(cluster.state.job(&schema).unwrap());
     assert!(!may_be_collected(&cluster));
-    end(&mut cluster, &waiter, ClientStatus::Complete);
+    end(&mut cluster, &waiter, ClientStatus::Failed);
+    // A forced run of the failed job has to find it.
+    assert!(!may_be_collected(&cluster));
+    cluster.register(Job { stop: true, ..batch("load", &["schema"]) });
     assert!(may_be_collected(&cluster));
+}
+
+#[test]
+fn a_version_that_would_wait_cannot_rename_a_running_group() {
+    let mut cluster = Cluster::with_one_node();
+    let key = cluster.register(batch("load", &[]));
+    let mut renamed = batch("load", &["schema"]);
+    renamed.task_groups[0].name = "h".into();
+    cluster.register(renamed.clone());
+    assert_eq!(cluster.state.job(&key).unwrap().version, 0);
+    end(&mut cluster, &key, ClientStatus::Complete);
+    cluster.register(renamed);
+    assert_eq!(cluster.state.job(&key).unwrap().version, 1);
 }
 
 #[test]
@@ -58,4 +76,33 @@ fn a_cycle_is_refused_and_shown() {
     assert_eq!(cycle(batch("d", &["a", "b"])), "");
     let refused = cluster.register(batch("c", &["a"]));
     assert!(cluster.state.job(&refused).is_none());
+}
+
+#[test]
+fn a_system_job_is_told_which_node_lacks_room() {
+    let mut cluster = Cluster::with_one_node();
+    let mut small = Node { name: "small".into(), ..one_node() };
+    small.resources.memory_mb = 100;
+    cluster.add_node(small);
+    let key = cluster.register(Job { kind: JobType::Sysbatch, ..batch("load", &[]) });
+    end(&mut cluster, &key, ClientStatus::Complete);
+    let group = scheduler::explain::explain(&cluster.state, cluster.state.job(&key).unwrap()).remove(0);
+    let nearest: Vec<_> = group.nearest.iter().map(|node| &node.node_name).collect();
+    assert!(group.best.is_empty() && nearest == ["small"], "{group:?}");
+}
+
+#[test]
+fn the_autoscaler_does_not_run_finished_work_again() {
+    let mut cluster = Cluster::with_one_node();
+    let mut load = batch("load", &[]);
+    load.task_groups[0].count = 2;
+    let key = cluster.register(load);
+    let mut stored = ScalingPolicy { max: Some(4), ..ScalingPolicy::default() };
+    let check = json!({"a": {"query": "avg_cpu", "strategy": {"pass-through": {}}}});
+    stored.policy.insert("check".into(), check);
+    let policy = Policy::read(&stored).unwrap();
+    let paused = |cluster: &Cluster| pause(&cluster.state, cluster.state.job(&key).unwrap(), "g", &policy, 0);
+    assert_eq!(paused(&cluster), None);
+    end(&mut cluster, &key, ClientStatus::Complete);
+    assert_eq!(paused(&cluster), Some(Pause::WorkFinished));
 }

@@ -1,12 +1,15 @@
 //! Holds a new version back for its queue or its dependencies, and lets it go in the command that ends the wait.
 
+use std::sync::Arc;
+
 use model::id::{JobKey, Seed};
 use model::job::{Dependency, DependencyCondition, Hold};
-use model::{Job, JobStatus, Trigger};
+use model::{Evaluation, Job, JobStatus, Trigger};
 use uuid::Uuid;
 
 use super::Tx;
 use super::eval::pending_eval;
+use crate::Refusal;
 
 impl Tx<'_> {
     /// What a version that is being registered has to wait for.
@@ -23,6 +26,39 @@ impl Tx<'_> {
         let most = self.state.queue_limit(job).filter(|_| needs_place)?;
         let (running, waiting) = self.state.queue_lengths(&job.parent_key()?);
         (running >= most || waiting > 0).then(|| Hold { queued_index: self.index, ..Hold::default() })
+    }
+
+    /// Refuses a version that has to wait and removes a group that runs. Stopping that group would interrupt a service
+    /// that was only renamed, and nothing could replace its allocations if it stayed.
+    pub(super) fn strands_group(&self, job: &Job, existing: &Job) -> Option<Refusal> {
+        let awaited = self.state.dependency_hold(job, None)?.awaited.into_iter().next()?;
+        let is_removed = |name: &str| {
+            !existing.stop
+                && job.group(name).is_none()
+                && existing.group(name).is_some_and(|own| own.count > 0)
+        };
+        let key = job.key();
+        let mut wanted =
+            self.state.allocs_of_job(&key).filter(|own| !own.terminal() || own.awaits_rescheduling());
+        let group = &wanted.find(|alloc| is_removed(&alloc.task_group))?.task_group;
+        let Dependency { job, condition } = awaited;
+        let fault = format!(
+            "this version removes the running group \"{group}\", and would wait until job \"{job}\" is {condition}: \
+             register it after that, or scale the group to 0 first"
+        );
+        Some(Refusal::Forbidden { faults: vec![fault] })
+    }
+
+    /// Sends a finished child through the queue again if an operator has asked for more of its work.
+    pub(super) fn queue_again(&mut self, key: &JobKey) {
+        let is_finished = |job: &&Arc<Job>| job.dispatched && job.status == JobStatus::Dead;
+        let Some(job) = self.state.job(key).filter(is_finished) else { return };
+        let Some(hold) = self.queue_hold(job, Some(job)) else { return };
+        let revives =
+            |eval: &Evaluation| matches!(eval.triggered_by, Trigger::AllocStop | Trigger::JobRegister);
+        if self.state.evals_of_job(key).any(|eval| !eval.terminal() && revives(eval)) {
+            self.put_job(Job { hold: Some(Box::new(hold)), modify_index: self.index, ..Job::clone(job) });
+        }
     }
 
     /// Lets as many children out of this job's queue as may run.

@@ -47,7 +47,7 @@ impl Tx<'_> {
         if let Some(refusal) = self.refuse_repeated_dispatch(&job) {
             return Outcome::Refused(refusal);
         }
-        if let Some(refusal) = self.forbids(&job) {
+        if let Some(refusal) = self.forbids(&job).or_else(|| self.strands_group(&job, existing.as_deref()?)) {
             return Outcome::Refused(refusal);
         }
         self.apply_registration(job, eval, existing.as_deref(), preserve_counts, submission)

@@ -9,7 +9,7 @@ use model::{Job, JobStatus};
 pub(crate) struct JobLinks {
     /// For a job and a condition, the jobs that wait for it now.
     pub(crate) waiting: OrdMap<(JobKey, DependencyCondition), OrdSet<JobKey>>,
-    /// For a job, those that name it in `depends_on` and are not dead. Children are left out.
+    /// For a job, those that name it in `depends_on` and are not stopped. Children are left out.
     pub(crate) dependents: OrdMap<JobKey, OrdSet<JobKey>>,
     /// By parent.
     pub(crate) queues: OrdMap<JobKey, Queue>,
@@ -38,7 +38,7 @@ impl JobLinks {
         for dependency in job.hold.iter().flat_map(|hold| &hold.awaited) {
             note_in(&mut self.waiting, (other(&dependency.job), dependency.condition.clone()), key, present);
         }
-        if job.parent_id.is_empty() && job.reported_status() != JobStatus::Dead {
+        if job.parent_id.is_empty() && !job.stop {
             job.dependencies().for_each(|own| note_in(&mut self.dependents, other(&own.job), key, present));
         }
         let Some(parent) = job.parent_key().filter(|_| job.dispatched) else { return };

@@ -47,14 +47,27 @@ async fn children_wait_in_order_and_show_their_place() {
 }
 
 #[tokio::test]
-async fn a_finished_child_that_is_scaled_goes_to_the_back_of_the_queue() {
+async fn a_finished_child_that_is_started_again_goes_to_the_back_of_the_queue() {
     let site = Site::start(1).await;
-    let script = "[ $NOMAD_META_n = 0 ] || exec sleep 3600";
+    let script = format!("[ $NOMAD_META_n = 0 ] && exit 1; {}", site.gate("go"));
     let queue = block("parameterized", r#"max_running = 1, meta_required = ["n"]"#);
     site.run(&once("report", script).with_on_job(queue)).await;
-    site.prints("job dispatch -attach -meta=n=0 report", 0, "").await;
-    let finished = text(&site.children("report").await[0]["ID"]);
+    for _ in 0..3 {
+        site.prints("job dispatch -attach -meta=n=0 report", 1, "has failed").await;
+    }
+    let failed: Vec<_> = site.children("report").await.iter().map(|child| text(&child["ID"])).collect();
     site.prints("job dispatch -detach -meta=n=1 report", 0, "").await;
-    site.prints(&format!("job scale -detach {finished} 2"), 0, "").await;
-    site.prints(&format!("job status {finished}"), 0, "Queue Position = 1").await;
+    site.prints(&format!("job scale -detach {} 2", failed[0]), 0, "").await;
+    site.prints(&format!("job eval -force-reschedule -detach {}", failed[1]), 0, "").await;
+    let path = |child: &str| child.replace('/', "%2F");
+    site.stop_alloc(&site.see(&path(&failed[2])).await.allocs[0]).await;
+    site.await_evaluations().await;
+    for (place, child) in (1..).zip(&failed) {
+        site.prints(&format!("job status {child}"), 0, &format!("Queue Position = {place}")).await;
+        assert_eq!(site.see(&path(child)).await.allocs.len(), 1);
+    }
+    site.write("go", "");
+    for child in &failed {
+        site.until(&path(child), "another run", |child| child.allocs.len() > 1).await;
+    }
 }
