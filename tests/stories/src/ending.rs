@@ -85,6 +85,7 @@ impl World {
         let will_run: Vec<_> = jobs
             .iter()
             .filter(|job| !job.launches_children() && matches!(job.kind, JobType::Service | JobType::Batch))
+            .filter(|job| job.task_groups.iter().any(|group| group.count > 0))
             .map(|job| job.id.clone())
             .collect();
         for mut job in jobs.into_iter().filter(|job| !periodic(&job)) {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use model::{AllocId, Allocation, Job, TaskGroup};
 
-use super::in_place_update::needs_replacing;
+use super::in_place_update::{has_other_nodes, needs_replacing};
 use super::rollout::{Rollout, reliance};
 use super::slot::Occupant;
 use super::staying::Staying;
@@ -125,16 +125,18 @@ impl<'a> GroupReconciler<'a> {
             self.changes.canaries = progress.desired_canaries;
             return;
         }
-        let older = occupants.iter().filter_map(|occupant| match *occupant {
+        let mut older = occupants.iter().filter_map(|occupant| match *occupant {
             Occupant::Present(alloc) | Occupant::Failed(alloc) => Some(alloc),
             // While the group waits, these get successors of their own version.
             Occupant::Vacated(alloc) | Occupant::Away(alloc, _) if self.rollout.held => Some(alloc),
             _ => None,
         });
-        let differs = self.deferred
-            || older
-                .filter(|alloc| !alloc.is_of(self.job))
-                .any(|alloc| needs_replacing(alloc, self.job, self.group));
+        let is_outdated = |alloc: &Allocation| {
+            // Such a successor may land on a node that it has to leave when the wait is over.
+            let may_stray = self.rollout.held && has_other_nodes(alloc, self.job, self.group);
+            !alloc.is_of(self.job) && (may_stray || needs_replacing(alloc, self.job, self.group))
+        };
+        let differs = self.deferred || older.any(is_outdated);
         // An allocation that is replaced only for its name tries out nothing new.
         let moves = outdated.iter().any(|(index, alloc)| {
             alloc.index() == Some(*index) || needs_replacing(alloc, self.job, self.group)

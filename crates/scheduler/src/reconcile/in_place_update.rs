@@ -4,13 +4,23 @@
 
 use std::collections::BTreeMap;
 
-use model::job::{Connect, Resources, Service};
+use model::job::{Connect, Constraint, Resources, Service};
 use model::{Allocation, Job, Task, TaskGroup};
 
 /// True if the allocation's tasks differ from those of this version of its job.
 pub(crate) fn needs_replacing(alloc: &Allocation, job: &Job, group: &TaskGroup) -> bool {
     let old = alloc.group().filter(|_| alloc.job_create_index == job.create_index);
     !alloc.is_of(job) && old.is_none_or(|old| destructive(&alloc.job, old, job, group))
+}
+
+/// True if the allocation's version may allow nodes that this version does not.
+pub(crate) fn has_other_nodes(alloc: &Allocation, job: &Job, group: &TaskGroup) -> bool {
+    fn constraints<'a>(job: &'a Job, group: &'a TaskGroup) -> impl Iterator<Item = &'a Constraint> {
+        let of_tasks = group.tasks.iter().flat_map(|task| &task.constraints);
+        job.constraints.iter().chain(&group.constraints).chain(of_tasks)
+    }
+    (&alloc.job.datacenters, &alloc.job.node_pool) != (&job.datacenters, &job.node_pool)
+        || alloc.group().is_none_or(|old| constraints(&alloc.job, old).ne(constraints(job, group)))
 }
 
 /// True if the group's allocations must be replaced.

@@ -36,9 +36,11 @@ impl Checker {
         if job.kind != JobType::Service || !moves || is_canary(alloc) {
             return;
         }
+        // A late plan of a version with a lower count has stopped it.
+        let is_needless = alloc.desired_description.contains("not needed");
         let taken_away = alloc.client_status == ClientStatus::Lost
             || alloc.desired_status == DesiredStatus::Evict
-            || alloc.desired_transition.migrate == Some(true);
+            || alloc.desired_transition.migrate == Some(true) && !is_needless;
         if before.is_none() {
             self.convergence.owed.remove(&alloc.name);
             if is_surplus(job, alloc) {
