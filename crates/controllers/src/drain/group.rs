@@ -100,7 +100,8 @@ fn outlasts_healthy(state: &State, alloc: &Allocation, allocs: &[&Allocation]) -
 /// True if the allocation is there because a drain that still goes on has moved a healthy one.
 fn replaces_healthy<'a>(state: &'a State, mut alloc: &'a Allocation) -> bool {
     while let Some(previous) = state.alloc(alloc.previous_allocation) {
-        let was_healthy = previous.verdict().unwrap_or(previous.deployment_id.is_nil());
+        // One that surges may have restarted since, and lost its verdict.
+        let was_healthy = previous.surges() || previous.verdict().unwrap_or(previous.deployment_id.is_nil());
         if was_healthy && previous.is_moving() && state.is_on_draining_node(previous) {
             return true;
         }

@@ -92,10 +92,11 @@ impl<'a> GroupReconciler<'a> {
                 continue;
             };
             if alloc.is_moving() || self.rollout.deployment_stands() {
-                // A surge that finds no node may be given up, and the allocation then needs an update after all.
+                // A surge may be given up, and the allocation then needs an update after all.
                 let may_stay = !alloc.desired_transition.should_migrate() && !alloc.is_of(self.job);
-                self.deferred |=
-                    may_stay && self.input.deployment.is_none() && !staying.admits(self.group, alloc);
+                self.deferred |= may_stay
+                    && self.input.deployment.is_none()
+                    && (needs_replacing(alloc, self.job, self.group) || !staying.admits(self.group, alloc));
                 continue;
             }
             if alloc.is_of(self.job) {
@@ -128,7 +129,11 @@ impl<'a> GroupReconciler<'a> {
         let mut older = occupants.iter().filter_map(|occupant| match *occupant {
             Occupant::Present(alloc) | Occupant::Failed(alloc) => Some(alloc),
             // While the group waits, these get successors of their own version.
-            Occupant::Vacated(alloc) | Occupant::Away(alloc, _) if self.rollout.held => Some(alloc),
+            Occupant::Vacated(alloc) | Occupant::Away(alloc, _) | Occupant::Awaited(alloc)
+                if self.rollout.held =>
+            {
+                Some(alloc)
+            }
             _ => None,
         });
         let is_outdated = |alloc: &Allocation| {

@@ -62,17 +62,17 @@ impl<'a> Slot<'a> {
     }
 
     /// A surging allocation stands for the slot only until it has a replacement. It then runs on beside the slot, until
-    /// it is told to migrate.
-    fn set_surging_aside(&mut self, changes: &mut GroupChanges) {
+    /// it is told to migrate. Returns those that run on.
+    fn set_surging_aside(&mut self, changes: &mut GroupChanges) -> Vec<&'a Allocation> {
         let all = self.live.iter().map(|(alloc, _)| alloc).chain(&self.failed);
         let newest = all.map(|alloc| alloc.create_index).max().unwrap_or(0);
-        self.live.retain(|(alloc, presence)| {
-            let is_relieved = alloc.surges() && *presence == Presence::Here && alloc.create_index < newest;
-            if is_relieved && alloc.desired_transition.should_migrate() {
-                changes.stop(alloc, MIGRATED, None);
-            }
-            !is_relieved
+        let relieved = self.live.extract_if(.., |(alloc, presence)| {
+            alloc.surges() && *presence == Presence::Here && alloc.create_index < newest
         });
+        let (leaving, staying): (Vec<_>, _) =
+            relieved.map(|(alloc, _)| alloc).partition(|alloc| alloc.desired_transition.should_migrate());
+        leaving.into_iter().for_each(|alloc| changes.stop(alloc, MIGRATED, None));
+        staying
     }
 
     /// Stops the allocations that another has made needless.
@@ -88,16 +88,21 @@ impl<'a> Slot<'a> {
             return Occupant::Finished;
         }
         self.live.sort_by_key(|(alloc, _)| alloc.create_index);
-        self.set_surging_aside(changes);
+        let surging = self.set_surging_aside(changes);
         let here =
             self.live.iter().filter(|(_, presence)| *presence == Presence::Here).map(|(alloc, _)| *alloc);
-        let kept = here.reduce(|earlier, later| {
+        let mut choose = |earlier: &'a Allocation, later: &'a Allocation| {
             let keeps_earlier = reconnect::keeps_earlier(input, job, group, earlier, later);
             let (kept, needless) = if keeps_earlier { (earlier, later) } else { (later, earlier) };
             let reconnected = reconnect::has_been_away(earlier) || reconnect::has_been_away(later);
             changes.stop_needless(input, needless, if reconnected { RECONNECTED } else { NOT_NEEDED });
             changes.updates.reconnect += u64::from(reconnected);
             kept
+        };
+        // An older allocation that has come back may displace the replacement. It then meets the surging one too.
+        let kept = here.reduce(&mut choose).map(|kept| {
+            let newer = surging.into_iter().filter(|own| own.create_index > kept.create_index);
+            newer.fold(kept, &mut choose)
         });
         let awaited = self.live.iter().rfind(|(_, presence)| *presence == Presence::Awaited);
         let newest_failed = self.failed.iter().copied().max_by_key(|alloc| alloc.create_index);
