@@ -37,7 +37,17 @@ impl World {
                         *own == node && *id == claim.source && *earlier != attachment
                     })
                 };
+                // An allocation fails if it runs on an attachment that is being released, or has been replaced.
+                let is_taken_away = storage.mounts.get(&mount).is_some_and(|(attachment, _)| {
+                    let own = (claim.key(&alloc.namespace), *attachment);
+                    let is_other = |verdict: &Verdict| matches!(verdict, Verdict::Mount(new) if new.attachment != *attachment);
+                    storage.told.get(&node).is_some_and(|told| told.releasing.contains(&own))
+                        || grant.is_some_and(|grant| is_other(&grant.verdict))
+                });
                 match grant.map(|grant| &grant.verdict) {
+                    Some(_) if is_taken_away && !process.ended() && !alloc.terminal() => {
+                        process.fail(self.now_ns)
+                    }
                     _ if process.ended() || storage.mounts.contains_key(&mount) => {}
                     Some(Verdict::Mount(own))
                         if is_attached && !is_stale(own.attachment) && storage.works("mount").is_ok() =>

@@ -60,6 +60,13 @@ fn a_holder_that_the_agent_has_forgotten_keeps_its_mount() {
 }
 
 #[test]
+fn an_allocation_fails_whose_attachment_is_being_taken_away() {
+    let mut volume = mounted(&[1]);
+    volume.releasing.insert(1);
+    assert!(matches!(volume.standing("v", target(1).alloc), Standing::Refused(..)));
+}
+
+#[test]
 fn what_was_mounted_through_another_attachment_is_undone_first() {
     let mut volume = mounted(&[1]);
     grant(&mut volume, 1, 2);
