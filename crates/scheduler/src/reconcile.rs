@@ -158,10 +158,14 @@ impl<'a> ReconcileInput<'a> {
     /// True for an allocation that the version does not want, and that stays until this region's turn. One that
     /// has been replaced while its node was away does not stay: it would run beside its successor.
     pub(crate) fn spares(&self, alloc: &Allocation) -> bool {
+        let succeeds = |other: &Allocation| {
+            other.name == alloc.name && other.create_index > alloc.create_index && !other.terminal()
+        };
         self.awaits_turn()
             && self.job.is_some_and(|job| job.create_index == alloc.job_create_index)
             && !alloc.desired_transition.should_migrate()
-            && alloc.next_allocation.is_nil()
+            && (alloc.next_allocation.is_nil()
+                || !self.state.allocs_of_job(self.key).any(|other| succeeds(other)))
     }
 
     /// The stop of an allocation. One that is only waited for is lost with it.

@@ -41,6 +41,12 @@ pub(super) fn reconcile<'a>(
     work.trusted = allocs.iter().any(|alloc| alloc.is_of(job) && alloc.serves());
     let mut outdated = work.compare_versions(&occupants, staying);
     let first = !allocs.iter().any(|alloc| alloc.is_of(job));
+    // One that surges runs beside its slot, and takes it again if its replacement is lost.
+    let may_return = |alloc: &Allocation| {
+        alloc.surges() && !alloc.terminal() && !alloc.desired_transition.should_migrate()
+    };
+    work.deferred |= input.deployment.is_none()
+        && allocs.iter().any(|alloc| may_return(alloc) && needs_replacing(alloc, job, group));
     work.begin_rollout(&occupants, &outdated, first);
     work.tend_canaries(canaries, &outdated);
     // A slot that an update may take is tended only once it is clear that the update does not.
@@ -94,9 +100,8 @@ impl<'a> GroupReconciler<'a> {
             if alloc.is_moving() || self.rollout.deployment_stands() {
                 // A surge may be given up, and the allocation then needs an update after all.
                 let may_stay = !alloc.desired_transition.should_migrate() && !alloc.is_of(self.job);
-                self.deferred |= may_stay
-                    && self.input.deployment.is_none()
-                    && (needs_replacing(alloc, self.job, self.group) || !staying.admits(self.group, alloc));
+                self.deferred |=
+                    may_stay && self.input.deployment.is_none() && !staying.admits(self.group, alloc);
                 continue;
             }
             if alloc.is_of(self.job) {
@@ -126,22 +131,7 @@ impl<'a> GroupReconciler<'a> {
             self.changes.canaries = progress.desired_canaries;
             return;
         }
-        let mut older = occupants.iter().filter_map(|occupant| match *occupant {
-            Occupant::Present(alloc) | Occupant::Failed(alloc) => Some(alloc),
-            // While the group waits, these get successors of their own version.
-            Occupant::Vacated(alloc) | Occupant::Away(alloc, _) | Occupant::Awaited(alloc)
-                if self.rollout.held =>
-            {
-                Some(alloc)
-            }
-            _ => None,
-        });
-        let is_outdated = |alloc: &Allocation| {
-            // Such a successor may land on a node that it has to leave when the wait is over.
-            let may_stray = self.rollout.held && has_other_nodes(alloc, self.job, self.group);
-            !alloc.is_of(self.job) && (may_stray || needs_replacing(alloc, self.job, self.group))
-        };
-        let differs = self.deferred || older.any(is_outdated);
+        let differs = self.deferred || occupants.iter().any(|occupant| self.needs_update(*occupant));
         // An allocation that is replaced only for its name tries out nothing new.
         let moves = outdated.iter().any(|(index, alloc)| {
             alloc.index() == Some(*index) || needs_replacing(alloc, self.job, self.group)
@@ -157,5 +147,20 @@ impl<'a> GroupReconciler<'a> {
             self.changes.canaries = self.canaries_max;
             self.rollout.canarying = self.changes.canaries > 0;
         }
+    }
+
+    /// True if the slot has an allocation that this version must replace, or may have one when its turn comes.
+    fn needs_update(&self, occupant: Occupant<'a>) -> bool {
+        // Until then allocations get successors of their own version, also on nodes that this one excludes.
+        let waits = self.rollout.held || self.job.takes_turns() && !self.rollout.proven;
+        let (alloc, may_move) = match occupant {
+            Occupant::Present(alloc) | Occupant::Failed(alloc) => (alloc, self.rollout.held),
+            Occupant::Vacated(alloc) | Occupant::Away(alloc, _) | Occupant::Awaited(alloc) if waits => {
+                (alloc, true)
+            }
+            _ => return false,
+        };
+        needs_replacing(alloc, self.job, self.group)
+            || may_move && has_other_nodes(alloc, self.job, self.group)
     }
 }
