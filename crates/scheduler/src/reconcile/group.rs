@@ -46,6 +46,7 @@ pub(super) fn reconcile<'a>(
         alloc.surges() && !alloc.terminal() && !alloc.desired_transition.should_migrate()
     };
     work.deferred |= input.deployment.is_none()
+        && !work.rollout.proven
         && allocs.iter().any(|alloc| may_return(alloc) && needs_replacing(alloc, job, group));
     work.begin_rollout(&occupants, &outdated, first);
     work.tend_canaries(canaries, &outdated);
