@@ -1,24 +1,27 @@
 //! The command line parser.
 //!
 //! Users' scripts are written for Go's flag package: `-address=x`, `-address x`, `--address`, `-i=false`, and flags only
-//! before the first argument. `go_flags.rs` reads argv by those rules, with the same error texts, and passes a normalized
-//! line to clap, which fills the typed structs. This module does no I/O: it returns help and errors as a `Refusal`.
+//! before the first argument. `go_flags.rs` reads argv by those rules, with the same error texts, against the table
+//! that `flags!` makes of a command's struct. This module does no I/O: it returns help and errors as a `Refusal`.
 
+mod field;
 mod general;
 mod go_flags;
 mod go_value;
-mod help;
+pub(crate) mod help;
 mod names;
 #[cfg(test)]
 mod reference;
 mod refusal;
 mod shared;
 mod suggest;
+pub(crate) mod table;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub use field::Reader;
 pub use general::{Connection, General};
-pub(crate) use go_flags::is_bool;
+pub use go_flags::Line;
 pub use go_value::{GoBool, GoDuration, GoError, GoUint};
 pub(crate) use names::{Found, resolve};
 pub use refusal::Refusal;
@@ -26,9 +29,9 @@ pub use shared::{
     ByteTailFlags, Example, ExecFlags, Format, FormatArgs, GeneralArgs, JobSelector, ListArgs, NameArgs,
     NameFormatArgs, Page, Source, TailFlags, TaskSelector, Watch,
 };
+pub use table::{Flag, Flags};
 
 use crate::definition::{Command, Kind, RunFn};
-use clap::{ArgMatches, FromArgMatches};
 use std::ffi::OsString;
 
 /// The name of the program in messages.
@@ -38,7 +41,7 @@ pub const PROGRAM: &str = "drover";
 pub(crate) struct Invocation<'a> {
     pub(crate) command: &'a Command,
     pub(crate) run: &'a RunFn,
-    pub(crate) matches: ArgMatches,
+    pub(crate) line: Line,
     /// The warning to print first if the line used a deprecated alias.
     pub(crate) warning: Option<String>,
 }
@@ -46,8 +49,7 @@ pub(crate) struct Invocation<'a> {
 impl Invocation<'_> {
     /// The connection and color flags, if the command has them.
     pub(crate) fn general(&self) -> Option<General> {
-        let has_general = self.matches.try_contains_id("no_color").unwrap_or(false);
-        has_general.then(|| General::from_arg_matches(&self.matches).ok()).flatten()
+        table::find(self.command.flags, "no-color").map(|_| self.line.read())
     }
 }
 
@@ -70,10 +72,10 @@ pub(crate) fn parse(
             let workaround = found.command.workaround.map(|text| format!("; {text}")).unwrap_or_default();
             Err(Refusal::error(format!("{} is not supported yet{workaround}", found.full_name())))
         }
-        (None, Kind::Runnable { run, .. }) => parse_flags(&found).map(|matches| Invocation {
+        (None, Kind::Runnable(run)) => parse_flags(&found).map(|line| Invocation {
             command: found.command,
             run,
-            matches,
+            line,
             warning: found.deprecation_warning(&words),
         }),
     };
@@ -109,14 +111,13 @@ fn missing_subcommand(root: &Command, group: &Found<'_>) -> Refusal {
     }
 }
 
-fn parse_flags(found: &Found<'_>) -> Result<ArgMatches, Refusal> {
+fn parse_flags(found: &Found<'_>) -> Result<Line, Refusal> {
     // A help flag also counts after arguments, but not after `--`.
     if found.rest.iter().take_while(|word| *word != "--").any(|word| is_help(word)) {
         return Err(Refusal::help(help::text(found), 0));
     }
-    let parser = found.command.parser();
-    let line = go_flags::read(found, &parser)?;
-    let order = go_flags::check_order(found, &parser, &line);
+    let line = go_flags::split(found)?;
+    let order = go_flags::check_order(found, &line);
     for rule in &found.command.arity {
         // Nomad counts a late flag as an argument, and scripts get what Nomad prints.
         let for_terminal = order.as_ref().err().map(|late| late.stderr.clone()).unwrap_or_default();
@@ -124,8 +125,8 @@ fn parse_flags(found: &Found<'_>) -> Result<ArgMatches, Refusal> {
             .map_err(|refusal| Refusal { for_terminal, ..refusal })?;
     }
     order?;
-    let normalized = line.flags.into_iter().chain(["--".to_owned()]).chain(line.arguments);
-    parser.try_get_matches_from(normalized).map_err(|error| go_flags::refuse(found, &error))
+    go_flags::check_values(found, &line)?;
+    Ok(line)
 }
 
 fn is_help(word: &str) -> bool {

@@ -88,7 +88,7 @@ pub(crate) fn root() -> Command {
 /// Runs a parsed command, prints its error or hint, and returns the exit status.
 pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
     let console = invocation.general().as_ref().map_or_else(Console::plain, Console::of);
-    match (invocation.run)(&invocation.matches, console).await {
+    match (invocation.run)(&invocation.line, console).await {
         Ok(0) => {
             shared::hint::print(invocation).await;
             0

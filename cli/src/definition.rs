@@ -1,17 +1,18 @@
 //! The definition of a command: everything that the parser, the help text and shell completion need to know about it.
 
 mod arity;
+mod faults;
 
 pub(crate) use arity::Arity;
 
+use crate::args::{Flag, Flags, Line};
 use crate::console::{Console, Failure};
 use crate::http::ApiClient;
-use clap::{ArgMatches, Args};
 use futures::future::LocalBoxFuture;
 
 /// A command's `run` function with its argument type erased. Returns the exit status.
-pub(crate) type RunFn = Box<dyn Fn(&ArgMatches, Console) -> LocalBoxFuture<'_, Result<u8, Failure>>>;
-type HintFn = Box<dyn for<'a> Fn(&'a ArgMatches, &'a ApiClient) -> LocalBoxFuture<'a, Option<Hint>>>;
+pub(crate) type RunFn = Box<dyn Fn(&Line, Console) -> LocalBoxFuture<'_, Result<u8, Failure>>>;
+type HintFn = Box<dyn for<'a> Fn(&'a Line, &'a ApiClient) -> LocalBoxFuture<'a, Option<Hint>>>;
 
 /// A command or a group of commands. The builder methods explain the fields.
 #[derive(Default)]
@@ -22,6 +23,7 @@ pub(crate) struct Command {
     pub(crate) notes: Vec<&'static str>,
     pub(crate) example: &'static str,
     pub(crate) kind: Kind,
+    pub(crate) flags: &'static [Flag],
     pub(crate) subcommands: Vec<Command>,
     pub(crate) arity: Vec<Arity>,
     pub(crate) alias: Option<&'static str>,
@@ -36,10 +38,7 @@ pub(crate) struct Command {
 
 #[derive(Default)]
 pub(crate) enum Kind {
-    Runnable {
-        add_flags: fn(clap::Command) -> clap::Command,
-        run: RunFn,
-    },
+    Runnable(RunFn),
     #[default]
     Group,
     Unsupported,
@@ -64,19 +63,21 @@ pub(crate) struct Hint {
 
 impl Command {
     /// A command whose flags and arguments are the fields of `A`.
-    pub(crate) fn new<A: Args + 'static>(
+    pub(crate) fn new<A: Flags + 'static>(
         name: &'static str,
         about: &'static str,
         run: impl AsyncFn(&A, Console) -> Result<u8, Failure> + Copy + 'static,
     ) -> Command {
-        let run: RunFn = Box::new(move |matches, console| {
-            Box::pin(async move {
-                let args = A::from_arg_matches(matches).map_err(|error| Failure::new(error.to_string()))?;
-                run(&args, console).await
-            })
-        });
-        let kind = Kind::Runnable { add_flags: A::augment_args, run };
-        Command { name, about, usage: "[options]", kind, ..Command::default() }
+        let run: RunFn =
+            Box::new(move |line, console| Box::pin(async move { run(&line.read(), console).await }));
+        Command {
+            name,
+            about,
+            usage: "[options]",
+            kind: Kind::Runnable(run),
+            flags: A::TABLE,
+            ..Command::default()
+        }
     }
 
     pub(crate) fn group(name: &'static str, about: &'static str, subcommands: Vec<Command>) -> Command {
@@ -141,13 +142,12 @@ impl Command {
     }
 
     /// Sets the function that finds the link to print after a successful run. `A` must be the argument type of `run`.
-    pub(crate) fn hint<A: Args + 'static>(
+    pub(crate) fn hint<A: Flags + 'static>(
         self,
         hint: impl AsyncFn(&A, &ApiClient) -> Option<Hint> + Copy + 'static,
     ) -> Command {
-        let hint: HintFn = Box::new(move |matches, client| {
-            Box::pin(async move { hint(&A::from_arg_matches(matches).ok()?, client).await })
-        });
+        let hint: HintFn =
+            Box::new(move |line, client| Box::pin(async move { hint(&line.read(), client).await }));
         Command { hint: Some(hint), ..self }
     }
 
@@ -164,15 +164,6 @@ impl Command {
     /// Runs the command on all cores instead of one thread.
     pub(crate) fn multi_threaded(self) -> Command {
         Command { multi_threaded: true, ..self }
-    }
-
-    /// Builds the clap parser for this command's flags and arguments.
-    pub(crate) fn parser(&self) -> clap::Command {
-        let parser = clap::Command::new(self.name).no_binary_name(true).disable_help_flag(true);
-        match self.kind {
-            Kind::Runnable { add_flags, .. } => add_flags(parser),
-            Kind::Group | Kind::Unsupported => parser,
-        }
     }
 
     /// The subcommands that help and completion list.

@@ -2,52 +2,42 @@
 //!
 //! A flag overrides its variable. An empty flag counts as unset.
 
-use clap::Args;
+use crate::flags;
 use transport::ClientTls;
 
 /// Used when neither `-address` nor `NOMAD_ADDR` is set.
 const DEFAULT_ADDRESS: &str = "http://127.0.0.1:4646";
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Args)]
-pub struct General {
-    /// The address of the agent, or a comma-separated list of addresses to try in order. Overrides the NOMAD_ADDR
-    /// environment variable if set. Default = http://127.0.0.1:4646
-    #[arg(long, value_name = "addr")]
-    pub address: Option<String>,
-    /// The region of the servers to forward commands to. Overrides the NOMAD_REGION environment variable if set.
-    #[arg(long, value_name = "region")]
-    pub region: Option<String>,
-    /// The target namespace for queries and actions bound to a namespace. Overrides the NOMAD_NAMESPACE environment
-    /// variable if set. '*' stands for all namespaces where the command allows it.
-    #[arg(long, value_name = "namespace")]
-    pub namespace: Option<String>,
-    /// Disables colored command output. NOMAD_CLI_NO_COLOR may be set as well.
-    #[arg(long)]
-    pub no_color: bool,
-    /// Forces colored command output. NOMAD_CLI_FORCE_COLOR may be set as well.
-    #[arg(long)]
-    pub force_color: bool,
-    /// Path to a PEM encoded CA certificate. Overrides the NOMAD_CACERT environment variable if set.
-    #[arg(long, value_name = "path")]
-    pub ca_cert: Option<String>,
-    /// Path to a directory of PEM encoded CA certificates. Overrides the NOMAD_CAPATH environment variable if set.
-    #[arg(long, value_name = "path")]
-    pub ca_path: Option<String>,
-    /// Path to a PEM encoded client certificate. Overrides the NOMAD_CLIENT_CERT environment variable if set.
-    #[arg(long, value_name = "path")]
-    pub client_cert: Option<String>,
-    /// Path to the key of the client certificate. Overrides the NOMAD_CLIENT_KEY environment variable if set.
-    #[arg(long, value_name = "path")]
-    pub client_key: Option<String>,
-    /// The server name of the TLS connection. Overrides the NOMAD_TLS_SERVER_NAME environment variable if set.
-    #[arg(long, value_name = "value")]
-    pub tls_server_name: Option<String>,
-    /// Do not verify the TLS certificate. NOMAD_SKIP_VERIFY may be set as well.
-    #[arg(long)]
-    pub tls_skip_verify: bool,
-    /// The SecretID of an ACL token. Overrides the NOMAD_TOKEN environment variable if set.
-    #[arg(long, value_name = "token")]
-    pub token: Option<String>,
+flags! {
+    #[derive(Debug, Clone, Default, PartialEq, Eq)]
+    pub struct General {
+        /// The address of the agent, or a comma-separated list of addresses to try in order. Overrides the NOMAD_ADDR
+        /// environment variable if set. Default = http://127.0.0.1:4646
+        pub address: Option<String> = value("addr"),
+        /// The region of the servers to forward commands to. Overrides the NOMAD_REGION environment variable if set.
+        pub region: Option<String> = value("region"),
+        /// The target namespace for queries and actions bound to a namespace. Overrides the NOMAD_NAMESPACE environment
+        /// variable if set. '*' stands for all namespaces where the command allows it.
+        pub namespace: Option<String> = value("namespace"),
+        /// Disables colored command output. NOMAD_CLI_NO_COLOR may be set as well.
+        pub no_color: bool,
+        /// Forces colored command output. NOMAD_CLI_FORCE_COLOR may be set as well.
+        pub force_color: bool,
+        /// Path to a PEM encoded CA certificate. Overrides the NOMAD_CACERT environment variable if set.
+        pub ca_cert: Option<String> = value("path"),
+        /// Path to a directory of PEM encoded CA certificates. Overrides the NOMAD_CAPATH environment variable if set.
+        pub ca_path: Option<String> = value("path"),
+        /// Path to a PEM encoded client certificate. Overrides the NOMAD_CLIENT_CERT environment variable if set.
+        pub client_cert: Option<String> = value("path"),
+        /// Path to the key of the client certificate. Overrides the NOMAD_CLIENT_KEY environment variable if set.
+        pub client_key: Option<String> = value("path"),
+        /// The server name of the TLS connection. Overrides the NOMAD_TLS_SERVER_NAME environment variable if set.
+        pub tls_server_name: Option<String> = value("value"),
+        /// Do not verify the TLS certificate. NOMAD_SKIP_VERIFY may be set as well.
+        pub tls_skip_verify: bool,
+        /// The SecretID of an ACL token. Overrides the NOMAD_TOKEN environment variable if set.
+        pub token: Option<String> = value("token"),
+    }
 }
 
 /// Connection settings, resolved from flags and environment.

@@ -1,8 +1,17 @@
-//! Flag values that Nomad parses with custom functions. They report those functions' errors, and such a boolean takes
-//! the next word as its value.
+//! The values of flags. Nomad parses the `Go…` types with custom functions. They report those functions' errors, and
+//! such a boolean takes the next word as its value.
 
 use std::fmt;
+use std::net::IpAddr;
+use std::path::PathBuf;
 use std::str::FromStr;
+use std::time::Duration;
+
+/// The value of a flag that is no switch.
+pub trait Value: Sized {
+    /// The error follows `invalid value "…" for flag -name: `.
+    fn parse(text: &str) -> Result<Self, GoError>;
+}
 
 /// The error text of the Go function.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -42,6 +51,41 @@ impl FromStr for GoDuration {
 
     fn from_str(text: &str) -> Result<GoDuration, GoError> {
         model::go_duration::parse(text).map(GoDuration).map_err(|error| GoError(error.to_string()))
+    }
+}
+
+/// Go's flag package gives no reason for its own types.
+fn parse_error() -> GoError {
+    GoError("parse error".to_owned())
+}
+
+macro_rules! values {
+    ($($kind:ty),* => $error:expr) => {$(
+        impl Value for $kind {
+            fn parse(text: &str) -> Result<Self, GoError> {
+                text.parse().map_err($error)
+            }
+        }
+    )*};
+}
+
+values!(GoBool, GoUint, GoDuration => std::convert::identity);
+values!(String, IpAddr, u16, i32, u32, i64, u64, usize => |_| parse_error());
+
+impl Value for PathBuf {
+    fn parse(text: &str) -> Result<PathBuf, GoError> {
+        if text.is_empty() { Err(parse_error()) } else { Ok(text.into()) }
+    }
+}
+
+/// A number of seconds, or a duration with units.
+impl Value for Duration {
+    fn parse(text: &str) -> Result<Duration, GoError> {
+        if let Ok(seconds) = text.parse() {
+            return Ok(Duration::from_secs(seconds));
+        }
+        let ns = u64::try_from(text.parse::<GoDuration>()?.0);
+        ns.map(Duration::from_nanos).map_err(|_| GoError("the time is negative".to_owned()))
     }
 }
 

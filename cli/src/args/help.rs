@@ -1,9 +1,9 @@
 //! Generates help from a command's definition: usage, description, example, subcommands, its own options, and last the
 //! options that all commands share.
 
-use super::{Found, General, PROGRAM, go_flags};
-use crate::definition::Kind;
-use clap::{Arg, Args};
+use super::table::{self, Role};
+use super::{Flag, Flags, Found, General, PROGRAM};
+use crate::definition::{Command, Kind};
 
 /// Column at which text wraps.
 const WIDTH: usize = 80;
@@ -25,8 +25,7 @@ pub(crate) fn text(found: &Found<'_>) -> String {
             out.push_str(&format!("    {:width$}    {}\n", subcommand.name, subcommand.about));
         }
     }
-    let parser = command.parser();
-    let (own, general) = own_and_general(&parser);
+    let (own, general) = own_and_general(command);
     section(&mut out, "Options:", &own);
     section(&mut out, "General Options:", &general);
     out
@@ -48,40 +47,37 @@ pub(super) fn notes(found: &Found<'_>) -> String {
 /// A whole command line; `None` for a group.
 pub(super) fn example(found: &Found<'_>) -> Option<String> {
     let line = format!("{} {}", found.full_name(), found.command.example);
-    matches!(found.command.kind, Kind::Runnable { .. }).then(|| line.trim_end().to_owned())
+    matches!(found.command.kind, Kind::Runnable(_)).then(|| line.trim_end().to_owned())
 }
 
-/// The flags that users can give.
-pub(super) fn flags(parser: &clap::Command) -> impl Iterator<Item = &Arg> {
-    parser.get_arguments().filter(|arg| arg.get_long().is_some() && !arg.is_hide_set())
+/// The flags that help and completion list.
+pub(crate) fn flags(table: &'static [Flag]) -> Vec<&'static Flag> {
+    table::rows(table).into_iter().filter(|row| row.role == Role::Listed).collect()
 }
 
 /// Separates a command's own flags from those of [`General`]. The `-region` of `agent` is its own.
-pub(super) fn own_and_general(parser: &clap::Command) -> (Vec<&Arg>, Vec<&Arg>) {
-    let general = General::augment_args(clap::Command::new("general"));
-    let connects = flags(parser).any(|arg| arg.get_long() == Some("address"));
-    flags(parser)
-        .partition(|arg| !connects || flags(&general).all(|other| other.get_long() != arg.get_long()))
+pub(super) fn own_and_general(command: &Command) -> (Vec<&'static Flag>, Vec<&'static Flag>) {
+    let connects = table::find(command.flags, "address").is_some();
+    let is_own = |flag: &&Flag| !connects || table::find(General::TABLE, &flag.name()).is_none();
+    flags(command.flags).into_iter().partition(is_own)
 }
 
 /// A flag as users type it, such as `-address=<addr>`.
-pub(super) fn synopsis(flag: &Arg) -> String {
-    let name = flag.get_long().unwrap_or_default();
-    match flag.get_value_names() {
-        Some([value, ..]) if !go_flags::is_bool(flag) => format!("-{name}=<{}>", value.to_lowercase()),
-        _ => format!("-{name}"),
+pub(super) fn synopsis(flag: &Flag) -> String {
+    if flag.is_switch() {
+        format!("-{}", flag.name())
+    } else {
+        format!("-{}=<{}>", flag.name(), flag.placeholder)
     }
 }
 
-fn section(out: &mut String, heading: &str, flags: &[&Arg]) {
+fn section(out: &mut String, heading: &str, flags: &[&Flag]) {
     if !flags.is_empty() {
         out.push_str(&format!("\n{heading}\n"));
     }
     for flag in flags {
         out.push_str(&format!("\n  {}\n", synopsis(flag)));
-        if let Some(help) = flag.get_help() {
-            wrap(out, &help.to_string(), 4);
-        }
+        wrap(out, flag.help(), 4);
     }
 }
 

@@ -1,10 +1,9 @@
 //! Writes `docs/reference/commands.md` from the definitions of the commands, and checks that the page is current.
 
 use super::tests::all_commands;
-use super::{Found, General, help};
+use super::{Flag, Flags, Found, General, help};
 use crate::command::root;
 use crate::definition::Kind;
-use clap::{Arg, Args};
 use std::fs;
 use std::path::Path;
 
@@ -30,10 +29,9 @@ fn markdown() -> String {
     all.sort_by_key(|found| found.path.clone());
     let (lacking, all): (Vec<_>, Vec<_>) =
         all.into_iter().partition(|found| matches!(found.command.kind, Kind::Unsupported));
-    let general = General::augment_args(clap::Command::new("general"));
     let mut out = format!("\n## All commands\n{}", contents(&all, &[]));
     out += "\n## General options\n\nEvery command that contacts an agent takes these.\n";
-    out += &options(&help::flags(&general).collect::<Vec<_>>());
+    out += &options(&help::flags(General::TABLE));
     out.extend(all.iter().map(|found| section(found, &all)));
     out += "\n## Commands of Nomad that Drover lacks\n\nThese print that they are not supported.\n\n";
     for found in lacking {
@@ -58,14 +56,12 @@ fn section(found: &Found<'_>, all: &[Found<'_>]) -> String {
         let usage = help::usage(found).replace('\n', "\n         ");
         out += &format!("\n```text\nUsage:   {usage}\nExample: {example}\n```\n");
     }
-    out + &options(&help::own_and_general(&found.command.parser()).0) + &contents(all, &found.path)
+    out + &options(&help::own_and_general(found.command).0) + &contents(all, &found.path)
 }
 
-fn options(flags: &[&Arg]) -> String {
-    let row = |flag: &&Arg| {
-        let meaning = flag.get_help().unwrap_or_else(|| panic!("{flag} has no help text"));
-        (format!("`{}`", help::synopsis(flag).replace('|', "\\|")), meaning.to_string())
-    };
+fn options(flags: &[&Flag]) -> String {
+    let row =
+        |flag: &&Flag| (format!("`{}`", help::synopsis(flag).replace('|', "\\|")), flag.help().to_owned());
     table("option", flags.iter().map(row))
 }
 

@@ -31,8 +31,9 @@ pub(super) fn command(root: &Command, group: &Found<'_>, word: &str) -> Option<S
 }
 
 /// The question for a flag that the command lacks; `None` if nothing resembles it.
-pub(super) fn flag(parser: &clap::Command, name: &str) -> Option<String> {
-    let meant = closest(name, help::flags(parser).filter_map(clap::Arg::get_long))?;
+pub(super) fn flag(command: &Command, name: &str) -> Option<String> {
+    let names: Vec<String> = help::flags(command.flags).iter().map(|flag| flag.name()).collect();
+    let meant = closest(name, names.iter().map(String::as_str))?;
     Some(format!("Did you mean -{meant}?"))
 }
 

@@ -9,8 +9,8 @@ fn split(line: &str) -> impl Iterator<Item = OsString> {
 }
 
 /// Parses a valid line into the arguments of its command.
-pub(crate) fn parsed<A: FromArgMatches>(line: &str) -> A {
-    A::from_arg_matches(&parse(&root(), split(line)).expect(line).matches).expect(line)
+pub(crate) fn parsed<A: Flags>(line: &str) -> A {
+    parse(&root(), split(line)).expect(line).line.read()
 }
 
 fn refused(line: &str) -> Refusal {
@@ -47,7 +47,7 @@ fn every_command_has_an_example_that_parses() {
     for found in all_commands(&root) {
         let Some(example) = help::example(&found) else { continue };
         assert!(help::text(&found).contains(&format!("\nExample:\n\n  {example}\n")), "{example}");
-        let has_options = !help::own_and_general(&found.command.parser()).0.is_empty();
+        let has_options = !help::own_and_general(found.command).0.is_empty();
         match parse(&root, shell_words(&example).into_iter().skip(1)) {
             Err(refusal) => faults.push(format!("{example}: {}", refusal.stderr)),
             Ok(_) if has_options && found.command.example.is_empty() => {
@@ -93,9 +93,9 @@ fn a_mistyped_command_gets_an_error_and_a_suggestion() {
 }
 
 #[test]
-fn every_command_has_a_valid_parser_and_a_unique_name() {
+fn every_command_has_a_sound_table_and_a_unique_name() {
     fn check(command: &Command) {
-        command.parser().debug_assert();
+        assert_eq!(command.faults(), [""; 0], "{}", command.name);
         let mut names = std::collections::BTreeSet::new();
         for subcommand in &command.subcommands {
             assert!(names.insert(subcommand.name), "{} is listed twice", subcommand.name);

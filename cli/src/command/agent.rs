@@ -2,98 +2,72 @@
 
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use runtime::config::Overrides;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-#[derive(Debug, Clone, Default, Args)]
-pub(crate) struct AgentArgs {
-    /// Start in development mode: a server and a client on 127.0.0.1 without persistent state
-    #[arg(long)]
-    pub(crate) dev: bool,
-    /// Development mode with Consul Connect (not supported)
-    #[arg(long)]
-    pub(crate) dev_connect: bool,
-    /// A configuration file, or a directory whose *.hcl and *.json files are read in order. May be repeated; later
-    /// values override earlier ones
-    #[arg(long, value_name = "path")]
-    pub(crate) config: Vec<PathBuf>,
-    /// The address the agent listens on
-    #[arg(long, value_name = "addr")]
-    pub(crate) bind: Option<String>,
-    /// Run as a client
-    #[arg(long)]
-    pub(crate) client: Option<bool>,
-    /// Run as a server
-    #[arg(long)]
-    pub(crate) server: Option<bool>,
-    /// The number of servers to wait for before bootstrapping the cluster
-    #[arg(long, value_name = "num")]
-    pub(crate) bootstrap_expect: Option<u32>,
-    /// The directory for persistent data
-    #[arg(long, value_name = "path")]
-    pub(crate) data_dir: Option<String>,
-    /// The datacenter of this agent
-    #[arg(long, value_name = "datacenter")]
-    pub(crate) dc: Option<String>,
-    /// The region of this agent
-    #[arg(long, value_name = "region")]
-    pub(crate) region: Option<String>,
-    /// The name of this agent. Default: the host name
-    #[arg(long, value_name = "name")]
-    pub(crate) node: Option<String>,
-    /// The class of the node, for constraints
-    #[arg(long, value_name = "class")]
-    pub(crate) node_class: Option<String>,
-    /// The node pool of the node
-    #[arg(long, value_name = "pool")]
-    pub(crate) node_pool: Option<String>,
-    /// The token that introduces a new node. NOMAD_CLIENT_INTRO_TOKEN overrides it
-    #[arg(long, value_name = "token")]
-    pub(crate) client_intro_token: Option<String>,
-    /// Node metadata for use in constraints. May be repeated
-    #[arg(long, value_name = "key=value")]
-    pub(crate) meta: Vec<String>,
-    /// Address of an agent to join at the start. May be repeated
-    #[arg(long, value_name = "address")]
-    pub(crate) join: Vec<String>,
-    /// Address of an agent to join, retried until it succeeds. May be repeated
-    #[arg(long, value_name = "address")]
-    pub(crate) retry_join: Vec<String>,
-    /// Has no effect: servers do not gossip. TLS encrypts their traffic
-    #[arg(long, value_name = "key")]
-    pub(crate) encrypt: Option<String>,
-    /// TRACE, DEBUG, INFO, WARN, ERROR or OFF. Default INFO
-    #[arg(long, value_name = "level")]
-    pub(crate) log_level: Option<String>,
-    /// Log lines as JSON
-    #[arg(long)]
-    pub(crate) log_json: Option<bool>,
-    /// Append log lines to this file too
-    #[arg(long, value_name = "path")]
-    pub(crate) log_file: Option<String>,
-    /// Accepted without effect: drivers are built in
-    #[arg(long, value_name = "path")]
-    pub(crate) plugin_dir: Option<String>,
-    /// Addresses of servers, separated by commas
-    #[arg(long, value_name = "host:port")]
-    pub(crate) servers: Vec<String>,
-    /// The directory of the client's state
-    #[arg(long, value_name = "path")]
-    pub(crate) state_dir: Option<String>,
-    /// The directory of the allocations
-    #[arg(long, value_name = "path")]
-    pub(crate) alloc_dir: Option<String>,
-    /// The network interface whose address is given to tasks
-    #[arg(long, value_name = "name")]
-    pub(crate) network_interface: Option<String>,
-    /// Enable access control
-    #[arg(long)]
-    pub(crate) acl_enabled: Option<bool>,
-    /// Stop the tasks that a previous agent left running on this client, then exit
-    #[arg(long)]
-    pub(crate) end_tasks: bool,
+flags! {
+    #[derive(Debug, Clone, Default)]
+    pub(crate) struct AgentArgs {
+        /// Start in development mode: a server and a client on 127.0.0.1 without persistent state
+        pub(crate) dev: bool,
+        /// Development mode with Consul Connect (not supported)
+        pub(crate) dev_connect: bool,
+        /// A configuration file, or a directory whose *.hcl and *.json files are read in order. May be repeated; later
+        /// values override earlier ones
+        pub(crate) config: Vec<PathBuf> = value("path"),
+        /// The address the agent listens on
+        pub(crate) bind: Option<String> = value("addr"),
+        /// Run as a client
+        pub(crate) client: Option<bool>,
+        /// Run as a server
+        pub(crate) server: Option<bool>,
+        /// The number of servers to wait for before bootstrapping the cluster
+        pub(crate) bootstrap_expect: Option<u32> = value("num"),
+        /// The directory for persistent data
+        pub(crate) data_dir: Option<String> = value("path"),
+        /// The datacenter of this agent
+        pub(crate) dc: Option<String> = value("datacenter"),
+        /// The region of this agent
+        pub(crate) region: Option<String> = value("region"),
+        /// The name of this agent. Default: the host name
+        pub(crate) node: Option<String> = value("name"),
+        /// The class of the node, for constraints
+        pub(crate) node_class: Option<String> = value("class"),
+        /// The node pool of the node
+        pub(crate) node_pool: Option<String> = value("pool"),
+        /// The token that introduces a new node. NOMAD_CLIENT_INTRO_TOKEN overrides it
+        pub(crate) client_intro_token: Option<String> = value("token"),
+        /// Node metadata for use in constraints. May be repeated
+        pub(crate) meta: Vec<String> = value("key=value"),
+        /// Address of an agent to join at the start. May be repeated
+        pub(crate) join: Vec<String> = value("address"),
+        /// Address of an agent to join, retried until it succeeds. May be repeated
+        pub(crate) retry_join: Vec<String> = value("address"),
+        /// Has no effect: servers do not gossip. TLS encrypts their traffic
+        pub(crate) encrypt: Option<String> = value("key"),
+        /// TRACE, DEBUG, INFO, WARN, ERROR or OFF. Default INFO
+        pub(crate) log_level: Option<String> = value("level"),
+        /// Log lines as JSON
+        pub(crate) log_json: Option<bool>,
+        /// Append log lines to this file too
+        pub(crate) log_file: Option<String> = value("path"),
+        /// Accepted without effect: drivers are built in
+        pub(crate) plugin_dir: Option<String> = value("path"),
+        /// Addresses of servers, separated by commas
+        pub(crate) servers: Vec<String> = value("host:port"),
+        /// The directory of the client's state
+        pub(crate) state_dir: Option<String> = value("path"),
+        /// The directory of the allocations
+        pub(crate) alloc_dir: Option<String> = value("path"),
+        /// The network interface whose address is given to tasks
+        pub(crate) network_interface: Option<String> = value("name"),
+        /// Enable access control
+        pub(crate) acl_enabled: Option<bool>,
+        /// Stop the tasks that a previous agent left running on this client, then exit
+        pub(crate) end_tasks: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,16 +4,16 @@ use crate::args::{Format, General};
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct AgentInfo {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct AgentInfo {
+        general: General,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -2,16 +2,16 @@
 
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-pub(crate) struct DemoArgs {
-    /// Exit once the demo jobs run and the crashing update is reverted, instead of leaving the cluster running
-    #[arg(long)]
-    pub(crate) exit: bool,
-    /// The port on which to act as the task of the demo's service.
-    #[arg(long, hide = true)]
-    serve: Option<u16>,
+flags! {
+    #[derive(Debug)]
+    pub(crate) struct DemoArgs {
+        /// Exit once the demo jobs run and the crashing update is reverted, instead of leaving the cluster running
+        pub(crate) exit: bool,
+        /// The port on which to act as the task of the demo's service.
+        serve: Option<u16> = hidden(),
+    }
 }
 
 pub(super) fn command() -> Command {

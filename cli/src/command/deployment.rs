@@ -12,24 +12,23 @@ use crate::args::{General, Watch};
 use crate::command::shared::{decode, monitor_or_detach};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
+use crate::flags;
 use crate::http::ApiClient;
 use crate::view;
 use api::actions::{DeploymentPauseRequest, DeploymentUnblockRequest};
 use api::deployments::Deployment;
-use clap::Args;
 use serde_json::{Value, json};
 
 const FIND_ERROR: &str = "Error retrieving deployment";
 
-#[derive(Debug, Args)]
-struct DeploymentAct {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    deployment: String,
+flags! {
+    #[derive(Debug)]
+    struct DeploymentAct {
+        general: General,
+        watch: Watch,
+        /// ID or prefix.
+        deployment: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

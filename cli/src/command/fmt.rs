@@ -4,8 +4,8 @@ use crate::args::PROGRAM;
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure};
 use crate::definition::{Command, Completion};
+use crate::flags;
 use crate::view;
-use clap::Args;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
@@ -21,24 +21,21 @@ const STDIN: &str = "<stdin>";
 /// Maximum directory depth.
 const DEPTH_MAX: usize = 64;
 
-/// `fmt` contacts no agent, so it has no general flags.
-#[derive(Debug, Args)]
-struct FmtArgs {
-    /// Change no files and exit with status 1 if any needs formatting. Overrides -write
-    #[arg(long)]
-    check: bool,
-    /// List the files that need formatting. Default true
-    #[arg(long)]
-    list: Option<bool>,
-    /// Process the files of subdirectories too
-    #[arg(long)]
-    recursive: bool,
-    /// Overwrite the files with the formatted text. Default true
-    #[arg(long)]
-    write: Option<bool>,
-    /// Files and directories; the current directory unless given. `-` is standard input.
-    #[arg(hide = true)]
-    paths: Vec<String>,
+flags! {
+    /// `fmt` contacts no agent, so it has no general flags.
+    #[derive(Debug)]
+    struct FmtArgs {
+        /// Change no files and exit with status 1 if any needs formatting. Overrides -write
+        check: bool,
+        /// List the files that need formatting. Default true
+        list: Option<bool>,
+        /// Process the files of subdirectories too
+        recursive: bool,
+        /// Overwrite the files with the formatted text. Default true
+        write: Option<bool>,
+        /// Files and directories; the current directory unless given. `-` is standard input.
+        paths: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use clap::Args;
+use crate::flags;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-use super::job::seconds_or_duration;
 use crate::args::General;
 use crate::console::{Console, Failure, environment};
 use crate::definition::{Command, Completion};
@@ -16,38 +15,30 @@ use crate::output::visible;
 /// Longer than the default `progress_deadline`, so that a deployment gives its own verdict.
 const TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
-#[derive(Debug, Args)]
-struct ImportArgs {
-    #[command(flatten)]
-    general: General,
-    /// The address of Nomad. Overrides the DROVER_FROM_ADDR environment variable if set
-    #[arg(long, value_name = "addr")]
-    from: Option<String>,
-    /// Change nothing, and report what would happen
-    #[arg(long)]
-    dry_run: bool,
-    /// Overwrite what was changed or deleted in Drover. With -move or -back: also start a job that is stopped in both
-    /// clusters, or a system job that gets fewer nodes
-    #[arg(long)]
-    force: bool,
-    /// Start the jobs on Drover, one after the other, and stop them on Nomad
-    #[arg(long = "move")]
-    forth: bool,
-    /// Start the jobs on Nomad, one after the other, and stop them on Drover
-    #[arg(long)]
-    back: bool,
-    /// With -move or -back: stop each job before it starts in the other cluster, whatever it uses
-    #[arg(long)]
-    stop_first: bool,
-    /// With -move or -back: start the jobs although they fail soft-mandatory Sentinel policies
-    #[arg(long)]
-    policy_override: bool,
-    /// With -move or -back: how long a job may take to become healthy, and to stop. Default 15m
-    #[arg(long, value_name = "duration", value_parser = seconds_or_duration)]
-    timeout: Option<Duration>,
-    /// Whole IDs.
-    #[arg(hide = true)]
-    jobs: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct ImportArgs {
+        general: General,
+        /// The address of Nomad. Overrides the DROVER_FROM_ADDR environment variable if set
+        from: Option<String> = value("addr"),
+        /// Change nothing, and report what would happen
+        dry_run: bool,
+        /// Overwrite what was changed or deleted in Drover. With -move or -back: also start a job that is stopped in
+        /// both clusters, or a system job that gets fewer nodes
+        force: bool,
+        /// Start the jobs on Drover, one after the other, and stop them on Nomad
+        forth: bool = named("move"),
+        /// Start the jobs on Nomad, one after the other, and stop them on Drover
+        back: bool,
+        /// With -move or -back: stop each job before it starts in the other cluster, whatever it uses
+        stop_first: bool,
+        /// With -move or -back: start the jobs although they fail soft-mandatory Sentinel policies
+        policy_override: bool,
+        /// With -move or -back: how long a job may take to become healthy, and to stop. Default 15m
+        timeout: Option<Duration> = value("duration"),
+        /// Whole IDs.
+        jobs: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

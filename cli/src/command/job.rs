@@ -25,8 +25,6 @@ mod tag;
 mod validate;
 mod wait;
 
-pub(super) use wait::seconds_or_duration;
-
 use crate::console::Failure;
 use crate::definition::{Command, Completion};
 use crate::http::ApiClient;

@@ -6,27 +6,24 @@ use super::acl::request::{get, put, show};
 use crate::args::{Format, General};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::acl::{AuthMethodStub, LoginRequest};
-use clap::Args;
 
 const LOGIN_ERROR: &str = "Error performing login";
 
-#[derive(Debug, Args)]
-struct Login {
-    #[command(flatten)]
-    general: General,
-    /// The authentication method. Default: the cluster's default method
-    #[arg(long, value_name = "name")]
-    method: Option<String>,
-    /// Login token from a third-party identity provider
-    #[arg(long, value_name = "token")]
-    login_token: Option<String>,
-    /// Where this command waits for the browser's return from an OIDC provider. Default: localhost:4649
-    #[arg(long, value_name = "addr")]
-    oidc_callback_addr: Option<String>,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct Login {
+        general: General,
+        /// The authentication method. Default: the cluster's default method
+        method: Option<String> = value("name"),
+        /// Login token from a third-party identity provider
+        login_token: Option<String> = value("token"),
+        /// Where this command waits for the browser's return from an OIDC provider. Default: localhost:4649
+        oidc_callback_addr: Option<String> = value("addr"),
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

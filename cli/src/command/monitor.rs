@@ -6,28 +6,24 @@ use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
-use clap::Args;
+use crate::flags;
 use futures::StreamExt;
 
-#[derive(Debug, Args)]
-struct Monitor {
-    #[command(flatten)]
-    general: General,
-    /// TRACE, DEBUG, INFO, WARN or ERROR. Default INFO
-    #[arg(long, value_name = "level")]
-    log_level: Option<String>,
-    /// Output log lines as JSON
-    #[arg(long)]
-    json: bool,
-    /// Accepted for compatibility; has no effect
-    #[arg(long)]
-    log_include_location: bool,
-    /// ID, prefix or name of the node to monitor
-    #[arg(long, value_name = "node-id")]
-    node_id: Option<String>,
-    /// Name or ID of the server to monitor, or 'leader'
-    #[arg(long, value_name = "server-id")]
-    server_id: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct Monitor {
+        general: General,
+        /// TRACE, DEBUG, INFO, WARN or ERROR. Default INFO
+        log_level: Option<String> = value("level"),
+        /// Output log lines as JSON
+        json: bool,
+        /// Accepted for compatibility; has no effect
+        log_include_location: bool,
+        /// ID, prefix or name of the node to monitor
+        node_id: Option<String> = value("node-id"),
+        /// Name or ID of the server to monitor, or 'leader'
+        server_id: Option<String> = value("server-id"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -7,25 +7,23 @@ use super::shared::spec;
 use crate::args::{Connection, General};
 use crate::console::{Console, Failure, environment};
 use crate::definition::Command;
+use crate::flags;
 use crate::http::ApiClient;
-use clap::Args;
 use serde_json::Value;
 use transport::ClientTls;
 
-#[derive(Debug, Args)]
-struct Setup {
-    /// Where the cluster's public keys are fetched. Default: http://localhost:4646/.well-known/jwks.json
-    #[arg(long, value_name = "url")]
-    jwks_url: Option<String>,
-    /// The CA certificate of that address
-    #[arg(long, value_name = "path")]
-    jwks_ca_file: Option<String>,
-    /// Remove what this command has created
-    #[arg(long)]
-    destroy: bool,
-    /// Answer every question with yes
-    #[arg(long)]
-    y: bool,
+flags! {
+    #[derive(Debug)]
+    struct Setup {
+        /// Where the cluster's public keys are fetched. Default: http://localhost:4646/.well-known/jwks.json
+        jwks_url: Option<String> = value("url"),
+        /// The CA certificate of that address
+        jwks_ca_file: Option<String> = value("path"),
+        /// Remove what this command has created
+        destroy: bool,
+        /// Answer every question with yes
+        y: bool,
+    }
 }
 
 /// Consul or Vault.

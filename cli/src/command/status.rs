@@ -8,23 +8,21 @@ use crate::command::{alloc, deployment, eval, job, namespace, node};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
 use crate::find;
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct StatusArgs {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// Output the status in JSON format
-    #[arg(long)]
-    json: bool,
-    /// ID or prefix of a job, allocation, node, evaluation or deployment. Only the last is used. Without one, jobs are
-    /// listed.
-    #[arg(hide = true)]
-    identifiers: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct StatusArgs {
+        general: General,
+        /// Display full information
+        verbose: bool,
+        /// Output the status in JSON format
+        json: bool,
+        /// ID or prefix of a job, allocation, node, evaluation or deployment. Only the last is used. Without one, jobs
+        /// are listed.
+        identifiers: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

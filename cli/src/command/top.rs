@@ -3,21 +3,19 @@
 use crate::args::General;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-pub(crate) struct TopArgs {
-    #[command(flatten)]
-    pub(crate) general: General,
-    /// Print the view once and exit, even on a terminal
-    #[arg(long)]
-    pub(crate) once: bool,
-    /// Seconds between refreshes. Default 1
-    #[arg(long, value_name = "seconds")]
-    pub(crate) interval: Option<u64>,
-    /// Display full identifiers
-    #[arg(long)]
-    pub(crate) verbose: bool,
+flags! {
+    #[derive(Debug)]
+    pub(crate) struct TopArgs {
+        pub(crate) general: General,
+        /// Print the view once and exit, even on a terminal
+        pub(crate) once: bool,
+        /// Seconds between refreshes. Default 1
+        pub(crate) interval: Option<u64> = value("seconds"),
+        /// Display full identifiers
+        pub(crate) verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

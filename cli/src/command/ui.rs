@@ -4,24 +4,22 @@ use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
-use clap::Args;
 use serde_json::Value;
 use std::process::Stdio;
 
-#[derive(Debug, Args)]
-struct Ui {
-    #[command(flatten)]
-    general: General,
-    /// Sign in with a one-time token
-    #[arg(long)]
-    authenticate: bool,
-    /// Print the URL instead of opening it
-    #[arg(long)]
-    show_url: bool,
-    /// ID or prefix of the object to open.
-    #[arg(hide = true)]
-    identifier: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct Ui {
+        general: General,
+        /// Sign in with a one-time token
+        authenticate: bool,
+        /// Print the URL instead of opening it
+        show_url: bool,
+        /// ID or prefix of the object to open.
+        identifier: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

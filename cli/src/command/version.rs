@@ -2,13 +2,14 @@
 
 use crate::console::{Console, Failure};
 use crate::definition::Command;
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-struct VersionArgs {
-    /// Arguments are ignored, as in Nomad.
-    #[arg(hide = true)]
-    ignored: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct VersionArgs {
+        /// Arguments are ignored, as in Nomad.
+        ignored: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

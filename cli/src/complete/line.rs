@@ -51,10 +51,10 @@ pub(super) fn read<'a>(root: &'a Command, line: &str) -> PartialWord<'a> {
     match found.command.kind {
         Kind::Group if found.rest.is_empty() => return PartialWord::Command { group: found, last },
         Kind::Group | Kind::Unsupported => return PartialWord::Nothing,
-        Kind::Runnable { .. } => {}
+        Kind::Runnable(_) => {}
     }
     // Flags end at the first argument.
-    let (open, arguments) = scan(&found.command.parser(), &found.rest);
+    let (open, arguments) = scan(found.command, &found.rest);
     match open {
         Some(flag) => PartialWord::Value { flag, words: found.rest, last },
         None if arguments == 0 && last.starts_with('-') => flag_or_value(found.command, found.rest, last),
@@ -71,15 +71,14 @@ fn flag_or_value(command: &Command, words: Vec<String>, last: String) -> Partial
 }
 
 /// Returns the flag that still needs a value, if any, and the number of arguments.
-fn scan(command: &clap::Command, words: &[String]) -> (Option<String>, usize) {
+fn scan(command: &Command, words: &[String]) -> (Option<String>, usize) {
     let mut words = words.iter();
     while let Some(word) = words.next() {
         let Some(name) = word.strip_prefix('-').filter(|name| !name.is_empty()) else {
             return (None, words.len() + 1);
         };
         let name = name.strip_prefix('-').unwrap_or(name);
-        let takes = |arg: &&clap::Arg| arg.get_long() == Some(name) && !args::is_bool(arg);
-        let valued = command.get_arguments().find(takes).is_some();
+        let valued = args::table::find(command.flags, name).is_some_and(|flag| !flag.is_switch());
         if valued && words.next().is_none() {
             return (Some(name.to_owned()), 0);
         }
@@ -88,9 +87,7 @@ fn scan(command: &clap::Command, words: &[String]) -> (Option<String>, usize) {
 }
 
 pub(super) fn flags(command: &Command) -> Vec<String> {
-    let parser = command.parser();
-    let shown = parser.get_arguments().filter(|arg| !arg.is_hide_set());
-    shown.filter_map(|arg| arg.get_long()).map(|name| format!("-{name}")).collect()
+    args::help::flags(command.flags).iter().map(|flag| format!("-{}", flag.name())).collect()
 }
 
 #[cfg(test)]

@@ -10,9 +10,9 @@ use crate::command::acl::request::required;
 use crate::command::shared::spec;
 use crate::console::Failure;
 use crate::definition::Command;
+use crate::flags;
 use api::acl::AuthMethod;
 use api::time::OptionalDuration;
-use clap::Args;
 
 const PATH: &str = "/v1/acl/auth-method";
 
@@ -22,27 +22,23 @@ pub(super) fn command() -> Command {
     Command::group("auth-method", "Interact with authentication methods", subcommands)
 }
 
-/// The flags that `create` and `update` share.
-#[derive(Debug, Default, PartialEq, Args)]
-struct Fields {
-    /// "OIDC" or "JWT"
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
-    /// The lifetime of the tokens that a login creates
-    #[arg(long, value_name = "duration")]
-    max_token_ttl: Option<String>,
-    /// "local" or "global"
-    #[arg(long, value_name = "locality")]
-    token_locality: Option<String>,
-    /// The name of those tokens. Default: ${auth_method_type}-${auth_method_name}
-    #[arg(long, value_name = "format")]
-    token_name_format: Option<String>,
-    /// Use this method when a login names none
-    #[arg(long)]
-    default: Option<bool>,
-    /// The configuration in JSON, or @file, or - for standard input
-    #[arg(long, value_name = "json")]
-    config: Option<String>,
+flags! {
+    /// The flags that `create` and `update` share.
+    #[derive(Debug, Default, PartialEq)]
+    struct Fields {
+        /// "OIDC" or "JWT"
+        kind: Option<String> = named("type").value("type"),
+        /// The lifetime of the tokens that a login creates
+        max_token_ttl: Option<String> = value("duration"),
+        /// "local" or "global"
+        token_locality: Option<String> = value("locality"),
+        /// The name of those tokens. Default: ${auth_method_type}-${auth_method_name}
+        token_name_format: Option<String> = value("format"),
+        /// Use this method when a login names none
+        default: Option<bool>,
+        /// The configuration in JSON, or @file, or - for standard input
+        config: Option<String> = value("json"),
+    }
 }
 
 impl Fields {

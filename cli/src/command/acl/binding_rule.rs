@@ -9,8 +9,8 @@ mod update;
 use crate::command::acl::request::required_flag;
 use crate::console::Failure;
 use crate::definition::Command;
+use crate::flags;
 use api::acl::BindingRule;
-use clap::Args;
 
 const PATH: &str = "/v1/acl/binding-rule";
 
@@ -20,24 +20,21 @@ pub(super) fn command() -> Command {
     Command::group("binding-rule", "Interact with binding rules", subcommands)
 }
 
-/// The flags that `create` and `update` share.
-#[derive(Debug, Default, PartialEq, Args)]
-struct Fields {
-    /// A description of the rule
-    #[arg(long, value_name = "text")]
-    description: Option<String>,
-    /// The auth method that the rule belongs to
-    #[arg(long, value_name = "name")]
-    auth_method: Option<String>,
-    /// A filter over the mapped claims, such as 'dev in list.groups'. Default: every login
-    #[arg(long, value_name = "expression")]
-    selector: Option<String>,
-    /// "role", "policy" or "management"
-    #[arg(long, value_name = "type")]
-    bind_type: Option<String>,
-    /// The role or policy. May hold mapped claims, such as ${value.team}
-    #[arg(long, value_name = "name")]
-    bind_name: Option<String>,
+flags! {
+    /// The flags that `create` and `update` share.
+    #[derive(Debug, Default, PartialEq)]
+    struct Fields {
+        /// A description of the rule
+        description: Option<String> = value("text"),
+        /// The auth method that the rule belongs to
+        auth_method: Option<String> = value("name"),
+        /// A filter over the mapped claims, such as 'dev in list.groups'. Default: every login
+        selector: Option<String> = value("expression"),
+        /// "role", "policy" or "management"
+        bind_type: Option<String> = value("type"),
+        /// The role or policy. May hold mapped claims, such as ${value.team}
+        bind_name: Option<String> = value("name"),
+    }
 }
 
 impl Fields {

@@ -5,19 +5,18 @@ use crate::command::acl::request::{put, show};
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::{BootstrapRequest, Token};
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclBootstrap {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    format: Format,
-    /// File with the secret of the token.
-    #[arg(hide = true)]
-    file: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct AclBootstrap {
+        general: General,
+        format: Format,
+        /// File with the secret of the token.
+        file: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -9,8 +9,8 @@ mod update;
 use crate::command::acl::request::required_flag;
 use crate::console::Failure;
 use crate::definition::Command;
+use crate::flags;
 use api::acl::{PolicyLink, Role};
-use clap::Args;
 
 const PATH: &str = "/v1/acl/role";
 
@@ -20,18 +20,17 @@ pub(super) fn command() -> Command {
     Command::group("role", "Interact with roles", subcommands)
 }
 
-/// The flags that `create` and `update` share.
-#[derive(Debug, Default, PartialEq, Args)]
-struct Fields {
-    /// The name of the role
-    #[arg(long, value_name = "name")]
-    name: Option<String>,
-    /// A description of the role
-    #[arg(long, value_name = "text")]
-    description: Option<String>,
-    /// A policy of the role. May be repeated
-    #[arg(long, value_name = "name")]
-    policy: Vec<String>,
+flags! {
+    /// The flags that `create` and `update` share.
+    #[derive(Debug, Default, PartialEq)]
+    struct Fields {
+        /// The name of the role
+        name: Option<String> = value("name"),
+        /// A description of the role
+        description: Option<String> = value("text"),
+        /// A policy of the role. May be repeated
+        policy: Vec<String> = value("name"),
+    }
 }
 
 impl Fields {

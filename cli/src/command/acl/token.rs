@@ -8,8 +8,8 @@ mod self_token;
 mod update;
 
 use crate::definition::Command;
+use crate::flags;
 use api::acl::{RoleLink, Token};
-use clap::Args;
 
 const PATH: &str = "/v1/acl/token";
 
@@ -25,24 +25,21 @@ pub(super) fn command() -> Command {
     Command::group("token", "Interact with tokens", subcommands)
 }
 
-/// The flags that `create` and `update` share.
-#[derive(Debug, Default, PartialEq, Args)]
-struct Fields {
-    /// A name for people to read
-    #[arg(long, value_name = "name")]
-    name: Option<String>,
-    /// "client" (the default) or "management"
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
-    /// A policy of the token. May be repeated; an update replaces all policies
-    #[arg(long, value_name = "name")]
-    policy: Vec<String>,
-    /// A role of the token, by ID. May be repeated; an update replaces all roles
-    #[arg(long, value_name = "id")]
-    role_id: Vec<String>,
-    /// A role of the token, by name. May be repeated
-    #[arg(long, value_name = "name")]
-    role_name: Vec<String>,
+flags! {
+    /// The flags that `create` and `update` share.
+    #[derive(Debug, Default, PartialEq)]
+    struct Fields {
+        /// A name for people to read
+        name: Option<String> = value("name"),
+        /// "client" (the default) or "management"
+        kind: Option<String> = named("type").value("type"),
+        /// A policy of the token. May be repeated; an update replaces all policies
+        policy: Vec<String> = value("name"),
+        /// A role of the token, by ID. May be repeated; an update replaces all roles
+        role_id: Vec<String> = value("id"),
+        /// A role of the token, by name. May be repeated
+        role_name: Vec<String> = value("name"),
+    }
 }
 
 impl Fields {

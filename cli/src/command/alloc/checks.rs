@@ -5,23 +5,21 @@ use crate::command::shared::alloc_target::Target;
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::view;
-use clap::Args;
 use serde_json::{Map, Value};
 
-#[derive(Debug, Args)]
-struct AllocChecks {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    allocation: String,
+flags! {
+    #[derive(Debug)]
+    struct AllocChecks {
+        general: General,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix.
+        allocation: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

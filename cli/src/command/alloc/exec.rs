@@ -6,27 +6,24 @@ use crate::command::shared::exec::{failed, open_session};
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
+use crate::flags;
 use crate::http::path_segment;
 use crate::session::{SessionOptions, terminal};
-use clap::Args;
 
 /// The command's name, for its help.
 const NAME: &str = "alloc exec";
 
-#[derive(Debug, Args)]
-struct AllocExec {
-    #[command(flatten)]
-    general: General,
-    /// The task to run the command in
-    #[arg(long, value_name = "task")]
-    task: Option<String>,
-    #[command(flatten)]
-    of: JobSelector,
-    #[command(flatten)]
-    talk: ExecFlags,
-    /// Allocation (or with -job the job), then the command with its arguments, flags included.
-    #[arg(hide = true)]
-    words: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct AllocExec {
+        general: General,
+        /// The task to run the command in
+        task: Option<String> = value("task"),
+        of: JobSelector,
+        talk: ExecFlags,
+        /// Allocation (or with -job the job), then the command with its arguments, flags included.
+        words: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

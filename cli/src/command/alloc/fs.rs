@@ -6,36 +6,31 @@ use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
+use crate::flags;
 use crate::frames::Frames;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::view;
 use crate::view::files::Entry;
-use clap::Args;
 use futures::StreamExt;
 
 /// The command's name, for its help.
 const NAME: &str = "alloc fs";
 
-#[derive(Debug, Args)]
-struct AllocFs {
-    #[command(flatten)]
-    general: General,
-    /// Machine friendly output: sizes in bytes
-    #[arg(long = "H")]
-    machine: bool,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    of: JobSelector,
-    /// Display file information instead of the contents
-    #[arg(long)]
-    stat: bool,
-    #[command(flatten)]
-    part: ByteTailFlags,
-    /// Allocation (or with -job the job), then a path in its directory.
-    #[arg(hide = true)]
-    targets: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct AllocFs {
+        general: General,
+        /// Machine friendly output: sizes in bytes
+        machine: bool = named("H"),
+        /// Display full identifiers
+        verbose: bool,
+        of: JobSelector,
+        /// Display file information instead of the contents
+        stat: bool,
+        part: ByteTailFlags,
+        /// Allocation (or with -job the job), then a path in its directory.
+        targets: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

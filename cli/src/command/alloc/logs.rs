@@ -5,34 +5,28 @@ use crate::command::shared::alloc_target::{Target, only_task};
 use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
-use clap::Args;
 use futures::StreamExt;
 use std::io::Write;
 
-#[derive(Debug, Args)]
-struct AllocLogs {
-    #[command(flatten)]
-    general: General,
-    /// Display standard error only
-    #[arg(long)]
-    stderr: bool,
-    /// Display standard output only
-    #[arg(long)]
-    stdout: bool,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
-    /// The task name, as an alternative to the second argument
-    #[arg(long, value_name = "task")]
-    task: Option<String>,
-    #[command(flatten)]
-    of: JobSelector,
-    #[command(flatten)]
-    part: ByteTailFlags,
-    /// Allocation (or with -job the job), then the task where there are several.
-    #[arg(hide = true)]
-    targets: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct AllocLogs {
+        general: General,
+        /// Display standard error only
+        stderr: bool,
+        /// Display standard output only
+        stdout: bool,
+        /// Display full identifiers
+        verbose: bool,
+        /// The task name, as an alternative to the second argument
+        task: Option<String> = value("task"),
+        of: JobSelector,
+        part: ByteTailFlags,
+        /// Allocation (or with -job the job), then the task where there are several.
+        targets: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,19 +4,18 @@ use super::find_with_task;
 use crate::args::{General, TaskSelector};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::client::AllocRestartRequest;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct AllocRestart {
-    #[command(flatten)]
-    general: General,
-    /// Restart all tasks, including finished ones
-    #[arg(long)]
-    all_tasks: bool,
-    #[command(flatten)]
-    of: TaskSelector,
+flags! {
+    #[derive(Debug)]
+    struct AllocRestart {
+        general: General,
+        /// Restart all tasks, including finished ones
+        all_tasks: bool,
+        of: TaskSelector,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,19 +4,18 @@ use super::find_with_task;
 use crate::args::{General, TaskSelector};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::client::AllocSignalRequest;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct AllocSignal {
-    #[command(flatten)]
-    general: General,
-    /// The signal to send. Default SIGKILL. As in Nomad, an unknown name sends SIGINT
-    #[arg(long, value_name = "signal")]
-    s: Option<String>,
-    #[command(flatten)]
-    of: TaskSelector,
+flags! {
+    #[derive(Debug)]
+    struct AllocSignal {
+        general: General,
+        /// The signal to send. Default SIGKILL. As in Nomad, an unknown name sends SIGINT
+        s: Option<String> = value("signal"),
+        of: TaskSelector,
+    }
 }
 
 pub(super) fn command() -> Command {

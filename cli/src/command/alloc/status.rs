@@ -4,32 +4,28 @@ use crate::args::{Format, General};
 use crate::command::shared::{Raw, hint, now_ns, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::view::alloc::Usage;
 use crate::{find, view};
 use api::allocations::Allocation;
 use api::client::AllocUsage;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct AllocStatus {
-    #[command(flatten)]
-    general: General,
-    /// Display short output: the newest event of each task only
-    #[arg(long)]
-    short: bool,
-    /// Display the details of each running task's use of memory and processors
-    #[arg(long)]
-    stats: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix; may be missing with -json or -t, which then list all.
-    #[arg(hide = true)]
-    allocation: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct AllocStatus {
+        general: General,
+        /// Display short output: the newest event of each task only
+        short: bool,
+        /// Display the details of each running task's use of memory and processors
+        stats: bool,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix; may be missing with -json or -t, which then list all.
+        allocation: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

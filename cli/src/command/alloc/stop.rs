@@ -5,21 +5,19 @@ use crate::command::shared::{monitor_or_detach, now_ns};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
-use clap::Args;
+use crate::flags;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct AllocStop {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// Ignore the shutdown_delay of the tasks
-    #[arg(long)]
-    no_shutdown_delay: bool,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    allocation: String,
+flags! {
+    #[derive(Debug)]
+    struct AllocStop {
+        general: General,
+        watch: Watch,
+        /// Ignore the shutdown_delay of the tasks
+        no_shutdown_delay: bool,
+        /// ID or prefix.
+        allocation: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

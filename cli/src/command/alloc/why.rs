@@ -4,24 +4,22 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, now_ns, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::{find, output, view};
 use api::allocations::Allocation;
 use api::explain::EvaluationExplanation;
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct AllocWhy {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    allocation: String,
+flags! {
+    #[derive(Debug)]
+    struct AllocWhy {
+        general: General,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix.
+        allocation: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,15 +3,16 @@
 use crate::command::shared::job_file;
 use crate::console::{Console, Failure};
 use crate::definition::Command;
-use clap::Args;
+use crate::flags;
 use runtime::config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
 use runtime::{ConfigError, config};
 use std::path::{Path, PathBuf};
 
-#[derive(Debug, Args)]
-struct ConfigValidate {
-    #[arg(hide = true)]
-    paths: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct ConfigValidate {
+        paths: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,22 +4,20 @@ use crate::args::{Format, General, Page};
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::deployments::Deployment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct DeploymentList {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    page: Page,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct DeploymentList {
+        general: General,
+        page: Page,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

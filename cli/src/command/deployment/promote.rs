@@ -5,23 +5,21 @@ use crate::args::{General, Watch};
 use crate::command::shared::{decode, monitor_or_detach};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::actions::DeploymentPromoteRequest;
 use api::deployments::Deployment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct DeploymentPromote {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// Group to promote. May be repeated. Default: all groups
-    #[arg(long, value_name = "group")]
-    group: Vec<String>,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    deployment: String,
+flags! {
+    #[derive(Debug)]
+    struct DeploymentPromote {
+        general: General,
+        watch: Watch,
+        /// Group to promote. May be repeated. Default: all groups
+        group: Vec<String> = value("group"),
+        /// ID or prefix.
+        deployment: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

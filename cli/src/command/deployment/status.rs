@@ -5,29 +5,25 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, multiregion, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::deployments::Deployment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-pub(crate) struct DeploymentStatus {
-    #[command(flatten)]
-    pub(crate) general: General,
-    /// Display full information
-    #[arg(long)]
-    pub(crate) verbose: bool,
-    /// Watch the deployment until it ends
-    #[arg(long)]
-    pub(crate) monitor: bool,
-    /// Accepted for compatibility; has no effect
-    #[arg(long, value_name = "duration")]
-    pub(crate) wait: Option<String>,
-    #[command(flatten)]
-    pub(crate) format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    pub(crate) deployment: Option<String>,
+flags! {
+    #[derive(Debug)]
+    pub(crate) struct DeploymentStatus {
+        pub(crate) general: General,
+        /// Display full information
+        pub(crate) verbose: bool,
+        /// Watch the deployment until it ends
+        pub(crate) monitor: bool,
+        /// Accepted for compatibility; has no effect
+        pub(crate) wait: Option<String> = value("duration"),
+        pub(crate) format: Format,
+        /// ID or prefix.
+        pub(crate) deployment: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

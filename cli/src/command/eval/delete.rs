@@ -3,24 +3,22 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::output;
 use api::actions::EvalDeleteRequest;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct EvalDelete {
-    #[command(flatten)]
-    general: General,
-    /// Filter the results with this expression
-    #[arg(long, value_name = "expression")]
-    filter: Option<String>,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
-    #[arg(hide = true)]
-    evaluation: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct EvalDelete {
+        general: General,
+        /// Filter the results with this expression
+        filter: Option<String> = value("expression"),
+        /// Do not ask for confirmation
+        yes: bool,
+        evaluation: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

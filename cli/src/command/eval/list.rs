@@ -4,29 +4,25 @@ use crate::args::{Format, General, Page};
 use crate::command::shared::{decode, hint, print_page, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Completion, Hint};
+use crate::flags;
 use crate::http::ApiClient;
 use crate::view;
 use api::evaluations::Evaluation;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct EvalList {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    page: Page,
-    /// List only evaluations of this job
-    #[arg(long, value_name = "job")]
-    job: Option<String>,
-    /// List only evaluations with this status
-    #[arg(long, value_name = "status")]
-    status: Option<String>,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct EvalList {
+        general: General,
+        page: Page,
+        /// List only evaluations of this job
+        job: Option<String> = value("job"),
+        /// List only evaluations with this status
+        status: Option<String> = value("status"),
+        /// Display full information
+        verbose: bool,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

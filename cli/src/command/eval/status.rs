@@ -4,30 +4,27 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, hint, now_ns, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::ApiClient;
 use crate::{monitor, view};
 use api::allocations::AllocStub;
 use api::evaluations::Evaluation;
-use clap::Args;
 use serde_json::Value;
 
 const FIND_ERROR: &str = "Error querying evaluation";
 
-#[derive(Debug, Args)]
-pub(crate) struct EvalStatus {
-    #[command(flatten)]
-    pub(crate) general: General,
-    /// Watch the evaluation until it ends
-    #[arg(long)]
-    pub(crate) monitor: bool,
-    /// Display full information
-    #[arg(long)]
-    pub(crate) verbose: bool,
-    #[command(flatten)]
-    pub(crate) format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    pub(crate) evaluation: String,
+flags! {
+    #[derive(Debug)]
+    pub(crate) struct EvalStatus {
+        pub(crate) general: General,
+        /// Watch the evaluation until it ends
+        pub(crate) monitor: bool,
+        /// Display full information
+        pub(crate) verbose: bool,
+        pub(crate) format: Format,
+        /// ID or prefix.
+        pub(crate) evaluation: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -7,33 +7,28 @@ use crate::command::shared::usage_error;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Completion};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
 use crate::session::{SessionOptions, terminal};
-use clap::Args;
 
 /// The command's name, for its help.
 const NAME: &str = "job action";
 
-#[derive(Debug, Args)]
-struct JobAction {
-    #[command(flatten)]
-    general: General,
-    /// The job that defines the action
-    #[arg(long, value_name = "job")]
-    job: Option<String>,
-    /// The group of the task; needed without -alloc
-    #[arg(long, value_name = "group")]
-    group: Option<String>,
-    /// The task; needed without -alloc
-    #[arg(long, value_name = "task")]
-    task: Option<String>,
-    /// The allocation to use. Default: any allocation of the group
-    #[arg(long, value_name = "allocation")]
-    alloc: Option<String>,
-    #[command(flatten)]
-    talk: ExecFlags,
-    #[arg(hide = true)]
-    action: String,
+flags! {
+    #[derive(Debug)]
+    struct JobAction {
+        general: General,
+        /// The job that defines the action
+        job: Option<String> = value("job"),
+        /// The group of the task; needed without -alloc
+        group: Option<String> = value("group"),
+        /// The task; needed without -alloc
+        task: Option<String> = value("task"),
+        /// The allocation to use. Default: any allocation of the group
+        alloc: Option<String> = value("allocation"),
+        talk: ExecFlags,
+        action: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

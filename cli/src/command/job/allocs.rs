@@ -4,26 +4,23 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, now_ns, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::{find, view};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobAllocs {
-    #[command(flatten)]
-    general: General,
-    /// Include allocations of earlier jobs with the same ID
-    #[arg(long)]
-    all: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobAllocs {
+        general: General,
+        /// Include allocations of earlier jobs with the same ID
+        all: bool,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,30 +4,26 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::{find, view};
 use api::deployments::Deployment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobDeployments {
-    #[command(flatten)]
-    general: General,
-    /// Display only the latest deployment
-    #[arg(long)]
-    latest: bool,
-    /// Include deployments of earlier jobs with the same ID
-    #[arg(long)]
-    all: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobDeployments {
+        general: General,
+        /// Display only the latest deployment
+        latest: bool,
+        /// Include deployments of earlier jobs with the same ID
+        all: bool,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

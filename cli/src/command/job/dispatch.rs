@@ -6,10 +6,10 @@ use crate::attach::{self, Refusal};
 use crate::command::shared::job_file;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{monitor, output};
 use api::job_actions::DispatchRequest;
-use clap::Args;
 use model::wire::{Blob, Dict, Map};
 use serde_json::Value;
 use std::io::Read;
@@ -17,30 +17,24 @@ use std::io::Read;
 /// Maximum payload bytes to read. The servers enforce and report a much lower limit.
 const READ_LIMIT: u64 = 1024 * 1024;
 
-#[derive(Debug, Args)]
-struct JobDispatch {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// Print the output of the job's tasks, and exit with their status
-    #[arg(long)]
-    attach: bool,
-    /// Metadata for the dispatched job. May be repeated
-    #[arg(long, value_name = "key=value")]
-    meta: Vec<String>,
-    /// Prefix template for the ID of the dispatched job
-    #[arg(long, value_name = "template")]
-    id_prefix_template: Option<String>,
-    /// Dispatch at most one job with this token
-    #[arg(long, value_name = "token")]
-    idempotency_token: Option<String>,
-    /// Priority of the new job
-    #[arg(long, value_name = "priority")]
-    priority: Option<i32>,
-    /// The job, and the file with the payload; `-` is standard input.
-    #[arg(hide = true)]
-    arguments: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct JobDispatch {
+        general: General,
+        watch: Watch,
+        /// Print the output of the job's tasks, and exit with their status
+        attach: bool,
+        /// Metadata for the dispatched job. May be repeated
+        meta: Vec<String> = value("key=value"),
+        /// Prefix template for the ID of the dispatched job
+        id_prefix_template: Option<String> = value("template"),
+        /// Dispatch at most one job with this token
+        idempotency_token: Option<String> = value("token"),
+        /// Priority of the new job
+        priority: Option<i32> = value("priority"),
+        /// The job, and the file with the payload; `-` is standard input.
+        arguments: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

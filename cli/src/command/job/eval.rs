@@ -4,23 +4,21 @@ use crate::args::{General, Watch};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
 use api::job_actions::{EvalOptions, EvaluateRequest};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobEval {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// Reschedule failed allocations even if they are not yet eligible
-    #[arg(long)]
-    force_reschedule: bool,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobEval {
+        general: General,
+        watch: Watch,
+        /// Reschedule failed allocations even if they are not yet eligible
+        force_reschedule: bool,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

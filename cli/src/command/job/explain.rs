@@ -4,24 +4,22 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::{find, view};
 use api::explain::JobExplanation;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobExplain {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobExplain {
+        general: General,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

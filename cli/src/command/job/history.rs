@@ -4,39 +4,33 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, parse_index, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::output::{self, Paint};
 use crate::{find, view};
 use api::diff::JobDiff;
-use clap::Args;
 use serde_json::Value;
 
 const ERROR_PREFIX: &str = "Error retrieving job versions";
 
-#[derive(Debug, Args)]
-struct JobHistory {
-    #[command(flatten)]
-    general: General,
-    /// Display the diff between each version and its predecessor
-    #[arg(long)]
-    p: bool,
-    /// Display each version in full
-    #[arg(long)]
-    full: bool,
-    /// Display only this version
-    #[arg(long, value_name = "version")]
-    version: Option<String>,
-    /// With -p: the tag to compare with
-    #[arg(long, value_name = "tag")]
-    diff_tag: Option<String>,
-    /// With -p: the version to compare with
-    #[arg(long, value_name = "version")]
-    diff_version: Option<String>,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobHistory {
+        general: General,
+        /// Display the diff between each version and its predecessor
+        p: bool,
+        /// Display each version in full
+        full: bool,
+        /// Display only this version
+        version: Option<String> = value("version"),
+        /// With -p: the tag to compare with
+        diff_tag: Option<String> = value("tag"),
+        /// With -p: the version to compare with
+        diff_version: Option<String> = value("version"),
+        format: Format,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

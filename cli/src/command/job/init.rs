@@ -5,7 +5,7 @@ mod job_template;
 use crate::args::General;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
-use clap::Args;
+use crate::flags;
 use std::io::Write;
 
 const EXAMPLE: &str = r#"# A job runs groups of tasks; each group is placed on one node as a whole.
@@ -48,25 +48,21 @@ job "example" {
 }
 "#;
 
-#[derive(Debug, Args)]
-struct JobInit {
-    #[command(flatten)]
-    general: General,
-    /// Write a file without comments
-    #[arg(long)]
-    short: bool,
-    /// Write a service mesh example (not supported)
-    #[arg(long)]
-    connect: bool,
-    /// Name of a template stored in a variable
-    #[arg(long, value_name = "name")]
-    template: Option<String>,
-    /// List the templates stored in variables
-    #[arg(long)]
-    list_templates: bool,
-    /// File to write; example.nomad.hcl unless given.
-    #[arg(hide = true)]
-    filename: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct JobInit {
+        general: General,
+        /// Write a file without comments
+        short: bool,
+        /// Write a service mesh example (not supported)
+        connect: bool,
+        /// Name of a template stored in a variable
+        template: Option<String> = value("name"),
+        /// List the templates stored in variables
+        list_templates: bool,
+        /// File to write; example.nomad.hcl unless given.
+        filename: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,28 +5,24 @@ use crate::command::shared::{Raw, parse_index, print_raw, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct JobInspect {
-    #[command(flatten)]
-    general: General,
-    /// Display this version of the job
-    #[arg(long, value_name = "version")]
-    version: Option<String>,
-    /// Display the job as it was submitted
-    #[arg(long)]
-    hcl: bool,
-    /// With -hcl, display the variables that were submitted too
-    #[arg(long)]
-    with_vars: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobInspect {
+        general: General,
+        /// Display this version of the job
+        version: Option<String> = value("version"),
+        /// Display the job as it was submitted
+        hcl: bool,
+        /// With -hcl, display the variables that were submitted too
+        with_vars: bool,
+        format: Format,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -6,36 +6,31 @@ use crate::command::shared::tail::{BYTES_PER_LINE, TAIL_LINES, Tail};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::output::{self, Prefixed};
 use api::allocations::AllocStub;
-use clap::Args;
 use futures::StreamExt;
 
 /// Maximum number of tasks to read.
 const TASKS_MAX: usize = 256;
 
-#[derive(Debug, Args)]
-struct JobLogs {
-    #[command(flatten)]
-    general: General,
-    /// Display standard error instead of standard output
-    #[arg(long)]
-    stderr: bool,
-    /// Display only the logs of this group
-    #[arg(long, value_name = "group")]
-    group: Option<String>,
-    /// Display only the logs of this task
-    #[arg(long, value_name = "task")]
-    task: Option<String>,
-    #[command(flatten)]
-    part: TailFlags,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobLogs {
+        general: General,
+        /// Display standard error instead of standard output
+        stderr: bool,
+        /// Display only the logs of this group
+        group: Option<String> = value("group"),
+        /// Display only the logs of this task
+        task: Option<String> = value("task"),
+        part: TailFlags,
+        /// Display full identifiers
+        verbose: bool,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -6,38 +6,33 @@ use crate::args::{General, Source};
 use crate::command::shared::{decode, job_client, job_file, multiregion, now_ns};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::output::{self, Color, Paint, shell};
 use crate::view;
 use api::evaluations::Metric;
 use api::plan::PlanResponse;
-use clap::Args;
 use serde_json::{Value, json};
 
 /// Exit status for errors, because status 1 means that the plan has changes.
 const ERROR: u8 = 255;
 
-#[derive(Debug, Args)]
-struct JobPlan {
-    #[command(flatten)]
-    general: General,
-    /// Display the diff against the registered job. Default true
-    #[arg(long)]
-    diff: Option<bool>,
-    /// Plan what `job run -force` would do
-    #[arg(long)]
-    force: bool,
-    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
-    #[arg(long)]
-    policy_override: bool,
-    /// Display the full diff
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    source: Source,
-    /// Path of the job file; `-` is standard input.
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug)]
+    struct JobPlan {
+        general: General,
+        /// Display the diff against the registered job. Default true
+        diff: Option<bool>,
+        /// Plan what `job run -force` would do
+        force: bool,
+        /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+        policy_override: bool,
+        /// Display the full diff
+        verbose: bool,
+        source: Source,
+        /// Path of the job file; `-` is standard input.
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,24 +5,22 @@ use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
 use api::actions::DeploymentPromoteRequest;
 use api::deployments::Deployment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobPromote {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// Group to promote. May be repeated. Default: all groups
-    #[arg(long, value_name = "group")]
-    group: Vec<String>,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobPromote {
+        general: General,
+        watch: Watch,
+        /// Group to promote. May be repeated. Default: all groups
+        group: Vec<String> = value("group"),
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -9,12 +9,12 @@ use crate::command::shared::now_ns;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::output::{self, monitor_line};
 use api::allocations::{AllocStub, Allocation};
 use api::client::AllocRestartRequest;
 use batching::{Batching, Pause};
-use clap::Args;
 use serde_json::Value;
 use std::io::BufRead;
 use std::time::Duration;
@@ -22,43 +22,33 @@ use std::time::Duration;
 /// Polling interval for an allocation's status.
 const PAUSE: Duration = Duration::from_millis(500);
 
-#[derive(Debug, Args)]
-struct JobRestart {
-    #[command(flatten)]
-    general: General,
-    /// Restart all tasks, including finished ones
-    #[arg(long)]
-    all_tasks: bool,
-    /// Allocations per batch, as a number or a percentage of the running allocations. Default 1
-    #[arg(long, value_name = "n|n%")]
-    batch_size: Option<String>,
-    /// Time between batches, or 'ask' to prompt. Default 0
-    #[arg(long, value_name = "duration|ask")]
-    batch_wait: Option<String>,
-    /// Restart only allocations of this group. May be repeated
-    #[arg(long, value_name = "group")]
-    group: Vec<String>,
-    /// Ignore the shutdown_delay of the tasks
-    #[arg(long)]
-    no_shutdown_delay: bool,
-    /// Action after an error: 'ask' or 'fail'. Default ask
-    #[arg(long, value_name = "ask|fail")]
-    on_error: Option<String>,
-    /// Stop and reschedule the allocations instead of restarting them in place
-    #[arg(long)]
-    reschedule: bool,
-    /// Restart only this task. May be repeated
-    #[arg(long, value_name = "task")]
-    task: Vec<String>,
-    /// Continue with the next batch without prompting, even after errors
-    #[arg(long)]
-    yes: bool,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobRestart {
+        general: General,
+        /// Restart all tasks, including finished ones
+        all_tasks: bool,
+        /// Allocations per batch, as a number or a percentage of the running allocations. Default 1
+        batch_size: Option<String> = value("n|n%"),
+        /// Time between batches, or 'ask' to prompt. Default 0
+        batch_wait: Option<String> = value("duration|ask"),
+        /// Restart only allocations of this group. May be repeated
+        group: Vec<String> = value("group"),
+        /// Ignore the shutdown_delay of the tasks
+        no_shutdown_delay: bool,
+        /// Action after an error: 'ask' or 'fail'. Default ask
+        on_error: Option<String> = value("ask|fail"),
+        /// Stop and reschedule the allocations instead of restarting them in place
+        reschedule: bool,
+        /// Restart only this task. May be repeated
+        task: Vec<String> = value("task"),
+        /// Continue with the next batch without prompting, even after errors
+        yes: bool,
+        /// Display full identifiers
+        verbose: bool,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,20 +5,19 @@ use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use api::job_actions::RevertRequest;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobRevert {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// The job, and its version or the name of a tag.
-    #[arg(hide = true)]
-    arguments: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct JobRevert {
+        general: General,
+        watch: Watch,
+        /// The job, and its version or the name of a tag.
+        arguments: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

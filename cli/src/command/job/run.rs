@@ -5,59 +5,46 @@ use crate::attach::{self, Refusal};
 use crate::command::shared::{Raw, hint, job_client, job_file, multiregion, now_ns, parse_index, print_raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion, Hint};
+use crate::flags;
 use crate::http::{ApiClient, HttpError, path_segment};
 use crate::{monitor, view};
 use api::job::Job;
 use api::jobs::RegisterResponse;
-use clap::Args;
 use model::job::IndexConflict;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct JobRun {
-    #[command(flatten)]
-    general: General,
-    /// Print the output of a batch job's tasks, and exit with their status
-    #[arg(long)]
-    attach: bool,
-    /// Register the job only if its JobModifyIndex matches. With 0, the job must not exist yet
-    #[arg(long, value_name = "index")]
-    check_index: Option<String>,
-    /// Return immediately instead of monitoring the evaluation and the deployment
-    #[arg(long)]
-    detach: bool,
-    /// Priority of the evaluation, 1 to 100. Default: the job's priority
-    #[arg(long, value_name = "priority")]
-    eval_priority: Option<i32>,
-    /// Make a new version that replaces all allocations, or runs a batch job again, even if the job is unchanged
-    #[arg(long)]
-    force: bool,
-    #[command(flatten)]
-    source: Source,
-    /// Print the job as JSON instead of submitting it
-    #[arg(long)]
-    output: bool,
-    /// Keep the counts of an existing job
-    #[arg(long)]
-    preserve_counts: bool,
-    /// Keep the resources of an existing job
-    #[arg(long)]
-    preserve_resources: bool,
-    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
-    #[arg(long)]
-    policy_override: bool,
-    /// Accepted for compatibility; has no effect
-    #[arg(long, value_name = "token")]
-    consul_token: Option<String>,
-    /// Accepted for compatibility; has no effect
-    #[arg(long, value_name = "namespace")]
-    consul_namespace: Option<String>,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
-    /// Path of the job file; `-` is standard input.
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug)]
+    struct JobRun {
+        general: General,
+        /// Print the output of a batch job's tasks, and exit with their status
+        attach: bool,
+        /// Register the job only if its JobModifyIndex matches. With 0, the job must not exist yet
+        check_index: Option<String> = value("index"),
+        /// Return immediately instead of monitoring the evaluation and the deployment
+        detach: bool,
+        /// Priority of the evaluation, 1 to 100. Default: the job's priority
+        eval_priority: Option<i32> = value("priority"),
+        /// Make a new version that replaces all allocations, or runs a batch job again, even if the job is unchanged
+        force: bool,
+        source: Source,
+        /// Print the job as JSON instead of submitting it
+        output: bool,
+        /// Keep the counts of an existing job
+        preserve_counts: bool,
+        /// Keep the resources of an existing job
+        preserve_resources: bool,
+        /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+        policy_override: bool,
+        /// Accepted for compatibility; has no effect
+        consul_token: Option<String> = value("token"),
+        /// Accepted for compatibility; has no effect
+        consul_namespace: Option<String> = value("namespace"),
+        /// Display full identifiers
+        verbose: bool,
+        /// Path of the job file; `-` is standard input.
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

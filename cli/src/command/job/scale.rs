@@ -5,29 +5,26 @@ use crate::command::shared::{monitor_or_detach, parse_index};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
 use api::job_actions::ScaleRequest;
 use api::job_actions::ScaleStatus;
 use api::time::Flag;
-use clap::Args;
 use model::wire::Map;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobScale {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// Scale only if the job has this JobModifyIndex
-    #[arg(long, value_name = "index")]
-    check_index: Option<String>,
-    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
-    #[arg(long)]
-    policy_override: bool,
-    /// The job, its group where there are several, and the count.
-    #[arg(hide = true)]
-    arguments: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct JobScale {
+        general: General,
+        watch: Watch,
+        /// Scale only if the job has this JobModifyIndex
+        check_index: Option<String> = value("index"),
+        /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+        policy_override: bool,
+        /// The job, its group where there are several, and the count.
+        arguments: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,21 +3,20 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::{find, output};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobScalingEvents {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobScalingEvents {
+        general: General,
+        /// Display full information
+        verbose: bool,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

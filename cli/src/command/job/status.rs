@@ -4,36 +4,31 @@ use crate::args::{Format, General};
 use crate::command::shared::{Raw, hint, multiregion, now_ns, print_typed, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::{ApiClient, Query, path_segment};
 use crate::{find, output, reasons, view};
 use api::deployments::Deployment;
 use api::explain::JobExplanation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct JobStatus {
-    #[command(flatten)]
-    general: General,
-    /// Display short output: no allocations and no summary
-    #[arg(long)]
-    short: bool,
-    /// Display the evaluations of the job
-    #[arg(long)]
-    evals: bool,
-    /// Include allocations of earlier jobs with the same ID
-    #[arg(long)]
-    all_allocs: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
-    /// ID or prefix; without one, jobs are listed.
-    #[arg(hide = true)]
-    job: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct JobStatus {
+        general: General,
+        /// Display short output: no allocations and no summary
+        short: bool,
+        /// Display the evaluations of the job
+        evals: bool,
+        /// Include allocations of earlier jobs with the same ID
+        all_allocs: bool,
+        /// Display full information
+        verbose: bool,
+        format: Format,
+        /// ID or prefix; without one, jobs are listed.
+        job: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,40 +3,33 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, monitor};
 use api::jobs::DeregisterResponse;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobStop {
-    #[command(flatten)]
-    general: General,
-    /// Return immediately instead of monitoring the evaluation
-    #[arg(long)]
-    detach: bool,
-    /// Priority of the evaluation, 1 to 100. Default: the job's priority
-    #[arg(long, value_name = "priority")]
-    eval_priority: Option<i32>,
-    /// Stop a multiregion job in all its regions
-    #[arg(long)]
-    global: bool,
-    /// Ignore the shutdown_delay of the tasks
-    #[arg(long)]
-    no_shutdown_delay: bool,
-    /// Remove the job immediately instead of leaving it to garbage collection
-    #[arg(long)]
-    purge: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
-    /// IDs or prefixes.
-    #[arg(hide = true)]
-    jobs: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct JobStop {
+        general: General,
+        /// Return immediately instead of monitoring the evaluation
+        detach: bool,
+        /// Priority of the evaluation, 1 to 100. Default: the job's priority
+        eval_priority: Option<i32> = value("priority"),
+        /// Stop a multiregion job in all its regions
+        global: bool,
+        /// Ignore the shutdown_delay of the tasks
+        no_shutdown_delay: bool,
+        /// Remove the job immediately instead of leaving it to garbage collection
+        purge: bool,
+        /// Do not ask for confirmation
+        yes: bool,
+        /// Display full identifiers
+        verbose: bool,
+        /// IDs or prefixes.
+        jobs: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

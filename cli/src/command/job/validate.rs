@@ -6,24 +6,23 @@ use crate::args::{General, Source};
 use crate::command::shared::{decode, job_client, job_file};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command, Completion};
+use crate::flags;
 use crate::http::HttpError;
 use crate::output::Color;
 use api::validate::JobValidateResponse;
-use clap::Args;
 use model::job::warnings::warnings_text;
 use serde_json::{Value, json};
 
 const ERROR_PREFIX: &str = "Error validating job";
 
-#[derive(Debug, Args)]
-struct JobValidate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    source: Source,
-    /// Path of the job file; `-` is standard input.
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug)]
+    struct JobValidate {
+        general: General,
+        source: Source,
+        /// Path of the job file; `-` is standard input.
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

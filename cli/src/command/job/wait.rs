@@ -1,30 +1,28 @@
 //! `job wait`: wait until all desired allocations of a job's present version are running or complete, or the job fails.
 
-use crate::args::{General, GoDuration, GoError};
+use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, view};
 use api::explain::{GroupExplanation, JobExplanation};
-use clap::Args;
 use std::time::Duration;
 
 /// Polling interval.
 const PAUSE: Duration = Duration::from_millis(500);
 
-#[derive(Debug, Args)]
-struct JobWait {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// Fail after this time, such as 2m, or after this many seconds. Default: no timeout
-    #[arg(long, value_name = "duration", value_parser = seconds_or_duration)]
-    timeout: Option<Duration>,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobWait {
+        general: General,
+        /// Display full information
+        verbose: bool,
+        /// Fail after this time, such as 2m, or after this many seconds. Default: no timeout
+        timeout: Option<Duration> = value("duration"),
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {
@@ -36,14 +34,6 @@ pub(super) fn command() -> Command {
         )
         .example("-timeout=2m web")
         .arity(Arity::one("<job>"))
-}
-
-pub(in crate::command) fn seconds_or_duration(text: &str) -> Result<Duration, GoError> {
-    if let Ok(seconds) = text.parse() {
-        return Ok(Duration::from_secs(seconds));
-    }
-    let ns = u64::try_from(text.parse::<GoDuration>()?.0);
-    ns.map(Duration::from_nanos).map_err(|_| GoError("the time is negative".to_owned()))
 }
 
 async fn run(args: &JobWait, console: Console) -> Result<u8, Failure> {

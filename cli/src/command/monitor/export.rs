@@ -4,24 +4,21 @@ use super::print;
 use crate::args::General;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-struct MonitorExport {
-    #[command(flatten)]
-    general: General,
-    /// Print the file configured as log_file
-    #[arg(long)]
-    on_disk: bool,
-    /// Not supported: use journalctl to read the journal
-    #[arg(long, value_name = "name")]
-    service_name: Option<String>,
-    /// ID, prefix or name of a node that runs in the same process as the queried server
-    #[arg(long, value_name = "node-id")]
-    node_id: Option<String>,
-    /// Name or id of the server, or leader
-    #[arg(long, value_name = "server-id")]
-    server_id: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct MonitorExport {
+        general: General,
+        /// Print the file configured as log_file
+        on_disk: bool,
+        /// Not supported: use journalctl to read the journal
+        service_name: Option<String> = value("name"),
+        /// ID, prefix or name of a node that runs in the same process as the queried server
+        node_id: Option<String> = value("node-id"),
+        /// Name or id of the server, or leader
+        server_id: Option<String> = value("server-id"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,8 +4,8 @@ use crate::args::General;
 use crate::command::shared::{job_file, spec};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
-use clap::Args;
 use serde_json::{Value, json};
 
 /// Keys of a namespace file and their API names. Other keys are ignored, as in Nomad.
@@ -31,22 +31,19 @@ const INNER: [(&str, &str); 7] = [
     ("denied", "Denied"),
 ];
 
-#[derive(Debug, Args)]
-struct NamespaceApply {
-    #[command(flatten)]
-    general: General,
-    /// Description of the namespace
-    #[arg(long, value_name = "text")]
-    description: Option<String>,
-    /// Quota to attach to the namespace; empty to detach it
-    #[arg(long, value_name = "name")]
-    quota: Option<String>,
-    /// Parse the input as JSON
-    #[arg(long)]
-    json: bool,
-    /// Name, or path of a file; `-` is standard input.
-    #[arg(hide = true)]
-    input: String,
+flags! {
+    #[derive(Debug)]
+    struct NamespaceApply {
+        general: General,
+        /// Description of the namespace
+        description: Option<String> = value("text"),
+        /// Quota to attach to the namespace; empty to detach it
+        quota: Option<String> = value("name"),
+        /// Parse the input as JSON
+        json: bool,
+        /// Name, or path of a file; `-` is standard input.
+        input: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,18 +5,17 @@ use crate::args::{Format, General};
 use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-struct NamespaceInspect {
-    #[command(flatten)]
-    general: General,
-    /// Format the result with a Go template
-    #[arg(long, value_name = "template")]
-    t: Option<String>,
-    /// Name or prefix.
-    #[arg(hide = true)]
-    name: String,
+flags! {
+    #[derive(Debug)]
+    struct NamespaceInspect {
+        general: General,
+        /// Format the result with a Go template
+        t: Option<String> = value("template"),
+        /// Name or prefix.
+        name: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

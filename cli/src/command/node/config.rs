@@ -3,22 +3,20 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
-use clap::Args;
+use crate::flags;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct NodeConfig {
-    #[command(flatten)]
-    general: General,
-    /// List the client's servers
-    #[arg(long)]
-    servers: bool,
-    /// Not supported: change client.servers in the configuration and send the agent SIGHUP
-    #[arg(long)]
-    update_servers: bool,
-    /// Addresses of servers, `host:port`.
-    #[arg(hide = true)]
-    addresses: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct NodeConfig {
+        general: General,
+        /// List the client's servers
+        servers: bool,
+        /// Not supported: change client.servers in the configuration and send the agent SIGHUP
+        update_servers: bool,
+        /// Addresses of servers, `host:port`.
+        addresses: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,10 +4,10 @@ use super::{target, usage};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::ApiClient;
 use crate::output;
 use api::actions::{DrainSpec, NodeUpdateDrainRequest};
-use clap::Args;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,52 +18,39 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Default drain deadline: one hour.
 const DEADLINE_NS: i64 = 3_600_000_000_000;
 
-#[derive(Debug, Args)]
-struct NodeDrain {
-    #[command(flatten)]
-    general: General,
-    /// Drain the node
-    #[arg(long)]
-    enable: bool,
-    /// Cancel the drain
-    #[arg(long)]
-    disable: bool,
-    /// Time after which remaining allocations are stopped. Default 1h
-    #[arg(long, value_name = "duration")]
-    deadline: Option<String>,
-    /// Stop all allocations immediately
-    #[arg(long)]
-    force: bool,
-    /// Drain without a deadline
-    #[arg(long)]
-    no_deadline: bool,
-    /// Keep system jobs running
-    #[arg(long)]
-    ignore_system: bool,
-    /// With -disable: the node stays ineligible
-    #[arg(long)]
-    keep_ineligible: bool,
-    /// Message stored with the drain
-    #[arg(long, value_name = "text")]
-    m: Option<String>,
-    /// Metadata stored with the drain. May be repeated
-    #[arg(long, value_name = "key=value")]
-    meta: Vec<String>,
-    /// Use the node of the queried agent
-    #[arg(long = "self")]
-    own: bool,
-    /// Monitor a drain in progress
-    #[arg(long)]
-    monitor: bool,
-    /// Return immediately instead of monitoring the drain
-    #[arg(long)]
-    detach: bool,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
-    /// ID, prefix or name.
-    #[arg(hide = true)]
-    node: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct NodeDrain {
+        general: General,
+        /// Drain the node
+        enable: bool,
+        /// Cancel the drain
+        disable: bool,
+        /// Time after which remaining allocations are stopped. Default 1h
+        deadline: Option<String> = value("duration"),
+        /// Stop all allocations immediately
+        force: bool,
+        /// Drain without a deadline
+        no_deadline: bool,
+        /// Keep system jobs running
+        ignore_system: bool,
+        /// With -disable: the node stays ineligible
+        keep_ineligible: bool,
+        /// Message stored with the drain
+        m: Option<String> = value("text"),
+        /// Metadata stored with the drain. May be repeated
+        meta: Vec<String> = value("key=value"),
+        /// Use the node of the queried agent
+        own: bool = named("self"),
+        /// Monitor a drain in progress
+        monitor: bool,
+        /// Return immediately instead of monitoring the drain
+        detach: bool,
+        /// Do not ask for confirmation
+        yes: bool,
+        /// ID, prefix or name.
+        node: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,26 +4,23 @@ use super::{target, usage};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::actions::NodeUpdateEligibilityRequest;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct NodeEligibility {
-    #[command(flatten)]
-    general: General,
-    /// Mark the node as eligible for new allocations
-    #[arg(long)]
-    enable: bool,
-    /// Mark the node as ineligible for new allocations
-    #[arg(long)]
-    disable: bool,
-    /// Use the node of the queried agent
-    #[arg(long = "self")]
-    own: bool,
-    /// ID, prefix or name.
-    #[arg(hide = true)]
-    node: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct NodeEligibility {
+        general: General,
+        /// Mark the node as eligible for new allocations
+        enable: bool,
+        /// Mark the node as ineligible for new allocations
+        disable: bool,
+        /// Use the node of the queried agent
+        own: bool = named("self"),
+        /// ID, prefix or name.
+        node: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

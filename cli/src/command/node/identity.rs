@@ -4,25 +4,25 @@ use crate::args::{Format, General};
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::{find, output};
 use api::client::{NodeIdentity, NodeIdentityRenewRequest};
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct Target {
-    #[command(flatten)]
-    general: General,
-    #[arg(hide = true)]
-    node: String,
+flags! {
+    #[derive(Debug)]
+    struct Target {
+        general: General,
+        node: String = argument(),
+    }
 }
 
-#[derive(Debug, Args)]
-struct NodeIdentityGet {
-    #[command(flatten)]
-    target: Target,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct NodeIdentityGet {
+        target: Target,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

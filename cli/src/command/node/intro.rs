@@ -4,24 +4,21 @@ use crate::args::{Format, General};
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct NodeIntroCreate {
-    #[command(flatten)]
-    general: General,
-    /// The name that the node must have. Default: any
-    #[arg(long, value_name = "name")]
-    node_name: Option<String>,
-    /// The pool that the node must be in. Default: default
-    #[arg(long, value_name = "pool")]
-    node_pool: Option<String>,
-    /// How long the token is valid. Default: as the servers are configured, usually 5m
-    #[arg(long, value_name = "duration")]
-    ttl: Option<String>,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct NodeIntroCreate {
+        general: General,
+        /// The name that the node must have. Default: any
+        node_name: Option<String> = value("name"),
+        /// The pool that the node must be in. Default: default
+        node_pool: Option<String> = value("pool"),
+        /// How long the token is valid. Default: as the servers are configured, usually 5m
+        ttl: Option<String> = value("duration"),
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

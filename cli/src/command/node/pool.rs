@@ -12,29 +12,25 @@ use crate::args::{Format, General, Page};
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Command, Completion};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, view};
 use api::node_pools::NodePool;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct NodePoolMembers {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    format: Format,
-    #[command(flatten)]
-    page: Page,
-    /// Display IDs only
-    #[arg(long)]
-    quiet: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// Name or prefix.
-    #[arg(hide = true)]
-    name: String,
+flags! {
+    #[derive(Debug)]
+    struct NodePoolMembers {
+        general: General,
+        format: Format,
+        page: Page,
+        /// Display IDs only
+        quiet: bool,
+        /// Display full information
+        verbose: bool,
+        /// Name or prefix.
+        name: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,47 +4,38 @@ use crate::args::{Format, General, Page};
 use crate::command::shared::{Raw, hint, now_ns, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, output, view};
 use api::allocations::{AllocStub, Allocation};
 use api::client::HostStats;
 use api::nodes::{Node, NodeStub};
-use clap::Args;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-#[derive(Debug, Args)]
-struct NodeStatus {
-    #[command(flatten)]
-    general: General,
-    /// Display the node of the queried agent
-    #[arg(long = "self")]
-    own: bool,
-    /// Display the use of one node's processors, memory and disks
-    #[arg(long)]
-    stats: bool,
-    /// Display the number of running allocations of each node
-    #[arg(long)]
-    allocs: bool,
-    /// Display short output
-    #[arg(long)]
-    short: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// Display IDs only
-    #[arg(long)]
-    quiet: bool,
-    /// Display the operating system
-    #[arg(long)]
-    os: bool,
-    #[command(flatten)]
-    page: Page,
-    #[command(flatten)]
-    format: Format,
-    /// ID, prefix or name; without one, nodes are listed.
-    #[arg(hide = true)]
-    node: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct NodeStatus {
+        general: General,
+        /// Display the node of the queried agent
+        own: bool = named("self"),
+        /// Display the use of one node's processors, memory and disks
+        stats: bool,
+        /// Display the number of running allocations of each node
+        allocs: bool,
+        /// Display short output
+        short: bool,
+        /// Display full information
+        verbose: bool,
+        /// Display IDs only
+        quiet: bool,
+        /// Display the operating system
+        os: bool,
+        page: Page,
+        format: Format,
+        /// ID, prefix or name; without one, nodes are listed.
+        node: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

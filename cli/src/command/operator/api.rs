@@ -3,36 +3,31 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, Request};
 use crate::output::shell::quoted;
-use clap::Args;
 use std::io::Read;
 
 /// Maximum request body size in bytes.
 const BODY_LIMIT: u64 = 64 * 1024 * 1024;
 
-#[derive(Debug, Default, Args)]
-struct OperatorApi {
-    #[command(flatten)]
-    general: General,
-    /// The HTTP method. Default GET, or POST if standard input is a pipe or a file
-    #[arg(long = "X", value_name = "method")]
-    method: Option<String>,
-    /// A header of the request, name: value. May be repeated
-    #[arg(long = "H", value_name = "header")]
-    header: Vec<String>,
-    /// Filter the results with this expression
-    #[arg(long, value_name = "expression")]
-    filter: Option<String>,
-    /// Print request and response headers to standard error
-    #[arg(long)]
-    verbose: bool,
-    /// Print an equivalent curl command instead of sending the request
-    #[arg(long)]
-    dryrun: bool,
-    /// An API path or a full URL.
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug, Default)]
+    struct OperatorApi {
+        general: General,
+        /// The HTTP method. Default GET, or POST if standard input is a pipe or a file
+        method: Option<String> = named("X").value("method"),
+        /// A header of the request, name: value. May be repeated
+        header: Vec<String> = named("H").value("header"),
+        /// Filter the results with this expression
+        filter: Option<String> = value("expression"),
+        /// Print request and response headers to standard error
+        verbose: bool,
+        /// Print an equivalent curl command instead of sending the request
+        dryrun: bool,
+        /// An API path or a full URL.
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

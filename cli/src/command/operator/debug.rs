@@ -8,8 +8,8 @@ use crate::command::shared::now_ns;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::{ApiClient, HttpError};
-use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use futures::StreamExt;
@@ -60,37 +60,29 @@ const STATE: &[(&str, &str)] = &[
 /// File contents by path.
 type Files = BTreeMap<String, Vec<u8>>;
 
-#[derive(Debug, Args)]
-struct OperatorDebug {
-    #[command(flatten)]
-    general: General,
-    /// Duration of the capture. Default 2m
-    #[arg(long, value_name = "duration")]
-    duration: Option<String>,
-    /// Interval between captures of the cluster state. Default 30s
-    #[arg(long, value_name = "duration")]
-    interval: Option<String>,
-    /// Log level to capture. Default TRACE
-    #[arg(long, value_name = "level")]
-    log_level: Option<String>,
-    /// Maximum number of nodes to capture; 0 for all. Default 10
-    #[arg(long, value_name = "n")]
-    max_nodes: Option<usize>,
-    /// IDs, prefixes or names of nodes, separated by commas. Default all
-    #[arg(long, value_name = "id,...")]
-    node_id: Option<String>,
-    /// Names of servers, separated by commas, or leader or all. Default all
-    #[arg(long, value_name = "name,...")]
-    server_id: Option<String>,
-    /// Write the files under this directory instead of creating an archive
-    #[arg(long, value_name = "path")]
-    output: Option<String>,
-    /// Allow any server to respond, not only the leader
-    #[arg(long)]
-    stale: bool,
-    /// Accepted for compatibility; has no effect
-    #[arg(long)]
-    verbose: bool,
+flags! {
+    #[derive(Debug)]
+    struct OperatorDebug {
+        general: General,
+        /// Duration of the capture. Default 2m
+        duration: Option<String> = value("duration"),
+        /// Interval between captures of the cluster state. Default 30s
+        interval: Option<String> = value("duration"),
+        /// Log level to capture. Default TRACE
+        log_level: Option<String> = value("level"),
+        /// Maximum number of nodes to capture; 0 for all. Default 10
+        max_nodes: Option<usize> = value("n"),
+        /// IDs, prefixes or names of nodes, separated by commas. Default all
+        node_id: Option<String> = value("id,..."),
+        /// Names of servers, separated by commas, or leader or all. Default all
+        server_id: Option<String> = value("name,..."),
+        /// Write the files under this directory instead of creating an archive
+        output: Option<String> = value("path"),
+        /// Allow any server to respond, not only the leader
+        stale: bool,
+        /// Accepted for compatibility; has no effect
+        verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,25 +4,22 @@ use crate::args::{Format, General};
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct OperatorMetrics {
-    #[command(flatten)]
-    general: General,
-    /// json or prometheus. Default json
-    #[arg(long, value_name = "format")]
-    format: Option<String>,
-    /// Indent the JSON
-    #[arg(long)]
-    pretty: bool,
-    /// The same as -pretty
-    #[arg(long)]
-    json: bool,
-    /// Format the result with a Go template
-    #[arg(long, value_name = "template")]
-    t: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct OperatorMetrics {
+        general: General,
+        /// json or prometheus. Default json
+        format: Option<String> = value("format"),
+        /// Indent the JSON
+        pretty: bool,
+        /// The same as -pretty
+        json: bool,
+        /// Format the result with a Go template
+        t: Option<String> = value("template"),
+    }
 }
 
 pub(super) fn command() -> Command {

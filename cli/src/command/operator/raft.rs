@@ -6,18 +6,17 @@ mod transfer_leadership;
 
 use crate::args::General;
 use crate::definition::Command;
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-struct RaftPeer {
-    #[command(flatten)]
-    general: General,
-    /// Address of the server, host:port
-    #[arg(long, value_name = "host:port")]
-    peer_address: Option<String>,
-    /// ID of the server
-    #[arg(long, value_name = "id")]
-    peer_id: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct RaftPeer {
+        general: General,
+        /// Address of the server, host:port
+        peer_address: Option<String> = value("host:port"),
+        /// ID of the server
+        peer_id: Option<String> = value("id"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,10 +4,10 @@ use crate::args::General;
 use crate::command::shared::{Raw, decode, print_raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, HttpError, Query, path_segment};
 use crate::{find, output, view};
 use api::rebalance::{Move, Rebalance};
-use clap::Args;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -21,28 +21,23 @@ const MOVES_LEFT: u8 = 2;
 /// How long the command waits for the verdict on one replacement. Agents of the first releases give none.
 const VERDICT_MAX: Duration = Duration::from_secs(600);
 
-#[derive(Debug, Args)]
-struct OperatorRebalance {
-    #[command(flatten)]
-    general: General,
-    /// Move only the allocations of this job
-    #[arg(long, value_name = "job")]
-    job: Option<String>,
-    /// List the moves and make none
-    #[arg(long)]
-    dry_run: bool,
-    /// Make the moves without asking
-    #[arg(long)]
-    yes: bool,
-    /// Return immediately instead of waiting until the moves have ended
-    #[arg(long)]
-    detach: bool,
-    /// Output the moves in JSON format. Needs -dry-run or -yes
-    #[arg(long)]
-    json: bool,
-    /// Display full identifiers
-    #[arg(long)]
-    verbose: bool,
+flags! {
+    #[derive(Debug)]
+    struct OperatorRebalance {
+        general: General,
+        /// Move only the allocations of this job
+        job: Option<String> = value("job"),
+        /// List the moves and make none
+        dry_run: bool,
+        /// Make the moves without asking
+        yes: bool,
+        /// Return immediately instead of waiting until the moves have ended
+        detach: bool,
+        /// Output the moves in JSON format. Needs -dry-run or -yes
+        json: bool,
+        /// Display full identifiers
+        verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

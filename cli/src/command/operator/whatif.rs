@@ -4,35 +4,29 @@ use crate::args::{Format, General, Source};
 use crate::command::shared::{decode, job_file, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::whatif::WhatIf;
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct OperatorWhatIf {
-    #[command(flatten)]
-    general: General,
-    /// Simulate draining this node
-    #[arg(long, value_name = "node")]
-    drain: Option<String>,
-    /// Simulate losing this node
-    #[arg(long, value_name = "node")]
-    lost_node: Option<String>,
-    /// Simulate adding copies of this node
-    #[arg(long, value_name = "node")]
-    like: Option<String>,
-    /// With -like: the number of copies. Default 1
-    #[arg(long, value_name = "n")]
-    count: Option<u32>,
-    /// Simulate running this job file
-    #[arg(long, value_name = "path")]
-    job: Option<String>,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct OperatorWhatIf {
+        general: General,
+        /// Simulate draining this node
+        drain: Option<String> = value("node"),
+        /// Simulate losing this node
+        lost_node: Option<String> = value("node"),
+        /// Simulate adding copies of this node
+        like: Option<String> = value("node"),
+        /// With -like: the number of copies. Default 1
+        count: Option<u32> = value("n"),
+        /// Simulate running this job file
+        job: Option<String> = value("path"),
+        /// Display full information
+        verbose: bool,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

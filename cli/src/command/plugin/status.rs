@@ -5,26 +5,23 @@ use crate::args::ListArgs;
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use api::csi::Plugin;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct PluginStatus {
-    #[command(flatten)]
-    list: ListArgs,
-    /// The plugin type; only csi is valid
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
-    /// Display only the summary
-    #[arg(long)]
-    short: bool,
-    /// Also display capabilities and topologies
-    #[arg(long)]
-    verbose: bool,
-    /// ID or prefix; without one, plugins are listed.
-    #[arg(hide = true)]
-    id: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct PluginStatus {
+        list: ListArgs,
+        /// The plugin type; only csi is valid
+        kind: Option<String> = named("type").value("type"),
+        /// Display only the summary
+        short: bool,
+        /// Also display capabilities and topologies
+        verbose: bool,
+        /// ID or prefix; without one, plugins are listed.
+        id: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,7 +4,7 @@ use crate::args::General;
 use crate::command::shared::{job_file, spec};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::{Map, Value};
 
 /// What a key of a quota file holds.
@@ -43,16 +43,15 @@ static RESOURCES: [(&str, &str, Holds); 8] = [
 const STORAGE: Keys =
     &[("variables", "VariablesMB", Holds::Value), ("host_volumes", "HostVolumesMB", Holds::Value)];
 
-#[derive(Debug, Args)]
-struct QuotaApply {
-    #[command(flatten)]
-    general: General,
-    /// Parse the input as JSON
-    #[arg(long)]
-    json: bool,
-    /// Path of the file; `-` is standard input.
-    #[arg(hide = true)]
-    input: String,
+flags! {
+    #[derive(Debug)]
+    struct QuotaApply {
+        general: General,
+        /// Parse the input as JSON
+        json: bool,
+        /// Path of the file; `-` is standard input.
+        input: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,32 +5,27 @@ use crate::command::shared::passthrough::path_to;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::output;
 use api::sentinel::{DryRun, Policy, Violation};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct SentinelApply {
-    #[command(flatten)]
-    general: General,
-    /// Description of the policy
-    #[arg(long, value_name = "text")]
-    description: Option<String>,
-    /// submit-job, submit-host-volume or submit-csi-volume. Required
-    #[arg(long, value_name = "scope")]
-    scope: Option<String>,
-    /// advisory, soft-mandatory or hard-mandatory. Default advisory
-    #[arg(long, value_name = "level")]
-    level: Option<String>,
-    /// List the running jobs, or the volumes, that would fail the policy, and write nothing
-    #[arg(long)]
-    dry_run: bool,
-    #[arg(hide = true)]
-    name: String,
-    /// Path of the file; `-` is standard input.
-    #[arg(hide = true)]
-    file: String,
+flags! {
+    #[derive(Debug)]
+    struct SentinelApply {
+        general: General,
+        /// Description of the policy
+        description: Option<String> = value("text"),
+        /// submit-job, submit-host-volume or submit-csi-volume. Required
+        scope: Option<String> = value("scope"),
+        /// advisory, soft-mandatory or hard-mandatory. Default advisory
+        level: Option<String> = value("level"),
+        /// List the running jobs, or the volumes, that would fail the policy, and write nothing
+        dry_run: bool,
+        name: String = argument(),
+        /// Path of the file; `-` is standard input.
+        file: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,19 +4,18 @@ use crate::args::General;
 use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::output;
 use api::sentinel::Policy;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct SentinelRead {
-    #[command(flatten)]
-    general: General,
-    /// Display the text of the policy only
-    #[arg(long)]
-    raw: bool,
-    #[arg(hide = true)]
-    name: String,
+flags! {
+    #[derive(Debug)]
+    struct SentinelRead {
+        general: General,
+        /// Display the text of the policy only
+        raw: bool,
+        name: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,19 +3,18 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct ServerForceLeave {
-    #[command(flatten)]
-    general: General,
-    /// Also remove the server from the member list
-    #[arg(long)]
-    prune: bool,
-    /// The server's name.
-    #[arg(hide = true)]
-    node: String,
+flags! {
+    #[derive(Debug)]
+    struct ServerForceLeave {
+        general: General,
+        /// Also remove the server from the member list
+        prune: bool,
+        /// The server's name.
+        node: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

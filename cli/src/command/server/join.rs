@@ -5,21 +5,21 @@ use std::time::Duration;
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::ApiClient;
 use api::replication::ReplicationStatus;
-use clap::Args;
 use serde_json::{Value, json};
 
 /// How often, and with which pause, the command asks whether replication has begun.
 const POLLS: usize = 12;
 const PAUSE: Duration = Duration::from_millis(250);
 
-#[derive(Debug, Args)]
-struct ServerJoin {
-    #[command(flatten)]
-    general: General,
-    #[arg(hide = true)]
-    addresses: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct ServerJoin {
+        general: General,
+        addresses: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -6,24 +6,22 @@ use crate::args::{Format, General};
 use crate::command::shared::{hint, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::ApiClient;
 use crate::view;
 use api::agent::Members;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct ServerMembers {
-    #[command(flatten)]
-    general: General,
-    /// Older name of -verbose
-    #[arg(long)]
-    detailed: bool,
-    /// Display the tags of each server
-    #[arg(long)]
-    verbose: bool,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct ServerMembers {
+        general: General,
+        /// Older name of -verbose
+        detailed: bool,
+        /// Display the tags of each server
+        verbose: bool,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,19 +3,18 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct ServiceDelete {
-    #[command(flatten)]
-    general: General,
-    #[arg(hide = true)]
-    name: String,
-    /// ID of the registration.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct ServiceDelete {
+        general: General,
+        name: String = argument(),
+        /// ID of the registration.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

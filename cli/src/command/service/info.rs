@@ -5,26 +5,23 @@ use crate::args::{Format, General, Page};
 use crate::command::shared::{decode, print_page, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, path_segment};
 use crate::{find, view};
 use api::services::{NamespaceServices, ServiceRegistration};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct ServiceInfo {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    format: Format,
-    #[command(flatten)]
-    page: Page,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// Name or prefix.
-    #[arg(hide = true)]
-    name: String,
+flags! {
+    #[derive(Debug)]
+    struct ServiceInfo {
+        general: General,
+        format: Format,
+        page: Page,
+        /// Display full information
+        verbose: bool,
+        /// Name or prefix.
+        name: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

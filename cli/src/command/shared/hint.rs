@@ -17,7 +17,7 @@ pub(crate) async fn print(invocation: &Invocation<'_>) {
     }
     let (Some(look_up), Some(general)) = (&invocation.command.hint, invocation.general()) else { return };
     let Ok(client) = client(&general) else { return };
-    if let Some(hint) = look_up(&invocation.matches, &client).await
+    if let Some(hint) = look_up(&invocation.line, &client).await
         && hints_enabled(&client).await
     {
         let base = client.url("/ui", &[("region", ""), ("namespace", "")]);
@@ -68,7 +68,7 @@ mod tests {
         let invocation = args::parse(&root, line.split(' ').map(Into::into)).unwrap();
         let client = ApiClient::at("127.0.0.1:1").unwrap();
         let look_up = invocation.command.hint.as_ref()?;
-        look_up(&invocation.matches, &client).await.map(|hint| (hint.sentence, hint.path))
+        look_up(&invocation.line, &client).await.map(|hint| (hint.sentence, hint.path))
     }
 
     #[tokio::test]

@@ -3,51 +3,41 @@
 use super::issue::{check_dns_name, failed, save, valid_for};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use rcgen::KeyUsagePurpose::{CrlSign, DigitalSignature, KeyCertSign};
 use rcgen::{BasicConstraints, DistinguishedName, DnType, GeneralSubtree, IsCa, KeyPair, NameConstraints};
 
 const STREET_OID: [u64; 4] = [2, 5, 4, 9];
 const POSTAL_CODE_OID: [u64; 4] = [2, 5, 4, 17];
 
-#[derive(Debug, Args)]
-struct CaCreate {
-    /// Days for which the authority is valid. Default 1825
-    #[arg(long, value_name = "days")]
-    days: Option<u32>,
-    /// Allow only names in -domain, -additional-domain, nomad and localhost
-    #[arg(long)]
-    name_constraint: bool,
-    /// The cluster's domain, with -name-constraint. Default nomad
-    #[arg(long, value_name = "domain")]
-    domain: Option<String>,
-    /// Another allowed domain, with -name-constraint. May be repeated
-    #[arg(long, value_name = "domain")]
-    additional_domain: Vec<String>,
-    /// The authority's name. Default "Nomad Agent CA" and a random suffix
-    #[arg(long, value_name = "name")]
-    common_name: Option<String>,
-    /// The authority's country
-    #[arg(long, value_name = "code")]
-    country: Option<String>,
-    /// The authority's province
-    #[arg(long, value_name = "name")]
-    province: Option<String>,
-    /// The authority's locality
-    #[arg(long, value_name = "name")]
-    locality: Option<String>,
-    /// The authority's street address
-    #[arg(long, value_name = "address")]
-    street_address: Option<String>,
-    /// The authority's postal code
-    #[arg(long, value_name = "code")]
-    postal_code: Option<String>,
-    /// The authority's organization
-    #[arg(long, value_name = "name")]
-    organization: Option<String>,
-    /// The authority's organizational unit
-    #[arg(long, value_name = "name")]
-    organizational_unit: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct CaCreate {
+        /// Days for which the authority is valid. Default 1825
+        days: Option<u32> = value("days"),
+        /// Allow only names in -domain, -additional-domain, nomad and localhost
+        name_constraint: bool,
+        /// The cluster's domain, with -name-constraint. Default nomad
+        domain: Option<String> = value("domain"),
+        /// Another allowed domain, with -name-constraint. May be repeated
+        additional_domain: Vec<String> = value("domain"),
+        /// The authority's name. Default "Nomad Agent CA" and a random suffix
+        common_name: Option<String> = value("name"),
+        /// The authority's country
+        country: Option<String> = value("code"),
+        /// The authority's province
+        province: Option<String> = value("name"),
+        /// The authority's locality
+        locality: Option<String> = value("name"),
+        /// The authority's street address
+        street_address: Option<String> = value("address"),
+        /// The authority's postal code
+        postal_code: Option<String> = value("code"),
+        /// The authority's organization
+        organization: Option<String> = value("name"),
+        /// The authority's organizational unit
+        organizational_unit: Option<String> = value("name"),
+    }
 }
 
 pub(super) fn command() -> Command {

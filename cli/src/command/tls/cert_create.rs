@@ -3,7 +3,7 @@
 use super::issue::{check_dns_name, failed, save, valid_for};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use rcgen::ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
 use rcgen::{DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose, SanType, SignatureAlgorithm};
 use rustls::SignatureScheme;
@@ -11,38 +11,30 @@ use rustls::sign::{CertifiedKey, Signer};
 use std::net::{IpAddr, Ipv4Addr};
 use transport::pem;
 
-#[derive(Debug, Args)]
-struct CertCreate {
-    /// Create a server's certificate
-    #[arg(long)]
-    server: bool,
-    /// Create a client agent's certificate
-    #[arg(long)]
-    client: bool,
-    /// Create a certificate for the command line
-    #[arg(long)]
-    cli: bool,
-    /// The authority's certificate. Default <domain>-agent-ca.pem
-    #[arg(long, value_name = "path")]
-    ca: Option<String>,
-    /// The authority's key. Default <domain>-agent-ca-key.pem
-    #[arg(long, value_name = "path")]
-    key: Option<String>,
-    /// Days for which the certificate is valid. Default 365
-    #[arg(long, value_name = "days")]
-    days: Option<u32>,
-    /// The cluster's domain. Default nomad
-    #[arg(long, value_name = "domain")]
-    domain: Option<String>,
-    /// The agents' region. Default global
-    #[arg(long, value_name = "region")]
-    region: Option<String>,
-    /// A name besides that of the role and localhost. May be repeated
-    #[arg(long, value_name = "name")]
-    additional_dnsname: Vec<String>,
-    /// An address besides 127.0.0.1. May be repeated
-    #[arg(long, value_name = "ip")]
-    additional_ipaddress: Vec<IpAddr>,
+flags! {
+    #[derive(Debug)]
+    struct CertCreate {
+        /// Create a server's certificate
+        server: bool,
+        /// Create a client agent's certificate
+        client: bool,
+        /// Create a certificate for the command line
+        cli: bool,
+        /// The authority's certificate. Default <domain>-agent-ca.pem
+        ca: Option<String> = value("path"),
+        /// The authority's key. Default <domain>-agent-ca-key.pem
+        key: Option<String> = value("path"),
+        /// Days for which the certificate is valid. Default 365
+        days: Option<u32> = value("days"),
+        /// The cluster's domain. Default nomad
+        domain: Option<String> = value("domain"),
+        /// The agents' region. Default global
+        region: Option<String> = value("region"),
+        /// A name besides that of the role and localhost. May be repeated
+        additional_dnsname: Vec<String> = value("name"),
+        /// An address besides 127.0.0.1. May be repeated
+        additional_ipaddress: Vec<IpAddr> = value("ip"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,16 +3,17 @@
 use crate::certificate::{dns_name, ip_address};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::output;
-use clap::Args;
 use x509_parser::certificate::X509Certificate;
 
 type Rows = Vec<[String; 2]>;
 
-#[derive(Debug, Args)]
-struct Info {
-    #[arg(hide = true)]
-    file: String,
+flags! {
+    #[derive(Debug)]
+    struct Info {
+        file: String = argument(),
+    }
 }
 
 pub(super) fn of_authority() -> Command {

@@ -6,21 +6,19 @@ use crate::args::General;
 use crate::command::shared::hint;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::ApiClient;
 use api::variables::VariableDecrypted;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct VarGet {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    out: VarOut,
-    /// Print the value of this item only
-    #[arg(long, value_name = "key")]
-    item: Option<String>,
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug)]
+    struct VarGet {
+        general: General,
+        out: VarOut,
+        /// Print the value of this item only
+        item: Option<String> = value("key"),
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,7 +5,7 @@ use crate::args::Example;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 
 const EXAMPLES: spec::Examples = spec::Examples {
     noun: "variable",
@@ -31,13 +31,13 @@ items {
 "#,
 };
 
-#[derive(Debug, Args)]
-struct VarInit {
-    /// hcl or json. Default hcl
-    #[arg(long, value_name = "format")]
-    out: Option<String>,
-    #[command(flatten)]
-    example: Example,
+flags! {
+    #[derive(Debug)]
+    struct VarInit {
+        /// hcl or json. Default hcl
+        out: Option<String> = value("format"),
+        example: Example,
+    }
 }
 
 pub(super) fn command() -> Command {

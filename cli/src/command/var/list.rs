@@ -6,23 +6,21 @@ use crate::args::{General, Page};
 use crate::command::shared::{Raw, decode, hint, print_raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command, Hint};
+use crate::flags;
 use crate::http::{ApiClient, Meta};
 use crate::view;
 use api::variables::VariableDecrypted;
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct VarList {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    out: VarOut,
-    #[command(flatten)]
-    page: Page,
-    /// Path prefix.
-    #[arg(hide = true)]
-    prefix: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct VarList {
+        general: General,
+        out: VarOut,
+        page: Page,
+        /// Path prefix.
+        prefix: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

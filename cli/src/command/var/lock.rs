@@ -9,10 +9,10 @@ use crate::args::General;
 use crate::command::shared::decode;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::{ApiClient, HttpError};
 use api::time::GoDuration;
 use api::variables::{VariableDecrypted, VariableLock};
-use clap::Args;
 use model::go_duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -33,31 +33,25 @@ const GRACE: Duration = Duration::from_secs(5);
 /// Failed renewals before the lock counts as lost.
 const RETRIES: u32 = 5;
 
-#[derive(Debug, Args)]
-struct VarLock {
-    #[command(flatten)]
-    general: General,
-    /// Format of input without a known file extension: hcl or json. Default json
-    #[arg(long = "in", value_name = "format")]
-    input: Option<String>,
-    /// Time after which the lock expires unless it is renewed. Default 15s
-    #[arg(long, value_name = "duration")]
-    ttl: Option<String>,
-    /// Time for which an expired lock cannot be acquired. Default 15s
-    #[arg(long, value_name = "duration")]
-    delay: Option<String>,
-    /// Run the command through a shell. Default true
-    #[arg(long)]
-    shell: Option<bool>,
-    /// Maximum number of retries of a failed renewal. Default 5
-    #[arg(long, value_name = "n")]
-    max_retry: Option<u32>,
-    /// Print progress to standard error
-    #[arg(long)]
-    verbose: bool,
-    /// A path or a file, then the command.
-    #[arg(hide = true, trailing_var_arg = true, allow_hyphen_values = true)]
-    arguments: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct VarLock {
+        general: General,
+        /// Format of input without a known file extension: hcl or json. Default json
+        input: Option<String> = named("in").value("format"),
+        /// Time after which the lock expires unless it is renewed. Default 15s
+        ttl: Option<String> = value("duration"),
+        /// Time for which an expired lock cannot be acquired. Default 15s
+        delay: Option<String> = value("duration"),
+        /// Run the command through a shell. Default true
+        shell: Option<bool>,
+        /// Maximum number of retries of a failed renewal. Default 5
+        max_retry: Option<u32> = value("n"),
+        /// Print progress to standard error
+        verbose: bool,
+        /// A path or a file, then the command.
+        arguments: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -1,19 +1,20 @@
 //! Output formats of the `var` commands.
 
 use crate::console::{Console, Failure};
+use crate::flags;
 use crate::{output, view};
 use api::variables::VariableDecrypted;
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Default, Args)]
-pub(super) struct VarOut {
-    /// json, table or go-template; also terse for a list, and hcl or none for one variable. Default table on a terminal, json elsewhere
-    #[arg(long, value_name = "format")]
-    pub(super) out: Option<String>,
-    /// The template, with -out go-template
-    #[arg(long, value_name = "template")]
-    pub(super) template: Option<String>,
+flags! {
+    #[derive(Debug, Default)]
+    pub(super) struct VarOut {
+        /// json, table or go-template; also terse for a list, and hcl or none for one variable. Default table on a
+        /// terminal, json elsewhere
+        pub(super) out: Option<String> = value("format"),
+        /// The template, with -out go-template
+        pub(super) template: Option<String> = value("template"),
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,18 +5,17 @@ use crate::args::General;
 use crate::command::shared::parse_index;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct VarPurge {
-    #[command(flatten)]
-    general: General,
-    /// Delete the variable only if its modify index matches
-    #[arg(long, value_name = "index")]
-    check_index: Option<String>,
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug)]
+    struct VarPurge {
+        general: General,
+        /// Delete the variable only if its modify index matches
+        check_index: Option<String> = value("index"),
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

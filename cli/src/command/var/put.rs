@@ -7,30 +7,25 @@ use crate::args::General;
 use crate::command::shared::{decode, parse_index};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::variables::VariableDecrypted;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct VarPut {
-    #[command(flatten)]
-    general: General,
-    /// Write the variable only if its modify index matches. With 0, it must not exist yet
-    #[arg(long, value_name = "index")]
-    check_index: Option<String>,
-    /// Write the variable regardless of its modify index
-    #[arg(long)]
-    force: bool,
-    /// Format of input without a known file extension: hcl or json. Default json
-    #[arg(long = "in", value_name = "format")]
-    input: Option<String>,
-    #[command(flatten)]
-    out: VarOut,
-    /// Print progress to standard error
-    #[arg(long)]
-    verbose: bool,
-    /// A path or a file, then items.
-    #[arg(hide = true)]
-    arguments: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct VarPut {
+        general: General,
+        /// Write the variable only if its modify index matches. With 0, it must not exist yet
+        check_index: Option<String> = value("index"),
+        /// Write the variable regardless of its modify index
+        force: bool,
+        /// Format of input without a known file extension: hcl or json. Default json
+        input: Option<String> = named("in").value("format"),
+        out: VarOut,
+        /// Print progress to standard error
+        verbose: bool,
+        /// A path or a file, then items.
+        arguments: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

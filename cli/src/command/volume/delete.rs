@@ -5,22 +5,20 @@ use super::{csi, file};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct VolumeDelete {
-    #[command(flatten)]
-    general: General,
-    /// A secret for the CSI plugin, beside the volume's own. Can be repeated
-    #[arg(long, value_name = "key=value")]
-    secret: Vec<String>,
-    /// csi or host. Default csi
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct VolumeDelete {
+        general: General,
+        /// A secret for the CSI plugin, beside the volume's own. Can be repeated
+        secret: Vec<String> = value("key=value"),
+        /// csi or host. Default csi
+        kind: Option<String> = named("type").value("type"),
+        /// ID or prefix.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

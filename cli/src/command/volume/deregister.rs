@@ -4,19 +4,18 @@ use super::csi;
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct VolumeDeregister {
-    #[command(flatten)]
-    general: General,
-    /// Give up a detach that keeps failing. The volume may then stay attached
-    #[arg(long)]
-    force: bool,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct VolumeDeregister {
+        general: General,
+        /// Give up a detach that keeps failing. The volume may then stay attached
+        force: bool,
+        /// ID or prefix.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,22 +4,21 @@ use super::csi;
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::csi::Volume;
 use api::nodes::NodeStub;
-use clap::Args;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-#[derive(Debug, Args)]
-struct VolumeDetach {
-    #[command(flatten)]
-    general: General,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    id: String,
-    /// ID, prefix or name.
-    #[arg(hide = true)]
-    node: String,
+flags! {
+    #[derive(Debug)]
+    struct VolumeDetach {
+        general: General,
+        /// ID or prefix.
+        id: String = argument(),
+        /// ID, prefix or name.
+        node: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

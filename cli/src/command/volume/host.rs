@@ -4,31 +4,27 @@ use super::{file, volumes};
 use crate::args::General;
 use crate::command::shared::{Raw, now_ns, print_raw};
 use crate::console::{Console, Failure, client};
+use crate::flags;
 use crate::http::ApiClient;
 use crate::{output, view};
 use api::volumes::{HostVolume, HostVolumeRequest, HostVolumeWritten};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-pub(super) struct VolumeWrite {
-    #[command(flatten)]
-    pub(super) general: General,
-    /// Update the host volume with this id or prefix
-    #[arg(long, value_name = "id")]
-    pub(super) id: Option<String>,
-    /// Print only the line with the id
-    #[arg(long)]
-    pub(super) detach: bool,
-    /// Display the volume afterwards
-    #[arg(long)]
-    pub(super) verbose: bool,
-    /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
-    #[arg(long)]
-    pub(super) policy_override: bool,
-    /// The file, or `-`.
-    #[arg(hide = true)]
-    pub(super) input: String,
+flags! {
+    #[derive(Debug)]
+    pub(super) struct VolumeWrite {
+        pub(super) general: General,
+        /// Update the host volume with this id or prefix
+        pub(super) id: Option<String> = value("id"),
+        /// Print only the line with the id
+        pub(super) detach: bool,
+        /// Display the volume afterwards
+        pub(super) verbose: bool,
+        /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+        pub(super) policy_override: bool,
+        /// The file, or `-`.
+        pub(super) input: String = argument(),
+    }
 }
 
 pub(super) async fn write(args: &VolumeWrite, create: bool) -> Result<u8, Failure> {

@@ -5,15 +5,15 @@ use crate::args::Example;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 
-#[derive(Debug, Args)]
-struct VolumeInit {
-    #[command(flatten)]
-    example: Example,
-    /// csi or host. Default host
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct VolumeInit {
+        example: Example,
+        /// csi or host. Default host
+        kind: Option<String> = named("type").value("type"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -7,9 +7,9 @@ use crate::args::ListArgs;
 use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::ApiClient;
 use api::csi::{ExternalVolumes, Volume, VolumeStub};
-use clap::Args;
 use std::collections::BTreeSet;
 
 /// A volume type: its API name, its heading and its name in messages.
@@ -18,31 +18,25 @@ type Kind = (&'static str, &'static str, &'static str);
 const KINDS: [Kind; 2] =
     [("host", "Dynamic Host Volumes", "host"), ("csi", "Container Storage Interface", "CSI")];
 
-#[derive(Debug, Args)]
-struct VolumeStatus {
-    #[command(flatten)]
-    list: ListArgs,
-    /// csi or host. Default both
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
-    /// Only volumes of this plugin
-    #[arg(long, value_name = "id")]
-    plugin_id: Option<String>,
-    /// Only volumes of the node with this ID or name
-    #[arg(long, value_name = "node")]
-    node: Option<String>,
-    /// Only volumes of this node pool
-    #[arg(long, value_name = "name")]
-    node_pool: Option<String>,
-    /// Display only the summary of a CSI volume
-    #[arg(long)]
-    short: bool,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// ID or prefix; without one, volumes are listed.
-    #[arg(hide = true)]
-    id: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct VolumeStatus {
+        list: ListArgs,
+        /// csi or host. Default both
+        kind: Option<String> = named("type").value("type"),
+        /// Only volumes of this plugin
+        plugin_id: Option<String> = value("id"),
+        /// Only volumes of the node with this ID or name
+        node: Option<String> = value("node"),
+        /// Only volumes of this node pool
+        node_pool: Option<String> = value("name"),
+        /// Display only the summary of a CSI volume
+        short: bool,
+        /// Display full information
+        verbose: bool,
+        /// ID or prefix; without one, volumes are listed.
+        id: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,21 +4,19 @@ use crate::args::{Format, General};
 use crate::command::acl::request::{put, required_flag, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::AuthMethod;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclAuthMethodCreate {
-    #[command(flatten)]
-    general: General,
-    /// The name of the method
-    #[arg(long, value_name = "name")]
-    name: Option<String>,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct AclAuthMethodCreate {
+        general: General,
+        /// The name of the method
+        name: Option<String> = value("name"),
+        fields: super::Fields,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,18 +4,17 @@ use crate::args::{Format, General};
 use crate::command::acl::request::{put, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::BindingRule;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclBindingRuleCreate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct AclBindingRuleCreate {
+        general: General,
+        fields: super::Fields,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -6,24 +6,21 @@ use crate::command::shared::passthrough::path_to;
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::BindingRule;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclBindingRuleUpdate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
-    /// Keep only the rule's ID and auth method
-    #[arg(long)]
-    no_merge: bool,
-    /// The rule's ID.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct AclBindingRuleUpdate {
+        general: General,
+        fields: super::Fields,
+        format: Format,
+        /// Keep only the rule's ID and auth method
+        no_merge: bool,
+        /// The rule's ID.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

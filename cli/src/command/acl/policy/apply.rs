@@ -6,31 +6,26 @@ use crate::command::shared::passthrough::path_to;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::acl::{JobAcl, Policy};
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclPolicyApply {
-    #[command(flatten)]
-    general: General,
-    /// A description of the policy
-    #[arg(long, value_name = "text")]
-    description: Option<String>,
-    /// Attach the policy to this job. Requires -namespace, which alone attaches it to all jobs of the namespace
-    #[arg(long, value_name = "job")]
-    job: Option<String>,
-    /// Attach the policy to this group. Requires -job
-    #[arg(long, value_name = "group")]
-    group: Option<String>,
-    /// Attach the policy to this task. Requires -group
-    #[arg(long, value_name = "task")]
-    task: Option<String>,
-    /// The policy's name.
-    #[arg(hide = true)]
-    name: String,
-    /// The file with the rules, or `-`.
-    #[arg(hide = true)]
-    path: String,
+flags! {
+    #[derive(Debug)]
+    struct AclPolicyApply {
+        general: General,
+        /// A description of the policy
+        description: Option<String> = value("text"),
+        /// Attach the policy to this job. Requires -namespace, which alone attaches it to all jobs of the namespace
+        job: Option<String> = value("job"),
+        /// Attach the policy to this group. Requires -job
+        group: Option<String> = value("group"),
+        /// Attach the policy to this task. Requires -group
+        task: Option<String> = value("task"),
+        /// The policy's name.
+        name: String = argument(),
+        /// The file with the rules, or `-`.
+        path: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,18 +4,17 @@ use crate::args::{Format, General};
 use crate::command::acl::request::{put, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::Role;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclRoleCreate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct AclRoleCreate {
+        general: General,
+        fields: super::Fields,
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

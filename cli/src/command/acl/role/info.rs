@@ -5,22 +5,20 @@ use crate::command::acl::request::{get, show};
 use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::Role;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclRoleInfo {
-    #[command(flatten)]
-    general: General,
-    /// Take the argument as the role's name
-    #[arg(long)]
-    by_name: bool,
-    #[command(flatten)]
-    format: Format,
-    /// The role's ID or name.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct AclRoleInfo {
+        general: General,
+        /// Take the argument as the role's name
+        by_name: bool,
+        format: Format,
+        /// The role's ID or name.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

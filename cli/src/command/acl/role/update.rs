@@ -6,24 +6,21 @@ use crate::command::shared::passthrough::path_to;
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::Role;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclRoleUpdate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
-    /// Replace the role instead of adding to it
-    #[arg(long)]
-    no_merge: bool,
-    /// The role's ID.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct AclRoleUpdate {
+        general: General,
+        fields: super::Fields,
+        format: Format,
+        /// Replace the role instead of adding to it
+        no_merge: bool,
+        /// The role's ID.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

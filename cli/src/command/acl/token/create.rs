@@ -4,25 +4,22 @@ use crate::args::{Format, General};
 use crate::command::acl::request::{put, show};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::Token;
 use api::time::OptionalDuration;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclTokenCreate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
-    /// Mark the token as valid in all regions
-    #[arg(long)]
-    global: bool,
-    /// The lifetime, such as "8h". Default: the token never expires
-    #[arg(long, value_name = "duration")]
-    ttl: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct AclTokenCreate {
+        general: General,
+        fields: super::Fields,
+        format: Format,
+        /// Mark the token as valid in all regions
+        global: bool,
+        /// The lifetime, such as "8h". Default: the token never expires
+        ttl: Option<String> = value("duration"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,21 +5,19 @@ use crate::command::acl::request::{get, put, show};
 use crate::command::shared::passthrough::path_to;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view::acl as view;
 use api::acl::Token;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AclTokenUpdate {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    fields: super::Fields,
-    #[command(flatten)]
-    format: Format,
-    /// The accessor ID.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct AclTokenUpdate {
+        general: General,
+        fields: super::Fields,
+        format: Format,
+        /// The accessor ID.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,19 +5,18 @@ use crate::command::job::of_kind;
 use crate::command::shared::monitor_or_detach;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct JobPeriodicForce {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    watch: Watch,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobPeriodicForce {
+        general: General,
+        watch: Watch,
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -6,27 +6,24 @@ use crate::command::shared::parse_index;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
 use api::job_actions::TagRequest;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobTagApply {
-    #[command(flatten)]
-    general: General,
-    /// Name of the tag
-    #[arg(long, value_name = "name")]
-    name: Option<String>,
-    /// Description of the tag
-    #[arg(long, value_name = "text")]
-    description: Option<String>,
-    /// The version to tag. Default: the latest
-    #[arg(long, value_name = "version")]
-    version: Option<String>,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobTagApply {
+        general: General,
+        /// Name of the tag
+        name: Option<String> = value("name"),
+        /// Description of the tag
+        description: Option<String> = value("text"),
+        /// The version to tag. Default: the latest
+        version: Option<String> = value("version"),
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,20 +5,19 @@ use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use crate::find;
+use crate::flags;
 use crate::http::path_segment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct JobTagUnset {
-    #[command(flatten)]
-    general: General,
-    /// Name of the tag
-    #[arg(long, value_name = "name")]
-    name: Option<String>,
-    /// ID or prefix.
-    #[arg(hide = true)]
-    job: String,
+flags! {
+    #[derive(Debug)]
+    struct JobTagUnset {
+        general: General,
+        /// Name of the tag
+        name: Option<String> = value("name"),
+        /// ID or prefix.
+        job: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,24 +4,22 @@ use super::{PATH, target};
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::Command;
+use crate::flags;
 use api::client::NodeMetaApplyRequest;
-use clap::Args;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-#[derive(Debug, Args)]
-struct NodeMetaApply {
-    #[command(flatten)]
-    general: General,
-    /// ID, prefix or name of the node. Default: the node of the queried agent
-    #[arg(long, value_name = "node-id")]
-    node_id: Option<String>,
-    /// Keys to remove, separated by commas
-    #[arg(long, value_name = "key,...")]
-    unset: Option<String>,
-    /// The `key=value` pairs to set.
-    #[arg(hide = true)]
-    pairs: Vec<String>,
+flags! {
+    #[derive(Debug)]
+    struct NodeMetaApply {
+        general: General,
+        /// ID, prefix or name of the node. Default: the node of the queried agent
+        node_id: Option<String> = value("node-id"),
+        /// Keys to remove, separated by commas
+        unset: Option<String> = value("key,..."),
+        /// The `key=value` pairs to set.
+        pairs: Vec<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,19 +5,18 @@ use crate::args::{Format, General};
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::output;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct NodeMetaRead {
-    #[command(flatten)]
-    general: General,
-    /// ID, prefix or name of the node. Default: the node of the queried agent
-    #[arg(long, value_name = "node-id")]
-    node_id: Option<String>,
-    #[command(flatten)]
-    format: Format,
+flags! {
+    #[derive(Debug)]
+    struct NodeMetaRead {
+        general: General,
+        /// ID, prefix or name of the node. Default: the node of the queried agent
+        node_id: Option<String> = value("node-id"),
+        format: Format,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,19 +4,18 @@ use crate::args::General;
 use crate::command::shared::{job_file, spec};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct NodePoolApply {
-    #[command(flatten)]
-    general: General,
-    /// Parse the input as JSON
-    #[arg(long)]
-    json: bool,
-    /// Path of the file; `-` is standard input.
-    #[arg(hide = true)]
-    input: String,
+flags! {
+    #[derive(Debug)]
+    struct NodePoolApply {
+        general: General,
+        /// Parse the input as JSON
+        json: bool,
+        /// Path of the file; `-` is standard input.
+        input: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,17 +3,17 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::operator::AutopilotHealth as Health;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct AutopilotHealth {
-    #[command(flatten)]
-    general: General,
-    /// Output the result in JSON format
-    #[arg(long)]
-    json: bool,
+flags! {
+    #[derive(Debug)]
+    struct AutopilotHealth {
+        general: General,
+        /// Output the result in JSON format
+        json: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

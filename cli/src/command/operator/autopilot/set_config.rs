@@ -4,37 +4,30 @@ use super::AUTOPILOT;
 use crate::args::{General, GoBool, GoDuration, GoUint};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::operator::Autopilot;
-use clap::Args;
 
-#[derive(Debug, Default, Args)]
-struct AutopilotSetConfig {
-    #[command(flatten)]
-    general: General,
-    /// Remove dead servers when a new server joins
-    #[arg(long, value_name = "bool")]
-    cleanup_dead_servers: Option<GoBool>,
-    /// Maximum number of log entries that a healthy server may lag behind
-    #[arg(long, value_name = "n")]
-    max_trailing_logs: Option<GoUint>,
-    /// Minimum number of servers to keep when removing dead ones
-    #[arg(long, value_name = "n")]
-    min_quorum: Option<GoUint>,
-    /// Maximum time that a healthy server may go without contact to the leader
-    #[arg(long, value_name = "duration")]
-    last_contact_threshold: Option<GoDuration>,
-    /// Time that a server must be healthy before it becomes a voter
-    #[arg(long, value_name = "duration")]
-    server_stabilization_time: Option<GoDuration>,
-    /// Stored for compatibility; has no effect
-    #[arg(long, value_name = "bool")]
-    enable_redundancy_zones: Option<GoBool>,
-    /// Stored for compatibility; has no effect
-    #[arg(long, value_name = "bool")]
-    disable_upgrade_migration: Option<GoBool>,
-    /// Stored for compatibility; has no effect
-    #[arg(long, value_name = "bool")]
-    enable_custom_upgrades: Option<GoBool>,
+flags! {
+    #[derive(Debug, Default)]
+    struct AutopilotSetConfig {
+        general: General,
+        /// Remove dead servers when a new server joins
+        cleanup_dead_servers: Option<GoBool> = value("bool"),
+        /// Maximum number of log entries that a healthy server may lag behind
+        max_trailing_logs: Option<GoUint> = value("n"),
+        /// Minimum number of servers to keep when removing dead ones
+        min_quorum: Option<GoUint> = value("n"),
+        /// Maximum time that a healthy server may go without contact to the leader
+        last_contact_threshold: Option<GoDuration> = value("duration"),
+        /// Time that a server must be healthy before it becomes a voter
+        server_stabilization_time: Option<GoDuration> = value("duration"),
+        /// Stored for compatibility; has no effect
+        enable_redundancy_zones: Option<GoBool> = value("bool"),
+        /// Stored for compatibility; has no effect
+        disable_upgrade_migration: Option<GoBool> = value("bool"),
+        /// Stored for compatibility; has no effect
+        enable_custom_upgrades: Option<GoBool> = value("bool"),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,17 +3,17 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::agent::RaftConfiguration;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct RaftListPeers {
-    #[command(flatten)]
-    general: General,
-    /// Allow any server to respond, not only the leader
-    #[arg(long)]
-    stale: bool,
+flags! {
+    #[derive(Debug)]
+    struct RaftListPeers {
+        general: General,
+        /// Allow any server to respond, not only the leader
+        stale: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -5,43 +5,34 @@ use crate::args::{General, GoBool, GoUint};
 use crate::command::shared::parse_index;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::operator::{SchedulerAnswer, SchedulerConfiguration, SchedulerUpdated};
-use clap::Args;
 
-#[derive(Debug, Default, Args)]
-struct SchedulerSetConfig {
-    #[command(flatten)]
-    general: General,
-    /// Update the configuration only if its modify index matches
-    #[arg(long, value_name = "index")]
-    check_index: Option<String>,
-    /// binpack or spread
-    #[arg(long, value_name = "algorithm")]
-    scheduler_algorithm: Option<String>,
-    /// Allow tasks to use memory up to memory_max
-    #[arg(long, value_name = "bool")]
-    memory_oversubscription: Option<GoBool>,
-    /// Reject job registrations except from management tokens
-    #[arg(long, value_name = "bool")]
-    reject_job_registration: Option<GoBool>,
-    /// Pause the processing of evaluations
-    #[arg(long, value_name = "bool")]
-    pause_eval_broker: Option<GoBool>,
-    /// Allow batch jobs to preempt other allocations
-    #[arg(long, value_name = "bool")]
-    preempt_batch_scheduler: Option<GoBool>,
-    /// Allow service jobs to preempt other allocations
-    #[arg(long, value_name = "bool")]
-    preempt_service_scheduler: Option<GoBool>,
-    /// Allow sysbatch jobs to preempt other allocations
-    #[arg(long, value_name = "bool")]
-    preempt_sysbatch_scheduler: Option<GoBool>,
-    /// Allow system jobs to preempt other allocations
-    #[arg(long, value_name = "bool")]
-    preempt_system_scheduler: Option<GoBool>,
-    /// Stored for compatibility; has no effect
-    #[arg(long, value_name = "n")]
-    node_limit_for_feasibility_checks: Option<GoUint>,
+flags! {
+    #[derive(Debug, Default)]
+    struct SchedulerSetConfig {
+        general: General,
+        /// Update the configuration only if its modify index matches
+        check_index: Option<String> = value("index"),
+        /// binpack or spread
+        scheduler_algorithm: Option<String> = value("algorithm"),
+        /// Allow tasks to use memory up to memory_max
+        memory_oversubscription: Option<GoBool> = value("bool"),
+        /// Reject job registrations except from management tokens
+        reject_job_registration: Option<GoBool> = value("bool"),
+        /// Pause the processing of evaluations
+        pause_eval_broker: Option<GoBool> = value("bool"),
+        /// Allow batch jobs to preempt other allocations
+        preempt_batch_scheduler: Option<GoBool> = value("bool"),
+        /// Allow service jobs to preempt other allocations
+        preempt_service_scheduler: Option<GoBool> = value("bool"),
+        /// Allow sysbatch jobs to preempt other allocations
+        preempt_sysbatch_scheduler: Option<GoBool> = value("bool"),
+        /// Allow system jobs to preempt other allocations
+        preempt_system_scheduler: Option<GoBool> = value("bool"),
+        /// Stored for compatibility; has no effect
+        node_limit_for_feasibility_checks: Option<GoUint> = value("n"),
+    }
 }
 
 pub(super) fn command() -> Command {

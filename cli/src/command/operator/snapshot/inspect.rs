@@ -5,17 +5,17 @@ use crate::args::Format;
 use crate::command::shared::{print_raw, raw};
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::output;
-use clap::Args;
 use serde_json::{Value, json};
 use server::SnapshotInfo;
 
-#[derive(Debug, Args)]
-struct SnapshotInspect {
-    #[command(flatten)]
-    format: Format,
-    #[arg(hide = true)]
-    file: String,
+flags! {
+    #[derive(Debug)]
+    struct SnapshotInspect {
+        format: Format,
+        file: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -3,20 +3,21 @@
 use crate::command::shared::job_file::reason;
 use crate::command::shared::spec;
 use crate::console::{Console, Failure, environment};
-use clap::Args;
+use crate::flags;
 use std::io::{self, Write};
 use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
-/// Flags that select the snapshot key.
-#[derive(Debug, Args)]
-pub(super) struct SnapshotKey {
-    /// File with the key that protects the root keys in the snapshot; save creates it. Default ~/.config/drover/snapshot.key
-    #[arg(long, value_name = "path")]
-    pub(super) key_file: Option<String>,
-    /// Skip the root keys. New servers then cannot read the variables
-    #[arg(long)]
-    pub(super) no_key: bool,
+flags! {
+    /// Flags that select the snapshot key.
+    #[derive(Debug)]
+    pub(super) struct SnapshotKey {
+        /// File with the key that protects the root keys in the snapshot; save creates it. Default
+        /// ~/.config/drover/snapshot.key
+        pub(super) key_file: Option<String> = value("path"),
+        /// Skip the root keys. New servers then cannot read the variables
+        pub(super) no_key: bool,
+    }
 }
 
 pub(super) struct Key {

@@ -6,21 +6,20 @@ use crate::args::General;
 use crate::command::shared::job_file::reason;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::Request;
 use api::snapshot::UNREADABLE_HEADER;
-use clap::Args;
 
 const NEEDS_A_TOKEN: &str = "\nA restore needs a management token of the running cluster. New servers know no token \
     yet: run `drover acl bootstrap`, and restore with the token that it prints.";
 
-#[derive(Debug, Args)]
-struct SnapshotRestore {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    key: SnapshotKey,
-    #[arg(hide = true)]
-    file: String,
+flags! {
+    #[derive(Debug)]
+    struct SnapshotRestore {
+        general: General,
+        key: SnapshotKey,
+        file: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

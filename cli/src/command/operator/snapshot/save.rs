@@ -7,22 +7,20 @@ use crate::command::shared::job_file::reason;
 use crate::command::shared::now_ns;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use futures::StreamExt;
 use std::io::Write;
 
-#[derive(Debug, Args)]
-struct SnapshotSave {
-    #[command(flatten)]
-    general: General,
-    /// Allow any server to respond, not only the leader
-    #[arg(long)]
-    stale: bool,
-    #[command(flatten)]
-    key: SnapshotKey,
-    /// Defaults to a name with a timestamp.
-    #[arg(hide = true)]
-    file: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct SnapshotSave {
+        general: General,
+        /// Allow any server to respond, not only the leader
+        stale: bool,
+        key: SnapshotKey,
+        /// Defaults to a name with a timestamp.
+        file: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -6,18 +6,18 @@ use super::{describe, open};
 use crate::args::General;
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use model::codec::decode;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 use std::fmt::{self, Write};
 
-#[derive(Debug, Args)]
-struct SnapshotFile {
-    #[command(flatten)]
-    general: General,
-    #[arg(hide = true)]
-    file: String,
+flags! {
+    #[derive(Debug)]
+    struct SnapshotFile {
+        general: General,
+        file: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

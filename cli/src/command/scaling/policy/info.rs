@@ -5,24 +5,22 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
 use crate::{find, view};
 use api::job_actions::{ScalingPolicyAnswer, ScalingPolicyStub};
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct PolicyInfo {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    format: Format,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
-    /// ID or prefix. Without one, `-json` and `-t` list all policies.
-    #[arg(hide = true)]
-    policy: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct PolicyInfo {
+        general: General,
+        format: Format,
+        /// Display full information
+        verbose: bool,
+        /// ID or prefix. Without one, `-json` and `-t` list all policies.
+        policy: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

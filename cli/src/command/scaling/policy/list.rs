@@ -5,26 +5,23 @@ use crate::args::{Format, General};
 use crate::command::shared::{decode, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
 use api::job_actions::ScalingPolicyStub;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct PolicyList {
-    #[command(flatten)]
-    general: General,
-    #[command(flatten)]
-    format: Format,
-    /// List only policies of this job
-    #[arg(long, value_name = "job")]
-    job: Option<String>,
-    /// List only policies of this type
-    #[arg(long = "type", value_name = "type")]
-    kind: Option<String>,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
+flags! {
+    #[derive(Debug)]
+    struct PolicyList {
+        general: General,
+        format: Format,
+        /// List only policies of this job
+        job: Option<String> = value("job"),
+        /// List only policies of this type
+        kind: Option<String> = named("type").value("type"),
+        /// Display full information
+        verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,28 +4,24 @@ use crate::args::General;
 use crate::command::volume::csi;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::csi::{Snapshot, Snapshots};
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct SnapshotCreate {
-    #[command(flatten)]
-    general: General,
-    /// An option for the plugin. Can be repeated
-    #[arg(long, value_name = "key=value")]
-    parameter: Vec<String>,
-    /// A secret for the plugin, beside the volume's own. Can be repeated
-    #[arg(long, value_name = "key=value")]
-    secret: Vec<String>,
-    /// Accepted for compatibility; ids are never shortened
-    #[arg(long)]
-    verbose: bool,
-    /// The volume's ID.
-    #[arg(hide = true)]
-    id: String,
-    /// The name for the plugin.
-    #[arg(hide = true)]
-    name: Option<String>,
+flags! {
+    #[derive(Debug)]
+    struct SnapshotCreate {
+        general: General,
+        /// An option for the plugin. Can be repeated
+        parameter: Vec<String> = value("key=value"),
+        /// A secret for the plugin, beside the volume's own. Can be repeated
+        secret: Vec<String> = value("key=value"),
+        /// Accepted for compatibility; ids are never shortened
+        verbose: bool,
+        /// The volume's ID.
+        id: String = argument(),
+        /// The name for the plugin.
+        name: Option<String> = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

@@ -4,22 +4,20 @@ use crate::args::General;
 use crate::command::volume::csi;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
-use clap::Args;
+use crate::flags;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct SnapshotDelete {
-    #[command(flatten)]
-    general: General,
-    /// A secret for the plugin. Can be repeated
-    #[arg(long, value_name = "key=value")]
-    secret: Vec<String>,
-    /// The plugin's ID.
-    #[arg(hide = true)]
-    plugin: String,
-    /// The snapshot's ID.
-    #[arg(hide = true)]
-    id: String,
+flags! {
+    #[derive(Debug)]
+    struct SnapshotDelete {
+        general: General,
+        /// A secret for the plugin. Can be repeated
+        secret: Vec<String> = value("key=value"),
+        /// The plugin's ID.
+        plugin: String = argument(),
+        /// The snapshot's ID.
+        id: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

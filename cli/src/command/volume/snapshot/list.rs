@@ -5,28 +5,26 @@ use crate::command::plugin;
 use crate::command::volume::csi;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use api::csi::Snapshots;
-use clap::Args;
 
-#[derive(Debug, Args)]
-struct SnapshotList {
-    #[command(flatten)]
-    general: General,
-    /// The plugin's ID or prefix. It may be left out if there is only one
-    #[arg(long, value_name = "id")]
-    plugin: Option<String>,
-    /// A secret for the plugin. Can be repeated
-    #[arg(long, value_name = "key=value")]
-    secret: Vec<String>,
-    /// Number of results per page
-    #[arg(long, value_name = "n", default_value_t = 30)]
-    per_page: u32,
-    /// Token of the page to display
-    #[arg(long, value_name = "token")]
-    page_token: Option<String>,
-    /// Accepted for compatibility; ids are never shortened
-    #[arg(long)]
-    verbose: bool,
+const PER_PAGE: u32 = 30;
+
+flags! {
+    #[derive(Debug)]
+    struct SnapshotList {
+        general: General,
+        /// The plugin's ID or prefix. It may be left out if there is only one
+        plugin: Option<String> = value("id"),
+        /// A secret for the plugin. Can be repeated
+        secret: Vec<String> = value("key=value"),
+        /// Number of results per page
+        per_page: Option<u32> = value("n"),
+        /// Token of the page to display
+        page_token: Option<String> = value("token"),
+        /// Accepted for compatibility; ids are never shortened
+        verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {
@@ -39,7 +37,8 @@ pub(super) fn command() -> Command {
 async fn run(args: &SnapshotList, console: Console) -> Result<u8, Failure> {
     let client = csi::with_secrets(client(&args.general)?, &args.secret)?;
     let plugin = plugin::find(&client, args.plugin.as_deref().unwrap_or_default()).await?;
-    let (per_page, token) = (args.per_page.to_string(), args.page_token.as_deref().unwrap_or_default());
+    let (per_page, token) =
+        (args.per_page.unwrap_or(PER_PAGE).to_string(), args.page_token.as_deref().unwrap_or_default());
     let found = client
         .get::<Snapshots>(
             super::PATH,

@@ -2,15 +2,17 @@
 
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use clap::Args;
 
 /// Key length in bytes.
 const GOSSIP_KEY: usize = 32;
 
-#[derive(Debug, Default, Args)]
-struct NoFlags {}
+flags! {
+    #[derive(Debug, Default)]
+    struct NoFlags {}
+}
 
 pub(super) fn command() -> Command {
     Command::new("generate", "Generate a gossip encryption key", run).arity(Arity::none())

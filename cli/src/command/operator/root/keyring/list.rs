@@ -3,17 +3,17 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct KeyringList {
-    #[command(flatten)]
-    general: General,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
+flags! {
+    #[derive(Debug)]
+    struct KeyringList {
+        general: General,
+        /// Display full information
+        verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {

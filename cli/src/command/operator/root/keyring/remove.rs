@@ -3,20 +3,19 @@
 use crate::args::General;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::http::path_segment;
-use clap::Args;
 use serde_json::Value;
 
-#[derive(Debug, Args)]
-struct KeyringRemove {
-    #[command(flatten)]
-    general: General,
-    /// Remove the key even if data is still encrypted with it
-    #[arg(long)]
-    force: bool,
-    /// The key ID.
-    #[arg(hide = true)]
-    key: String,
+flags! {
+    #[derive(Debug)]
+    struct KeyringRemove {
+        general: General,
+        /// Remove the key even if data is still encrypted with it
+        force: bool,
+        /// The key ID.
+        key: String = argument(),
+    }
 }
 
 pub(super) fn command() -> Command {

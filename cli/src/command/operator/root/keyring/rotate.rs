@@ -4,26 +4,23 @@ use crate::args::General;
 use crate::command::shared::now_ns;
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
+use crate::flags;
 use crate::view;
-use clap::Args;
 use serde_json::{Value, json};
 
-#[derive(Debug, Args)]
-struct KeyringRotate {
-    #[command(flatten)]
-    general: General,
-    /// Re-encrypt all variables with the new key
-    #[arg(long)]
-    full: bool,
-    /// Activate the key immediately. This is the default
-    #[arg(long)]
-    now: bool,
-    /// Not supported: a new key is active at once
-    #[arg(long, value_name = "duration")]
-    prepublish: Option<String>,
-    /// Display full information
-    #[arg(long)]
-    verbose: bool,
+flags! {
+    #[derive(Debug)]
+    struct KeyringRotate {
+        general: General,
+        /// Re-encrypt all variables with the new key
+        full: bool,
+        /// Activate the key immediately. This is the default
+        now: bool,
+        /// Not supported: a new key is active at once
+        prepublish: Option<String> = value("duration"),
+        /// Display full information
+        verbose: bool,
+    }
 }
 
 pub(super) fn command() -> Command {
