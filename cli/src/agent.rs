@@ -20,6 +20,7 @@ mod seeds;
 mod server;
 mod settings;
 mod sockets;
+mod telemetry;
 mod through_consul;
 pub(crate) mod tls;
 
@@ -74,7 +75,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         instance: config.node_name(),
     })?;
     let process = Arc::new(runtime::metrics::Process::started());
-    Metrics::global().configure(config);
+    Metrics::global().configure(telemetry::settings(config));
     Metrics::global().register(&process);
     let shutdown = Shutdown::new();
     shutdown.end_on_signals().map_err(AgentError::Signals)?;

@@ -119,11 +119,11 @@ pub struct Options {
     pub podman: Option<DockerSettings>,
     /// Offer the `mock_driver`, which runs nothing.
     pub mock_driver_enabled: bool,
-    pub templates: runtime::config::Template,
+    pub templates: config::Template,
     /// Where DNS for services listens, if it does.
     pub dns: Option<std::net::SocketAddr>,
-    pub consul: runtime::config::Consul,
-    pub vault: runtime::config::Vault,
+    pub consul: config::Consul,
+    pub vault: config::Vault,
     /// Longest time that a task gets between its kill signal and SIGKILL, ns.
     pub max_kill_timeout_ns: i64,
     /// The program that is run as `<exe> supervisor <spec.json>` for every task.

@@ -8,9 +8,9 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use config::{Audit, AuditFilter};
 use http::StatusCode;
 use model::name_rules::glob;
-use runtime::config::{Audit, AuditFilter};
 use runtime::{Clock, Mint};
 use serde_json::{Value, json};
 use state::State;

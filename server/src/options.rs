@@ -19,8 +19,8 @@ pub struct Options {
     pub keystore_dir: PathBuf,
     /// The file with the operator's key for backups, if configured.
     pub snapshot_key_file: Option<PathBuf>,
-    pub snapshot_schedule: Option<runtime::config::SnapshotSchedule>,
-    pub autoscaling: runtime::config::Autoscaling,
+    pub snapshot_schedule: Option<config::SnapshotSchedule>,
+    pub autoscaling: config::Autoscaling,
     pub limits: crate::Limits,
     /// The scheduler configuration until an operator changes it.
     pub scheduler: model::SchedulerConfiguration,
@@ -28,24 +28,24 @@ pub struct Options {
     /// How long terminal objects are kept.
     pub gc: Thresholds,
     pub gc_interval_ms: u64,
-    pub acl: runtime::config::Acl,
+    pub acl: config::Acl,
     /// The region that holds the shared objects while ACLs are on; empty for this one.
     pub authoritative_region: String,
     /// Where client agents register services; empty without a real Consul.
     pub consul_url: String,
-    pub vault: runtime::config::Vault,
+    pub vault: config::Vault,
     /// How long an expired ACL token is kept.
     pub token_gc_ns: i64,
     /// Evaluations processed at a time while this server leads.
     pub workers: usize,
     pub http: HttpOptions,
     pub rpc_connections: transport::ConnectionLimits,
-    pub introduction: runtime::config::ClientIntroduction,
+    pub introduction: config::ClientIntroduction,
     /// Offer `/v1/metrics?format=prometheus`.
     pub prometheus: bool,
     /// Headers added to every response.
     pub http_headers: Vec<(String, String)>,
-    pub ui: runtime::config::Ui,
+    pub ui: config::Ui,
     /// The configuration as `/v1/agent/self` shows it, without secrets.
     pub config_json: Value,
     /// The client agent in the same process, if any.
@@ -56,7 +56,7 @@ pub struct Options {
 #[derive(Clone, Default)]
 pub struct HttpOptions {
     pub transport: transport::Transport,
-    pub limits: runtime::config::Limits,
+    pub limits: config::Limits,
     pub throttle: Arc<crate::Throttle>,
     pub audit: Option<Arc<crate::AuditLog>>,
 }

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use client_agent::{ArtifactIsolation, ArtifactLimits};
-use runtime::Config;
-use runtime::config::{Artifacts, bytes};
+use config::Config;
+use config::{Artifacts, bytes};
 
 use super::data_dir::DataDir;
 use super::error::AgentError;

@@ -9,9 +9,10 @@ use client_agent::{
     BridgeNetwork, CniSettings, DeviceSettings, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules,
 };
+use config::Config;
+use config::{Client, Plugin, Reserved};
 use model::node::{HostNetwork, HostVolume, ReservedResources};
-use runtime::config::{Client, Plugin, Reserved};
-use runtime::{COMPAT_VERSION, Config};
+use runtime::COMPAT_VERSION;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Name of the mock driver in plugin blocks and client options.
@@ -246,7 +247,7 @@ fn is_on(option: Option<&String>) -> bool {
 }
 
 pub(super) fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {
-    let volume = |(name, own): (&String, &runtime::config::HostVolume)| {
+    let volume = |(name, own): (&String, &config::HostVolume)| {
         let volume = HostVolume { name: name.clone(), path: own.path.clone(), read_only: own.read_only };
         (name.clone(), volume)
     };
@@ -264,7 +265,7 @@ fn networks(client: &Client) -> ((String, BTreeMap<String, HostNetwork>), Vec<St
         })
     };
     let interface = render("network_interface", &client.network_interface);
-    let network = |(name, own): (&String, &runtime::config::HostNetwork)| {
+    let network = |(name, own): (&String, &config::HostNetwork)| {
         let network = HostNetwork {
             name: name.clone(),
             cidr: render("host_network.cidr", &own.cidr),

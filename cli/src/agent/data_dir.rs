@@ -2,8 +2,8 @@
 
 use super::error::AgentError;
 use super::leftovers;
+use config::Config;
 use nix::unistd::geteuid;
-use runtime::Config;
 use std::fs::Permissions;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};

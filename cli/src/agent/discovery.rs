@@ -1,6 +1,6 @@
 //! Decides whether the ports of the `discovery` block are opened.
 
-use runtime::Config;
+use config::Config;
 use std::net::SocketAddr;
 use tokio::net::TcpListener;
 

@@ -9,11 +9,11 @@ pub(super) enum AgentError {
     #[error("{0}")]
     Flag(String),
     #[error("Error loading configuration: {0}")]
-    Load(#[from] runtime::ConfigError),
+    Load(#[from] config::ConfigError),
     #[error("{0}")]
-    Invalid(#[from] runtime::config::ValidateError),
+    Invalid(#[from] config::ValidateError),
     #[error("{0}")]
-    Address(#[from] runtime::config::EndpointError),
+    Address(#[from] config::EndpointError),
     #[error("Error loading TLS configuration: {0}")]
     Tls(#[from] transport::TlsError),
     #[error("Error opening the audit log: {0}")]

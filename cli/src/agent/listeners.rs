@@ -2,7 +2,7 @@
 
 use super::data_dir::DataDir;
 use super::error::AgentError;
-use runtime::Config;
+use config::Config;
 use server::{AuditLog, HttpOptions};
 use std::sync::Arc;
 use transport::{ConnectionLimits, Transport};

@@ -6,8 +6,8 @@ use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
+use config::Telemetry;
 use runtime::Metrics;
-use runtime::config::Telemetry;
 use runtime::metrics::{Dialect, Measurement, StatsdLines};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpStream, UdpSocket, UnixDatagram};

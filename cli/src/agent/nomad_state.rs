@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use runtime::Config;
+use config::Config;
 
 use super::error::AgentError;
 

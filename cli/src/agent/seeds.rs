@@ -2,7 +2,8 @@
 //!
 //! The server retries discovery silently. These log lines show an operator which address may be mistyped.
 
-use runtime::{Backoff, Config};
+use config::Config;
+use runtime::Backoff;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;

@@ -3,10 +3,11 @@
 use super::data_dir::DataDir;
 use super::proxy::Local;
 use super::sockets::Addresses;
+use config::Config;
+use config::{Server, bytes};
 use model::SchedulerConfiguration;
 use model::operator::{PreemptionConfig, SchedulerAlgorithm};
-use runtime::config::{Server, bytes};
-use runtime::{COMPAT_VERSION, Config};
+use runtime::COMPAT_VERSION;
 use server::{HeartbeatTimes, Limits, Options, RaftOptions, SearchLimits, Thresholds};
 use std::sync::Arc;
 use std::time::Duration;

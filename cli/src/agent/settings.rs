@@ -2,7 +2,7 @@
 
 use super::error::AgentError;
 use crate::command::agent::AgentArgs;
-use runtime::{Config, config};
+use config::Config;
 use std::path::PathBuf;
 
 pub(super) struct Settings {

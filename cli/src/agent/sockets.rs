@@ -1,7 +1,7 @@
 //! Binds all listeners before anything else starts, so that a port conflict has no side effects.
 
 use super::error::AgentError;
-use runtime::Config;
+use config::Config;
 use std::net::SocketAddr;
 use tokio::net::TcpListener;
 

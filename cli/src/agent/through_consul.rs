@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client_agent::ServerDirectory;
-use runtime::{Backoff, Config};
+use config::Config;
+use runtime::Backoff;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 

@@ -1,6 +1,6 @@
 //! Applies the `tls` block, at startup and on SIGHUP.
 
-use runtime::Config;
+use config::Config;
 use transport::{Role, Settings, TlsError, Transport};
 
 /// Reads the certificates into `transport`. Returns warnings about settings that work but protect less than it seems.

@@ -3,7 +3,7 @@
 use crate::console::{Console, Failure};
 use crate::definition::{Arity, Command};
 use crate::flags;
-use runtime::config::Overrides;
+use config::Overrides;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 

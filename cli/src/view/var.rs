@@ -185,7 +185,7 @@ mod tests {
         let strange = variable(&[("a b", "x\ny"), ("q", "\"\\"), ("tab", "\t")]);
         let text = hcl(&strange);
         assert!(text.contains("  \"a b\" = \"x\\ny\"\n  q     = \"\\\"\\\\\"\n"), "{text}");
-        let read = runtime::config::values(&text, std::path::Path::new("v.hcl")).unwrap();
+        let read = config::values(&text, std::path::Path::new("v.hcl")).unwrap();
         assert_eq!(read["items"], serde_json::json!({"a b": "x\ny", "q": "\"\\", "tab": "\t"}));
     }
 }

@@ -60,13 +60,13 @@ impl Collector for ClientMetrics {
         ];
         node::collect(&node, &self.responder.registry, &scrape.labels(labels), scrape);
         let responder = Arc::clone(&self.responder);
-        if scrape.telemetry().publish_node_metrics
+        if scrape.settings().node_usage
             && let Some(stats) =
                 self.wait(MEASURE_TIMEOUT, async move { stats::host::host(&responder).await })
         {
             host::collect(&self.responder, &stats, &labels, scrape);
         }
-        let usage = scrape.telemetry().publish_allocation_metrics.then(|| self.usage()).flatten();
+        let usage = scrape.settings().allocation_usage.then(|| self.usage()).flatten();
         tasks::collect(&self.responder, &usage.unwrap_or_default(), scrape);
     }
 }

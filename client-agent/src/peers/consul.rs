@@ -12,10 +12,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use config::Consul as Settings;
 use model::AllocId;
 use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use runtime::config::Consul as Settings;
 use serde_json::Value;
 use tokio::sync::{Notify, watch};
 

@@ -6,8 +6,8 @@ pub(crate) mod secret;
 use std::sync::Arc;
 use std::time::Duration;
 
+use config::Vault as Settings;
 use runtime::Backoff;
-use runtime::config::Vault as Settings;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use transport::ClientTls;

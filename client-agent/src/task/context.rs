@@ -32,7 +32,7 @@ pub(crate) struct TaskContext {
     /// Where the agent's HTTP server listens, `host:port`.
     pub(crate) http_address: crate::peers::api_client::ApiAddress,
     pub(crate) artifacts: ArtifactFetcher,
-    pub(crate) templates: Arc<runtime::config::Template>,
+    pub(crate) templates: Arc<config::Template>,
     /// Draws random numbers.
     pub(crate) mint: Mint,
     /// Longest time between a kill signal and SIGKILL, ns.

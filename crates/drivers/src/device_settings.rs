@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use runtime::config::Plugin;
+use config::Plugin;
 
 use crate::config_reader::{ConfigError, ConfigReader};
 

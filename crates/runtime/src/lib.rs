@@ -1,5 +1,5 @@
-//! What every process of Drover starts with: configuration, logs, traces, metrics, shutdown, backoff, the clock and
-//! random ids.
+//! What every process of Drover starts with: logs, traces, metrics, shutdown, backoff, the clock, random ids and the
+//! addresses of the machine.
 //!
 //! It knows no job, node or protocol.
 
@@ -7,7 +7,6 @@ pub mod background;
 pub mod backoff;
 pub mod blocking;
 pub mod clock;
-pub mod config;
 pub mod metrics;
 pub mod mint;
 pub mod network;
@@ -19,7 +18,6 @@ pub mod version;
 pub use background::Background;
 pub use backoff::Backoff;
 pub use clock::{Clock, Ticks};
-pub use config::{Config, ConfigError};
 pub use metrics::Metrics;
 pub use mint::Mint;
 pub use shutdown::Shutdown;

@@ -7,18 +7,19 @@ mod json;
 mod process;
 mod prometheus;
 mod scrape;
+mod settings;
 mod statics;
 mod statsd;
 mod summary;
 
 pub use process::Process;
 pub use scrape::{Collector, Labels, Scrape, job_labels};
+pub use settings::Settings;
 pub use statics::{Events, Timer, Timing};
 pub use statsd::{Dialect, Measurement, StatsdLines};
 
 use parking_lot::RwLock;
 
-use crate::config::{Config, Telemetry};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock, Weak};
@@ -40,13 +41,6 @@ struct Inner {
     dropped: AtomicU64,
     collectors: RwLock<Vec<Weak<dyn Collector>>>,
     settings: OnceLock<Settings>,
-}
-
-#[derive(Debug, Clone, Default)]
-struct Settings {
-    telemetry: Telemetry,
-    /// Value of the label `host`.
-    host: Option<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,12 +81,9 @@ impl Metrics {
         &GLOBAL
     }
 
-    /// Takes the `telemetry` block. Only the first call counts; it has to come before anything is recorded.
-    pub fn configure(&self, config: &Config) {
-        let telemetry = config.telemetry.clone();
-        let name = if telemetry.use_node_name { config.node_name() } else { crate::config::host_name() };
-        let host = (!telemetry.disable_hostname).then_some(name);
-        self.0.settings.get_or_init(|| Settings { telemetry, host });
+    /// Only the first call counts; it has to come before anything is recorded.
+    pub fn configure(&self, settings: Settings) {
+        self.0.settings.get_or_init(|| settings);
     }
 
     /// The label `host`, which all of Nomad's series have; empty with `disable_hostname`.

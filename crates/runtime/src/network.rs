@@ -34,7 +34,7 @@ pub fn is_local_device(name: &str) -> bool {
 }
 
 /// The address that other machines most likely reach, for a host without an IPv4 default route.
-pub(crate) fn likeliest_ip() -> Option<IpAddr> {
+pub fn likeliest_ip() -> Option<IpAddr> {
     let rank =
         |own: &Address| (!own.default, is_local_device(&own.device), !own.is_private(), own.ip().is_ipv6());
     addresses().ok()?.into_iter().filter(Address::is_reachable).min_by_key(rank).map(|own| own.ip())

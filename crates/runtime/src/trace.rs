@@ -133,7 +133,7 @@ impl Trace {
 }
 
 /// The level of a configured word, in any case.
-pub(crate) fn parse_level(word: &str) -> Option<LevelFilter> {
+pub fn parse_level(word: &str) -> Option<LevelFilter> {
     Some(match word.to_ascii_uppercase().as_str() {
         "TRACE" => LevelFilter::TRACE,
         "DEBUG" => LevelFilter::DEBUG,

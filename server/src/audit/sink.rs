@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use config::AuditSink;
 use runtime::Metrics;
-use runtime::config::AuditSink;
 use runtime::trace::{LogFile, Rotation};
 use tokio::sync::{mpsc, oneshot};
 

@@ -200,7 +200,7 @@ mod tests {
             introduction: Default::default(),
             prometheus: false,
             http_headers: Vec::new(),
-            ui: runtime::config::Ui::default(),
+            ui: config::Ui::default(),
             config_json: serde_json::Value::Null,
             local_agent: None,
             raft: raft.clone(),

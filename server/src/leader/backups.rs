@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use runtime::config::SnapshotSchedule;
+use config::SnapshotSchedule;
 use tokio::time::Instant;
 
 use crate::app::App;

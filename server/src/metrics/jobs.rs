@@ -17,7 +17,7 @@ pub(super) fn statuses(state: &State, scrape: &mut Scrape) {
 
 /// Dead jobs come last, so that the limit leaves them out first.
 pub(super) fn summaries(state: &State, scrape: &mut Scrape) {
-    let dispatched = !scrape.telemetry().disable_dispatched_job_summary_metrics;
+    let dispatched = !scrape.settings().without_dispatched_jobs;
     let jobs = |dead| state.jobs().filter(move |(_, job, _)| (job.status == JobStatus::Dead) == dead);
     let wanted = jobs(false).chain(jobs(true)).filter(|(_, job, _)| dispatched || !job.dispatched);
     let groups = wanted.flat_map(|(_, job, summary)| summary.groups.iter().map(move |group| (job, group)));

@@ -22,7 +22,7 @@ fn every_key_is_read_or_named_at_the_start() {
     let keys = keys::all();
     assert!(keys.len() > 100, "only {} keys were found; has their declaration changed?", keys.len());
     let readers = [
-        "crates/runtime/src",
+        "crates/config/src",
         "cli/src/agent",
         "cli/src/agent.rs",
         "client-agent/src",
@@ -55,7 +55,7 @@ fn every_key_is_read_or_named_at_the_start() {
 
 #[test]
 fn the_manual_has_every_key() {
-    const MARK: &str = "<!-- The rest is written from crates/runtime/src/config by the arch suite. -->\n";
+    const MARK: &str = "<!-- The rest is written from crates/config/src by the arch suite. -->\n";
     let path = root().join("docs/configuration.md");
     let page = fs::read_to_string(&path).unwrap();
     let current = format!("{}{MARK}{}", page.split_once(MARK).unwrap().0, reference::markdown());

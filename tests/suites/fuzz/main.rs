@@ -94,7 +94,7 @@ fn cron_texts() {
 #[test]
 fn configurations_of_agents() {
     let run = |input: &[u8]| {
-        if let Ok(config) = runtime::config::parse(text(input), Path::new("fuzz.hcl")) {
+        if let Ok(config) = config::parse(text(input), Path::new("fuzz.hcl")) {
             let _ = (config.validate(), config.warnings(), config.http_listen());
         }
     };

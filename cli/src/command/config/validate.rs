@@ -4,8 +4,8 @@ use crate::command::shared::job_file;
 use crate::console::{Console, Failure};
 use crate::definition::Command;
 use crate::flags;
-use runtime::config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
-use runtime::{ConfigError, config};
+use config::ConfigError;
+use config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
 use std::path::{Path, PathBuf};
 
 flags! {

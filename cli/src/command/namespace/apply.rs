@@ -98,8 +98,7 @@ fn parse(text: &str, json: bool, name: &str) -> Result<Value, Failure> {
     if json {
         return serde_json::from_str(text).map_err(|e| failed(e.to_string()));
     }
-    let written =
-        runtime::config::values(text, std::path::Path::new(name)).map_err(|e| failed(e.to_string()))?;
+    let written = config::values(text, std::path::Path::new(name)).map_err(|e| failed(e.to_string()))?;
     let mut namespace = renamed(&written, &KEYS);
     for (_, block) in &KEYS[4..] {
         if let Some(block) = namespace.get_mut(*block) {

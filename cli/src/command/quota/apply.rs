@@ -69,7 +69,7 @@ async fn run(args: &QuotaApply, console: Console) -> Result<u8, Failure> {
     let body = if args.json {
         serde_json::from_str(&text).map_err(|e| failed(e.to_string()))?
     } else {
-        let written = runtime::config::values(&text, input.as_ref()).map_err(|e| failed(e.to_string()))?;
+        let written = config::values(&text, input.as_ref()).map_err(|e| failed(e.to_string()))?;
         translate(&written, FILE, input).map_err(failed)?
     };
     let applied = client(&args.general)?.put::<_, Value>("/v1/quota", &[], &body).await;

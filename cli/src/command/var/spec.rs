@@ -69,7 +69,7 @@ fn parse(text: &str, syntax: Syntax, name: &str) -> Result<VariableDecrypted, St
 }
 
 fn hcl(text: &str, name: &str) -> Result<VariableDecrypted, String> {
-    let written = runtime::config::values(text, Path::new(name)).map_err(|error| error.to_string())?;
+    let written = config::values(text, Path::new(name)).map_err(|error| error.to_string())?;
     let mut body = renamed(written, &KEYS)?;
     if let Some(items) = body.get_mut("Items").and_then(Value::as_object_mut) {
         // Items are strings, so convert numbers and booleans.

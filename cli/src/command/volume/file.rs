@@ -49,7 +49,7 @@ pub(super) fn read(path: &str) -> Result<Specification, Failure> {
 }
 
 fn parse(text: &str, path: &str) -> Result<Specification, String> {
-    let file = runtime::config::values(text.trim_start_matches('\u{feff}'), path.as_ref())
+    let file = config::values(text.trim_start_matches('\u{feff}'), path.as_ref())
         .map_err(|error| error.to_string())?;
     let mut volume = match is_host(&file["type"].as_str().unwrap_or_default().to_lowercase())? {
         true => Specification::Host(Box::default()),
@@ -114,7 +114,7 @@ pub(super) fn text(value: &Value) -> Result<String, String> {
 }
 
 pub(super) fn size(value: &Value) -> Result<i64, String> {
-    let bytes = runtime::config::bytes(&text(value)?).and_then(|bytes| bytes.try_into().ok());
+    let bytes = config::bytes(&text(value)?).and_then(|bytes| bytes.try_into().ok());
     bytes.ok_or_else(|| format!("expected a whole number with a unit, such as \"10GiB\", found {value}"))
 }
 

@@ -1,6 +1,6 @@
 //! Completes the `consul` block with the variables for TLS that Consul's own programs read. Pure.
 
-use runtime::config::Consul as Settings;
+use config::Consul as Settings;
 use transport::ClientTls;
 
 /// The URL and the TLS settings with which to reach Consul. A file or a scheme that the block names comes first.

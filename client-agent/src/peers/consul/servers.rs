@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use runtime::config::Consul as Settings;
+use config::Consul as Settings;
 use serde_json::{Value, json};
 
 use super::{Api, segment};

@@ -7,9 +7,9 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use config::Template as Settings;
 use model::TaskEvent;
 use model::job::{ChangeMode, ChangeScript, Template};
-use runtime::config::Template as Settings;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
@@ -324,9 +324,9 @@ impl Effects {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use config::Wait;
     use model::job::WaitConfig;
     use model::wire::Ns;
-    use runtime::config::Wait;
 
     #[test]
     fn wait_ends_after_quiet_period_or_at_max() {

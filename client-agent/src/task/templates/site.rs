@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use model::Node;
 
-use runtime::config::Template as Settings;
+use config::Template as Settings;
 use workdir::{AllocDir, TaskDirs, clean};
 
 use crate::node::live::LiveNode;

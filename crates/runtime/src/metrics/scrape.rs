@@ -2,7 +2,6 @@
 
 use super::summary::{Totals, quantile};
 use super::{Metrics, Series, Settings, Summary};
-use crate::config::Telemetry;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -32,9 +31,9 @@ pub(super) enum Reading {
 }
 
 impl Scrape {
-    /// The agent's `telemetry` block.
-    pub fn telemetry(&self) -> &Telemetry {
-        &self.settings.telemetry
+    /// What the agent publishes.
+    pub fn settings(&self) -> &Settings {
+        &self.settings
     }
 
     /// These labels and `host`.
@@ -62,7 +61,7 @@ impl Scrape {
         let series = (Arc::clone(labels), reading);
         if let Some(known) = self.series.get_mut(name) {
             known.push(series);
-        } else if self.settings.telemetry.allows(name) {
+        } else if self.settings.allows(name) {
             self.series.insert(name.to_owned(), vec![series]);
         }
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use runtime::config::Acl;
+use config::Acl;
 
 use super::{Caller, Denial};
 use crate::app::{Access, App};

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use config::Limits;
 use parking_lot::Mutex;
-use runtime::config::Limits;
 
 use crate::app::access::{Requester, RequesterKind};
 use crate::error::ApiError;

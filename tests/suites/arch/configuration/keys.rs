@@ -5,7 +5,7 @@ use std::fs;
 
 use crate::files::{root, sources};
 
-const CONFIG: &str = "crates/runtime/src/config";
+const CONFIG: &str = "crates/config/src";
 
 #[derive(Clone, Default)]
 pub(super) struct Key {

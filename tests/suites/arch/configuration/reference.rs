@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use runtime::config::Config;
+use config::Config;
 
 use super::keys::{self, Key};
 

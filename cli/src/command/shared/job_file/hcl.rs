@@ -66,7 +66,7 @@ pub(super) fn variables(source: &Source) -> Result<(BTreeMap<String, String>, St
             }
             Given::File { name, text } => {
                 // Readers of the stored source let flags win, so a flag that this file overrides is left out.
-                let set = runtime::config::values(&text, Path::new(&name)).unwrap_or_default();
+                let set = config::values(&text, Path::new(&name)).unwrap_or_default();
                 flags.retain(|name: &String, _| set.get(name).is_none());
                 files.push_str(text.trim_end());
                 files.push('\n');

@@ -1,7 +1,7 @@
 //! Made-up cards, in the form in which NVIDIA's programs list theirs.
 
+use config::Plugin;
 use model::resources::AllocatedDevice;
-use runtime::config::Plugin;
 use serde_json::{Value, json};
 
 use super::*;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use runtime::config::Plugin;
+use config::Plugin;
 
 use super::super::plugin_config::Settings;
 use super::task_options::log_settings;

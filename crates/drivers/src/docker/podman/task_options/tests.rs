@@ -60,8 +60,7 @@ userns | "keep-id" | "UsernsMode":"keep-id"
 ipc_mode | "host" | "IpcMode":"host""#;
 
 fn description(task: &TaskConfig, plugin: Value) -> String {
-    let plugin =
-        runtime::config::Plugin { config: serde_json::from_value(plugin).unwrap(), args: Vec::new() };
+    let plugin = config::Plugin { config: serde_json::from_value(plugin).unwrap(), args: Vec::new() };
     let described = || -> Result<String, ContainerError> {
         let options = read(&task.config, task.owner.alloc_id)?;
         let settings =

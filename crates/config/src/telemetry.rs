@@ -79,15 +79,6 @@ impl Telemetry {
             }
         }
     }
-
-    /// Whether a metric is served. The longest matching filter decides, and `-` wins over an equal `+`.
-    pub(crate) fn allows(&self, name: &str) -> bool {
-        let matching = self.prefix_filter.iter().filter_map(|filter| {
-            let prefix = filter.strip_prefix(['+', '-']).filter(|prefix| name.starts_with(prefix))?;
-            Some((prefix.len(), filter.starts_with('-')))
-        });
-        matching.max().map_or(self.filter_default, |(_, blocked)| !blocked)
-    }
 }
 
 #[cfg(test)]

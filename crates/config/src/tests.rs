@@ -255,7 +255,7 @@ fn random_texts_never_panic() {
         "server", "{", "}", "=", "[", "]", "\"", "\\", "<<E", "\n", "1", "true", ",", "${", "/*", "é", "E",
         "-",
     ];
-    let mint = crate::Mint::seeded(3);
+    let mint = runtime::Mint::seeded(3);
     for _ in 0..20_000 {
         let length = mint.below(12);
         let text: String = (0..length).map(|_| words[mint.below(words.len() as u64) as usize]).collect();

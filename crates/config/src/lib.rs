@@ -284,7 +284,7 @@ pub enum ConfigError {
     },
 }
 
-pub(crate) fn host_name() -> String {
+pub fn host_name() -> String {
     match nix::unistd::gethostname() {
         Ok(name) if !name.is_empty() => name.to_string_lossy().into_owned(),
         _ => "localhost".to_owned(),

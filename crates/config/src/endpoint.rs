@@ -3,7 +3,7 @@
 //! An agent that listens on all addresses advertises that of the default route, or else the most likely one.
 
 use super::Config;
-use crate::network;
+use runtime::network;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use thiserror::Error;
 

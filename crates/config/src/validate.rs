@@ -106,7 +106,7 @@ impl Config {
         if self.name.contains(|c: char| c.is_control()) || self.name.len() > 253 {
             range("name", "must be at most 253 characters without control characters");
         }
-        if crate::trace::parse_level(&self.log_level).is_none() {
+        if runtime::trace::parse_level(&self.log_level).is_none() {
             range("log_level", "must be one of TRACE, DEBUG, INFO, WARN, ERROR, OFF");
         }
     }

@@ -3,9 +3,9 @@
 use serde::Deserialize;
 
 use super::{find, is_set, take};
-use crate::config::Vault;
-use crate::config::decode::Source;
-use crate::config::node::{Node, Value};
+use crate::Vault;
+use crate::decode::Source;
+use crate::node::{Node, Value};
 
 /// Removes the label or `name` of the default cluster. Returns the name of another cluster that is in use.
 pub(super) fn keep_default(tree: &mut Node, block: &str) -> Option<String> {
