@@ -24,10 +24,10 @@ mod telemetry;
 mod through_consul;
 pub(crate) mod tls;
 
-pub(crate) use client::{END_TASKS_WITH_AGENT, client_errors};
+pub(crate) use client::client_errors;
 
 use crate::command::agent::AgentArgs;
-use crate::console::Console;
+use commands::console::Console;
 use data_dir::DataDir;
 use error::AgentError;
 use proxy::Local;
@@ -94,7 +94,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
     let (http, client) = (running.http.clone(), running.client.clone());
     let reloader = Reloader {
         args: args.clone(),
-        certificate_names: crate::certificate::names_in(&config.tls.cert_file),
+        certificate_names: commands::certificate::names_in(&config.tls.cert_file),
         started_with: config.clone(),
         written_at_start: settings.written.clone(),
         addresses: running.sockets.clone(),

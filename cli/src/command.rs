@@ -1,102 +1,24 @@
-//! The commands, one file each: `drover job wait` is `command/job/wait.rs`.
-//!
-//! A command's file holds its arguments, its definition (help, arity, aliases, completion) and its `run` function. To add
-//! a command, write that file and list it in the file of its group. Doc comments on flags are their help texts.
+//! The commands that use the server's or the client agent's code, and the tree of all commands.
 
-mod acl;
 pub(crate) mod agent;
-mod agent_info;
-mod alloc;
 mod config;
-pub(crate) mod demo;
-mod deployment;
-mod eval;
-mod fmt;
-mod import;
-mod job;
-mod license;
-mod login;
-mod monitor;
-mod namespace;
-mod node;
-mod operator;
-mod plugin;
-mod quota;
-mod recommendation;
-mod scaling;
-mod sentinel;
-mod server;
-mod service;
-mod setup;
-mod shared;
-mod status;
-mod system;
-mod tls;
-pub(crate) mod top;
-mod ui;
-mod var;
+#[cfg(test)]
+mod reference;
+mod snapshot;
+#[cfg(test)]
+mod tests;
 mod version;
-mod volume;
 
-use crate::args::{Invocation, PROGRAM};
-use crate::console::Console;
-use crate::definition::Command;
+use commands::command::Supplied;
+use commands::definition::Command;
 
-/// The tree of all commands, in the order of the help text.
 pub(crate) fn root() -> Command {
-    let commands = vec![
-        agent::command(),
-        version::command(),
-        demo::command(),
-        job::command(),
-        node::command(),
-        alloc::command(),
-        server::command(),
-        operator::command(),
-        deployment::command(),
-        eval::command(),
-        namespace::command(),
-        system::command(),
-        var::command(),
-        service::command(),
-        scaling::command(),
-        agent_info::command(),
-        monitor::command(),
-        ui::command(),
-        config::command(),
-        acl::command(),
-        login::command(),
-        volume::command(),
-        plugin::command(),
-        quota::command(),
-        sentinel::command(),
-        recommendation::command(),
-        license::command(),
-        status::command(),
-        tls::command(),
-        top::command(),
-        import::command(),
-        fmt::command(),
-        Command::unsupported("check"),
-        setup::command(),
-        Command::unsupported("windows"),
-    ];
-    Command::group(PROGRAM, "", commands)
-        .usage("[-version] [-help] [-autocomplete-(un)install] <command> [args]")
-}
-
-/// Runs a parsed command, prints its error or hint, and returns the exit status.
-pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
-    let console = invocation.general().as_ref().map_or_else(Console::plain, Console::of);
-    match (invocation.run)(&invocation.line, console).await {
-        Ok(0) => {
-            shared::hint::print(invocation).await;
-            0
-        }
-        Ok(status) => status,
-        Err(failure) => {
-            console.error(&failure.message);
-            invocation.command.error_status.unwrap_or(failure.exit)
-        }
-    }
+    commands::command::root(Supplied {
+        agent: agent::command(),
+        version: version::command(),
+        demo: demo::command(),
+        config: config::command(),
+        import: import::command(),
+        operator_snapshot: snapshot::command(),
+    })
 }

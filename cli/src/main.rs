@@ -1,10 +1,30 @@
-//! The entry point; see `drover::run`.
+//! The program `drover`: the agent, and the commands of the crates `commands`, `import` and `demo`.
+//!
+//! The agent converts its configuration to options, and starts a server, a client agent or both.
+
+mod agent;
+mod command;
+
+use std::ffi::OsString;
+use std::process::ExitCode;
 
 /// A server allocates hundreds of thousands of small objects in short-lived threads. The system allocator would request
 /// each page from the kernel separately.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-fn main() -> std::process::ExitCode {
-    drover::run(std::env::args_os().skip(1))
+fn main() -> ExitCode {
+    let words: Vec<OsString> = std::env::args_os().skip(1).collect();
+    // The supervisor runs before any thread or async runtime exists, because it blocks signals for the whole process.
+    if words.first().is_some_and(|word| word == "supervisor") {
+        let status = client_agent::supervisor_main(words[1..].to_vec());
+        return ExitCode::from(u8::try_from(status).unwrap_or(1));
+    }
+    if let Ok(name) = std::env::var("DROVER_PLANTED")
+        && !model::injected_faults::plant_named(&name)
+    {
+        eprintln!("there is no bug {name} in this build");
+        return ExitCode::FAILURE;
+    }
+    commands::run(&command::root(), words)
 }

@@ -97,7 +97,7 @@ impl Drop for Agent {
     fn drop(&mut self) {
         // A test that is ending can do nothing about a failure.
         let _ = self.process.kill();
-        drover::detach_below(self.dir.path());
+        workdir::mounts::detach_below(self.dir.path());
     }
 }
 

@@ -455,6 +455,6 @@ impl Drop for Cluster {
         // Client agents leave their tasks running, so kill every process under the cluster's directory too.
         self.agents.clear();
         kill_below(self.dir.path());
-        drover::detach_below(self.dir.path());
+        workdir::mounts::detach_below(self.dir.path());
     }
 }

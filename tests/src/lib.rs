@@ -12,8 +12,10 @@ pub mod history;
 pub mod image;
 pub mod invariant;
 pub mod job;
+pub mod program;
 pub mod region;
 pub mod swarm;
 pub mod workload;
 
 pub use eventually;
+pub use program::bin;

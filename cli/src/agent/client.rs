@@ -9,16 +9,13 @@ use client_agent::{
     BridgeNetwork, CniSettings, DeviceSettings, DockerSettings, ExecSettings, GcLimits, JavaOptions, Options,
     QemuOptions, QemuSettings, RawExecSettings, UserRules,
 };
-use config::Config;
-use config::{Client, Plugin, Reserved};
+use config::{Client, Config, END_TASKS_WITH_AGENT, Plugin, Reserved};
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 use runtime::COMPAT_VERSION;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Name of the mock driver in plugin blocks and client options.
 const MOCK: &str = "mock_driver";
-/// Client option for disposable clusters: tasks stop with the agent, as in development mode.
-pub(crate) const END_TASKS_WITH_AGENT: &str = "drover.end_tasks_with_agent";
 
 pub(super) fn options(
     Settings { config, files, .. }: &Settings,

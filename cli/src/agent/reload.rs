@@ -74,7 +74,7 @@ impl Reloader {
     /// A certificate that is renewed without its additional names locks out the users of those names.
     fn warn_of_lost_names(&mut self, cert_file: &str) {
         let mut lost =
-            std::mem::replace(&mut self.certificate_names, crate::certificate::names_in(cert_file));
+            std::mem::replace(&mut self.certificate_names, commands::certificate::names_in(cert_file));
         lost.retain(|name| !self.certificate_names.contains(name));
         if !lost.is_empty() && !cert_file.is_empty() {
             let names = lost.join(", ");

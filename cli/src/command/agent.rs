@@ -1,8 +1,8 @@
 //! `agent`: run a Drover agent: a server, a client, or both.
 
-use crate::console::{Console, Failure};
-use crate::definition::{Arity, Command};
-use crate::flags;
+use commands::console::{Console, Failure};
+use commands::definition::{Arity, Command};
+use commands::flags;
 use config::Overrides;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -114,7 +114,7 @@ impl AgentArgs {
             alloc_dir: self.alloc_dir.clone(),
             node_class: self.node_class.clone(),
             node_pool: self.node_pool.clone(),
-            intro_token: crate::console::environment("NOMAD_CLIENT_INTRO_TOKEN")
+            intro_token: commands::console::environment("NOMAD_CLIENT_INTRO_TOKEN")
                 .filter(|token| !token.is_empty())
                 .or_else(|| self.client_intro_token.clone()),
             meta,
@@ -127,7 +127,7 @@ impl AgentArgs {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::args::tests::parsed;
+    use crate::command::tests::parsed;
 
     #[test]
     fn agent_flags_become_overrides() {

@@ -2,7 +2,7 @@
 
 mod validate;
 
-use crate::definition::Command;
+use commands::definition::Command;
 
 pub(super) fn command() -> Command {
     let subcommands = vec![validate::command()];

@@ -1,8 +1,8 @@
 //! `version`: print the Drover version, the compatible Nomad API version and the commit.
 
-use crate::console::{Console, Failure};
-use crate::definition::Command;
-use crate::flags;
+use commands::console::{Console, Failure};
+use commands::definition::Command;
+use commands::flags;
 
 flags! {
     #[derive(Debug)]

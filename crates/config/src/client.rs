@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+/// The key in `client.options` for disposable clusters: tasks stop with the agent, as in development mode.
+pub const END_TASKS_WITH_AGENT: &str = "drover.end_tasks_with_agent";
+
 /// `client { … }`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all(serialize = "PascalCase", deserialize = "snake_case"), default, deny_unknown_fields)]

@@ -41,7 +41,7 @@ pub use address::{Addresses, Advertise, Ports};
 pub use artifact::{Artifacts, bytes};
 pub use audit::{Audit, AuditFilter, AuditSink};
 pub use autoscaling::Autoscaling;
-pub use client::{Client, HostNetwork, HostVolume, Reserved};
+pub use client::{Client, END_TASKS_WITH_AGENT, HostNetwork, HostVolume, Reserved};
 pub use consul::Consul;
 pub use discovery::Discovery;
 pub use endpoint::EndpointError;

@@ -152,6 +152,11 @@ static CHOSEN: AtomicU8 = AtomicU8::new(0);
 #[must_use]
 pub fn plant(bug: Option<Bug>) -> bool {
     CHOSEN.store(bug.map_or(0, |bug| bug as u8), Ordering::SeqCst);
+    can_plant()
+}
+
+/// Whether this build has the `planted` feature.
+pub fn can_plant() -> bool {
     cfg!(feature = "planted")
 }
 

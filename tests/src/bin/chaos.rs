@@ -59,7 +59,7 @@ struct Arguments {
     /// Plant every bug of this level, one after the other.
     #[arg(long, conflicts_with = "planted")]
     bugs: bool,
-    /// The program under test. Default: drover-under-test next to this executable.
+    /// The program under test. Default: drover next to this executable.
     #[arg(long)]
     bin: Option<PathBuf>,
     /// Where servers keep their data.
@@ -126,7 +126,7 @@ async fn all_runs(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let planted = arguments.bugs || arguments.planted.is_some();
     ensure!(
         !planted || model::injected_faults::plant(None),
-        "this build has no planted bugs: build the whole workspace, or with --features planted"
+        "this build has no planted bugs: build it with --workspace"
     );
     ensure!(
         arguments.faults.is_empty() || arguments.level == Level::Containers,
@@ -235,7 +235,7 @@ async fn compose(arguments: &Arguments, plan: &Plan) -> anyhow::Result<Outcome> 
 
 async fn schedule(arguments: &Arguments, plan: &Plan, planted: Option<String>) -> anyhow::Result<Outcome> {
     let options = loopback::Options {
-        bin: arguments.bin.clone().map_or_else(loopback::program, Ok)?,
+        bin: arguments.bin.clone().map_or_else(tests::program::find, Ok)?,
         dir: arguments.dir.clone().unwrap_or_else(std::env::temp_dir),
         servers: plan.servers,
         clients: 10,

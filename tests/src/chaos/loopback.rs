@@ -8,7 +8,7 @@ mod absence;
 mod faults;
 mod net;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Instant;
 
 use anyhow::Context;
@@ -345,19 +345,4 @@ impl Site for Loopback {
         let kept: Vec<String> = (0..=self.agent).filter_map(|number| copy(number).ok()).collect();
         format!("logs are kept in {}", kept.join(", "))
     }
-}
-
-/// Finds the program under test next to this executable.
-///
-/// # Errors
-/// If it has not been built.
-pub fn program() -> anyhow::Result<PathBuf> {
-    let own = std::env::current_exe()?;
-    let beside = |dir: Option<&Path>| dir.map(|dir| dir.join("drover-under-test"));
-    let places = [beside(own.parent()), beside(own.parent().and_then(Path::parent))];
-    places
-        .into_iter()
-        .flatten()
-        .find(|path| path.exists())
-        .context("no drover-under-test; build package tests")
 }

@@ -3,7 +3,6 @@
 
 mod configuration;
 mod dependencies;
-mod features;
 mod files;
 mod job_files;
 mod layers;

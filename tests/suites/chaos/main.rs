@@ -1,7 +1,5 @@
 //! A short fault run with every `cargo test`: real servers, faults, and every promise that a minute can check.
 
-use std::path::Path;
-
 use tests::chaos::loopback::{Loopback, Options};
 use tests::chaos::{Kind, Plan, run};
 
@@ -13,7 +11,7 @@ const KINDS: [Kind; 6] =
 async fn faults_under_load_break_no_promise() {
     let plan = Plan::of(1, &KINDS);
     let options = Options {
-        bin: Path::new(env!("CARGO_BIN_EXE_drover-under-test")).to_owned(),
+        bin: tests::bin().to_owned(),
         dir: std::env::temp_dir(),
         servers: plan.servers,
         clients: 5,

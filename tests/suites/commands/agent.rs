@@ -17,7 +17,7 @@ pub(crate) fn drover(temporary: &Path) -> Command {
 }
 
 pub(crate) fn drover_under(wrapper: &[&str], temporary: &Path) -> Command {
-    let words = [wrapper, &[crate::PROGRAM]].concat();
+    let words = [wrapper, &[tests::bin().to_str().unwrap()]].concat();
     let mut command = Command::new(words[0]);
     command.args(&words[1..]);
     for (name, _) in std::env::vars_os() {

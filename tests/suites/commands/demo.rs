@@ -32,7 +32,7 @@ fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
     let (dir, bin) =
         (tempfile::tempdir().unwrap(), tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
     let program = bin.path().join("drover");
-    std::fs::hard_link(crate::PROGRAM, &program).unwrap();
+    std::fs::hard_link(tests::bin(), &program).unwrap();
     let mut command = Command::new(program);
     command.arg("demo").env("TMPDIR", dir.path()).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut demo = command.spawn().unwrap();

@@ -32,7 +32,6 @@ use std::process::Command;
 use require::{repeated, require};
 use tests::agent::Agent;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_drover-under-test");
 const OPEN: &str = include_str!("open.txt");
 /// Maximum length of `open.txt`. Lower it whenever the list shrinks.
 const OPEN_MAX: usize = 23;
@@ -60,7 +59,7 @@ fn replay(agent: &Agent, only: &str) -> Vec<(Step, String)> {
     let checker = Path::new(env!("CARGO_MANIFEST_DIR")).join("cli/record.py");
     let mut command = Command::new("python3");
     command.env("PYTHONDONTWRITEBYTECODE", "1");
-    command.arg(checker).args(["check", "--bin", PROGRAM, "--addr", &agent.address()]);
+    command.arg(checker).args(["check", "--bin", tests::bin().to_str().unwrap(), "--addr", &agent.address()]);
     if !only.is_empty() {
         command.args(["--only", only]);
     }
@@ -107,7 +106,7 @@ fn commands_print_as_recorded() {
         hit.extend(found.iter().map(|(step, _)| step.clone()));
         found.into_iter().filter(|(step, _)| !listed.contains(step)).collect()
     };
-    let agent = Agent::dev(Path::new(PROGRAM));
+    let agent = Agent::dev(tests::bin());
     let first = unlisted(replay(&agent, ""));
     // A busy machine can show a state slightly early or late, so differing cases get a second run.
     let again: BTreeMap<&String, &String> =
@@ -115,7 +114,7 @@ fn commands_print_as_recorded() {
     let mut unknown = Vec::new();
     for (case, difference) in again {
         repeated(case, difference);
-        let agent = Agent::dev(Path::new(PROGRAM));
+        let agent = Agent::dev(tests::bin());
         unknown.extend(unlisted(replay(&agent, case)).into_iter().filter(|((of, _), _)| of == case));
     }
     let unknown: Vec<String> = unknown.into_iter().map(|(_, text)| text).collect();

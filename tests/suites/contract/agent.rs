@@ -2,14 +2,12 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use tests::agent;
 
 use super::tap::{Exchange, Tap};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_drover-under-test");
 /// How long a stream is read.
 const STREAM_READ_TIME: Duration = Duration::from_secs(2);
 
@@ -21,22 +19,22 @@ pub(crate) struct Agent {
 impl Agent {
     /// A server without a client.
     pub(crate) fn server() -> Self {
-        Agent::with_tap(agent::Agent::server(Path::new(PROGRAM)))
+        Agent::with_tap(agent::Agent::server(tests::bin()))
     }
 
     /// Server and client in one, with a node that is ready.
     pub(crate) fn dev() -> Self {
-        Agent::with_tap(agent::Agent::dev(Path::new(PROGRAM)))
+        Agent::with_tap(agent::Agent::dev(tests::bin()))
     }
 
     pub(crate) fn with_acls(dev: bool) -> Self {
-        Agent::with_tap(agent::Agent::with_acls(Path::new(PROGRAM), dev))
+        Agent::with_tap(agent::Agent::with_acls(tests::bin(), dev))
     }
 
     /// Has ACLs and a log file, which examples of the reference need.
     pub(crate) fn for_examples() -> Self {
         let config = "log_file = \"drover.log\"\nacl { enabled = true }\n";
-        Agent::with_tap(agent::Agent::dev_with(Path::new(PROGRAM), config))
+        Agent::with_tap(agent::Agent::dev_with(tests::bin(), config))
     }
 
     fn with_tap(agent: agent::Agent) -> Self {

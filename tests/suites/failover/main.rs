@@ -11,13 +11,8 @@ mod snapshot;
 mod transfer;
 mod variables;
 
-use std::path::Path;
-
+use tests::bin;
 use tests::cluster::Cluster;
-
-pub(crate) fn bin() -> &'static Path {
-    Path::new(env!("CARGO_BIN_EXE_drover-under-test"))
-}
 
 pub(crate) async fn servers(count: usize) -> Cluster {
     Cluster::start(bin(), &std::env::temp_dir(), count, 0).await.unwrap()

@@ -2,7 +2,6 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -78,7 +77,7 @@ fn once(open: &mut Option<TcpStream>, request: &[u8]) -> std::io::Result<String>
 #[test]
 fn requests() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
-    let bin = Path::new(env!("CARGO_BIN_EXE_drover-under-test"));
+    let bin = tests::bin();
     let cluster = runtime.block_on(Cluster::start(bin, &std::env::temp_dir(), 1, 0)).unwrap();
     *AGENT.lock().unwrap() = cluster.address(0);
     // This waits for the cluster's first key, which can take a busy machine longer than `LIMIT`.

@@ -1,6 +1,5 @@
 //! Fuzzes client agent messages against a dedicated server: a hello, then arbitrary messages.
 
-use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -52,7 +51,7 @@ fn say(input: &[u8]) {
 #[test]
 fn messages_of_agents() {
     let runtime = Runtime::new().unwrap();
-    let bin = Path::new(env!("CARGO_BIN_EXE_drover-under-test"));
+    let bin = tests::bin();
     let cluster = runtime.block_on(Cluster::start(bin, &std::env::temp_dir(), 1, 0)).unwrap();
     let own = runtime.block_on(cluster.get(0, "/v1/agent/self")).unwrap();
     let address = format!("http://{}", own["member"]["Addr"].as_str().unwrap());

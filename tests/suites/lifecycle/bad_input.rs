@@ -6,7 +6,7 @@ use serde_json::json;
 use tests::cluster::Cluster;
 use tests::job::raw_exec;
 
-use super::{BIN, bin, cluster};
+use super::{bin, cluster};
 
 async fn post(cluster: &Cluster, body: impl Into<reqwest::Body>) -> (u16, String) {
     let url = format!("{}/v1/jobs", cluster.address(0));
@@ -47,8 +47,11 @@ async fn a_port_in_use_is_named() {
     let mut cluster = Cluster::prepare(bin(), &std::env::temp_dir(), 1).unwrap();
     let port: u16 = cluster.address(0).rsplit(':').next().unwrap().parse().unwrap();
     let _taken = std::net::TcpListener::bind(("127.0.0.1", port)).unwrap();
-    let output =
-        Command::new(BIN).args(["agent", "-config"]).arg(cluster.dir().join("server0.hcl")).output().unwrap();
+    let output = Command::new(tests::bin())
+        .args(["agent", "-config"])
+        .arg(cluster.dir().join("server0.hcl"))
+        .output()
+        .unwrap();
     assert!(!output.status.success());
     let said =
         String::from_utf8_lossy(&output.stderr).into_owned() + &String::from_utf8_lossy(&output.stdout);

@@ -26,18 +26,10 @@ mod trace;
 mod whole_job;
 mod without_consul;
 
-use std::path::Path;
-
 use serde_json::Value;
+use tests::bin;
 use tests::cluster::Cluster;
 use tests::eventually::eventually;
-
-/// The program under test.
-pub(crate) const BIN: &str = env!("CARGO_BIN_EXE_drover-under-test");
-
-pub(crate) fn bin() -> &'static Path {
-    Path::new(BIN)
-}
 
 pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
     Cluster::start(bin(), &std::env::temp_dir(), servers, clients).await.unwrap()

@@ -36,16 +36,12 @@ mod tls;
 mod upgrade;
 mod volumes;
 
-use std::path::Path;
 use std::process::{Command, Output};
 
 use serde_json::Value;
+use tests::bin;
 use tests::cluster::Cluster;
 use tests::eventually::eventually;
-
-pub(crate) fn bin() -> &'static Path {
-    Path::new(env!("CARGO_BIN_EXE_drover-under-test"))
-}
 
 pub(crate) async fn servers(count: usize) -> Cluster {
     Cluster::start(bin(), &std::env::temp_dir(), count, 0).await.unwrap()

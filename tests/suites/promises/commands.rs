@@ -96,7 +96,7 @@ async fn the_event_of_a_purge_says_deleted_and_that_of_a_stop_does_not() {
 #[test]
 fn a_command_fails_when_its_output_cannot_be_written() {
     let full = std::fs::File::create("/dev/full").unwrap();
-    let ended = std::process::Command::new(crate::BIN).arg("version").stdout(full).output().unwrap();
+    let ended = std::process::Command::new(tests::bin()).arg("version").stdout(full).output().unwrap();
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.code() == Some(1) && said.contains("Error writing the output"), "{ended:?}");
 }

@@ -2,14 +2,13 @@
 
 use tests::eventually::eventually;
 
-use crate::BIN;
 use crate::job_file::{CHECK, block, service, update};
 use crate::site::Site;
 
 #[tokio::test]
 async fn a_drain_waits_until_the_checks_of_a_replacement_pass() {
     let mut site = Site::start(1).await;
-    let listen = format!("exec {BIN} demo -serve $NOMAD_PORT_p");
+    let listen = format!("exec {} demo -serve $NOMAD_PORT_p", tests::bin().display());
     let web = service("web").count(2).with(update(r#"health_check = "checks""#)).with(CHECK);
     let web = web.with(block("migrate", r#"health_check = "checks", min_healthy_time = "200ms""#));
     let on_node_2 = format!("until [ -e {} ]; do sleep 0.2; done", site.file("listen"));

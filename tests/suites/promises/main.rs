@@ -16,6 +16,3 @@ mod seen;
 mod site;
 mod system_jobs;
 mod updates;
-
-/// The program under test.
-pub(crate) const BIN: &str = env!("CARGO_BIN_EXE_drover-under-test");

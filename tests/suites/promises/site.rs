@@ -7,8 +7,6 @@ mod nodes;
 use serde_json::Value;
 use tests::cluster::{Cluster, Setup, Times};
 
-use crate::BIN;
-
 /// Agent 0 is the server, and the client agents have the numbers from 1.
 pub(crate) struct Site {
     pub(crate) cluster: Cluster,
@@ -33,14 +31,14 @@ impl Site {
 
     /// A server with access control and no node. The requests of this type carry a management token.
     pub(crate) async fn with_acls() -> Site {
-        let mut cluster = Cluster::prepare(BIN.as_ref(), &std::env::temp_dir(), 1).unwrap();
+        let mut cluster = Cluster::prepare(tests::bin(), &std::env::temp_dir(), 1).unwrap();
         cluster.restart_with(0, "acl { enabled = true }").await.unwrap();
         cluster.bootstrap_acls().await.unwrap();
         Site { cluster }
     }
 
     async fn of(nodes: usize, setup: &Setup) -> Site {
-        let cluster = Cluster::start_with(BIN.as_ref(), &std::env::temp_dir(), 1, nodes, setup).await;
+        let cluster = Cluster::start_with(tests::bin(), &std::env::temp_dir(), 1, nodes, setup).await;
         Site { cluster: cluster.unwrap() }
     }
 

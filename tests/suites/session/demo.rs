@@ -25,8 +25,8 @@ impl Demo {
     /// Starts the demo and waits until it is ready.
     pub(crate) async fn start(masks: &mut Masks) -> Demo {
         let dir = tempfile::Builder::new().prefix("drover-session-").tempdir().unwrap();
-        masks.word(super::BIN, "drover");
-        let mut command = Command::new(super::BIN);
+        masks.word(tests::bin().to_str().unwrap(), "drover");
+        let mut command = Command::new(tests::bin());
         command.arg("demo").env("TMPDIR", dir.path()).stdin(Stdio::null());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::inherit()).spawn().unwrap();
         let said = Arc::new(Mutex::new(Vec::new()));

@@ -15,8 +15,6 @@ mod terminal;
 
 use std::path::{Path, PathBuf};
 
-/// The program under test.
-pub(crate) const BIN: &str = env!("CARGO_BIN_EXE_drover-under-test");
 const REWRITE: &str = "DROVER_GOLDEN=write cargo test -p tests --test session";
 
 /// The directory of the session and its job files.

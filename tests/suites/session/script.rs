@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 
 use super::demo::Demo;
 use super::mask::Masks;
-use super::{BIN, place, terminal};
+use super::{place, terminal};
 
 const PROMPT: &str = "$ ";
 const REMARK: &str = "# ";
@@ -100,7 +100,7 @@ impl Session {
     }
 
     fn spawn(&self, words: &[String]) -> Child {
-        let mut command = Command::new(BIN);
+        let mut command = Command::new(tests::bin());
         command.args(words).envs(self.env.iter().cloned()).current_dir(place()).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.spawn().unwrap()

@@ -19,7 +19,7 @@ const COLUMNS: u16 = 120;
 pub(crate) async fn picture(words: &[String], env: &[(String, String)]) -> String {
     let (mut terminal, other_end) = pty_process::open().unwrap();
     terminal.resize(Size::new(LINES, COLUMNS)).unwrap();
-    let command = Command::new(super::BIN).args(words).envs(env.iter().cloned()).kill_on_drop(true);
+    let command = Command::new(tests::bin()).args(words).envs(env.iter().cloned()).kill_on_drop(true);
     let mut child = command.spawn(other_end).unwrap();
     let mut drawn = Vec::new();
     let drawing = async {

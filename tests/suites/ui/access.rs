@@ -147,7 +147,7 @@ impl Secured {
     }
 
     async fn sign_in_from_the_shell(&self, secret: &str) -> Visitor {
-        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_drover-under-test"));
+        let mut command = std::process::Command::new(tests::bin());
         command.args([
             "ui",
             "-address",

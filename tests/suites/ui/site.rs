@@ -16,7 +16,7 @@ const SERVE: &str = r#"n=0; while :; do n=$((n+1)); printf '%s \033[32m200\033[0
 pub(crate) async fn cluster(servers: usize, clients: usize) -> Cluster {
     // A browser beside the cluster may starve an agent for seconds.
     let setup = Setup { times: Times { silent_ms: 60_000, away_ms: 60_000 }, ..Setup::default() };
-    let program = env!("CARGO_BIN_EXE_drover-under-test").as_ref();
+    let program = tests::bin();
     Cluster::start_with(program, &std::env::temp_dir(), servers, clients, &setup).await.unwrap()
 }
 
@@ -25,7 +25,7 @@ pub(crate) async fn region(name: &str, clients: usize, lines: &str) -> Cluster {
     // A browser beside the cluster may starve an agent for seconds.
     let lines = &format!("server {{ heartbeat_grace = \"60s\" failover_heartbeat_ttl = \"60s\" }}\n{lines}");
     let region = Region { name, servers: 1, clients, lines, behind: None };
-    region.start(env!("CARGO_BIN_EXE_drover-under-test").as_ref(), &std::env::temp_dir()).await.unwrap()
+    region.start(tests::bin(), &std::env::temp_dir()).await.unwrap()
 }
 
 /// A job that runs a script, with some fields replaced. Their paths are relative to the job, its group or its task.

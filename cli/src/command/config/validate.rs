@@ -1,9 +1,9 @@
 //! `config validate`: check configuration files and directories.
 
-use crate::command::shared::job_file;
-use crate::console::{Console, Failure};
-use crate::definition::Command;
-use crate::flags;
+use commands::command::shared::job_file;
+use commands::console::{Console, Failure};
+use commands::definition::Command;
+use commands::flags;
 use config::ConfigError;
 use config::ValidateError::{ExpectWithoutServer, NoDataDir, NoRole};
 use std::path::{Path, PathBuf};

@@ -3,7 +3,6 @@
 use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::BIN;
 use crate::job_file::{CHECK, JobFile, NEVER, NO_RESTART, block, service, update};
 use crate::site::Site;
 
@@ -72,8 +71,13 @@ async fn a_crash_stops_the_round_until_the_value_is_mended() {
 async fn a_check_that_fails_after_the_restart_stops_the_round() {
     let site = Site::start(1).await;
     set(&site, "old").await;
-    let web =
-        reader(&site, &format!("[ $V = deaf ] && exec sleep 3600; exec {BIN} demo -serve $NOMAD_PORT_p"));
+    let web = reader(
+        &site,
+        &format!(
+            "[ $V = deaf ] && exec sleep 3600; exec {} demo -serve $NOMAD_PORT_p",
+            tests::bin().display()
+        ),
+    );
     // The deployment has all the time it needs. The short deadline comes with an update in place.
     site.deploy(&web.with(CHECK).with(update(r#"health_check = "checks""#))).await;
     site.deploy(&web.with(CHECK).with(update(r#"health_check = "checks", healthy_deadline = "1s""#))).await;

@@ -8,7 +8,6 @@ use tests::eventually::{TIMEOUT, eventually};
 use tokio::process::{Child, Command};
 
 use super::Site;
-use crate::BIN;
 
 pub(crate) struct Begun {
     line: String,
@@ -21,7 +20,7 @@ impl Site {
     /// Starts a command line, whose words are separated by single blanks, in the cluster's directory.
     pub(crate) fn begin(&self, line: &str) -> Begun {
         let [out, err] = [(); 2].map(|()| NamedTempFile::new_in(self.cluster.dir()).unwrap());
-        let mut command = Command::new(BIN);
+        let mut command = Command::new(tests::bin());
         command.args(line.split(' ')).env("NOMAD_ADDR", self.cluster.address(0));
         command.current_dir(self.cluster.dir()).stdin(Stdio::null()).kill_on_drop(true);
         command.stdout(File::create(&out).unwrap()).stderr(File::create(&err).unwrap());

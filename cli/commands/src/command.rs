@@ -1,0 +1,109 @@
+//! The commands, one file each: `drover job wait` is `command/job/wait.rs`.
+//!
+//! A command's file holds its arguments, its definition (help, arity, aliases, completion) and its `run` function. To add
+//! a command, write that file and list it in the file of its group. Doc comments on flags are their help texts.
+
+mod acl;
+mod agent_info;
+mod alloc;
+mod deployment;
+mod eval;
+mod fmt;
+mod job;
+mod license;
+mod login;
+mod monitor;
+mod namespace;
+mod node;
+mod operator;
+mod plugin;
+mod quota;
+mod recommendation;
+mod scaling;
+mod sentinel;
+mod server;
+mod service;
+mod setup;
+pub mod shared;
+mod status;
+mod system;
+mod tls;
+pub(crate) mod top;
+mod ui;
+mod var;
+mod volume;
+
+use crate::args::{Invocation, PROGRAM};
+use crate::console::Console;
+use crate::definition::Command;
+
+/// The commands that need a server, a client agent or the build's commit. Other crates define them, so that an edit
+/// there does not compile this one again.
+#[derive(Default)]
+pub struct Supplied {
+    pub agent: Command,
+    pub version: Command,
+    pub demo: Command,
+    pub config: Command,
+    pub import: Command,
+    pub operator_snapshot: Command,
+}
+
+/// The tree of all commands, in the order of the help text.
+pub fn root(supplied: Supplied) -> Command {
+    let commands = vec![
+        supplied.agent,
+        supplied.version,
+        supplied.demo,
+        job::command(),
+        node::command(),
+        alloc::command(),
+        server::command(),
+        operator::command(supplied.operator_snapshot),
+        deployment::command(),
+        eval::command(),
+        namespace::command(),
+        system::command(),
+        var::command(),
+        service::command(),
+        scaling::command(),
+        agent_info::command(),
+        monitor::command(),
+        ui::command(),
+        supplied.config,
+        acl::command(),
+        login::command(),
+        volume::command(),
+        plugin::command(),
+        quota::command(),
+        sentinel::command(),
+        recommendation::command(),
+        license::command(),
+        status::command(),
+        tls::command(),
+        top::command(),
+        supplied.import,
+        fmt::command(),
+        Command::unsupported("check"),
+        setup::command(),
+        Command::unsupported("windows"),
+    ];
+    Command::group(PROGRAM, "", commands)
+        .usage("[-version] [-help] [-autocomplete-(un)install] <command> [args]")
+}
+
+/// Runs a parsed command, prints its error or hint, and returns the exit status.
+pub(crate) async fn run(invocation: &Invocation<'_>) -> u8 {
+    let console = invocation.general().as_ref().map_or_else(Console::plain, Console::of);
+    match (invocation.run)(&invocation.line, console).await {
+        Ok(0) => {
+            shared::hint::print(invocation).await;
+            0
+        }
+        Ok(status) => status,
+        Err(failure) => {
+            console.error(&failure.message);
+            invocation.command.error_status.unwrap_or(failure.exit)
+        }
+    }
+}

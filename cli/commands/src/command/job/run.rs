@@ -1,0 +1,205 @@
+//! `job run`: run a new job or update an existing one.
+
+use crate::args::{General, Source};
+use crate::attach::{self, Refusal};
+use crate::command::shared::{Raw, hint, job_client, job_file, multiregion, now_ns, parse_index, print_raw};
+use crate::console::{Console, Failure};
+use crate::definition::{Arity, Command, Completion, Hint};
+use crate::flags;
+use crate::http::{ApiClient, HttpError, path_segment};
+use crate::{monitor, view};
+use api::job::Job;
+use api::jobs::RegisterResponse;
+use model::job::IndexConflict;
+use serde_json::{Value, json};
+
+flags! {
+    #[derive(Debug)]
+    struct JobRun {
+        general: General,
+        /// Print the output of a batch job's tasks, and exit with their status
+        attach: bool,
+        /// Register the job only if its JobModifyIndex matches. With 0, the job must not exist yet
+        check_index: Option<String> = value("index"),
+        /// Return immediately instead of monitoring the evaluation and the deployment
+        detach: bool,
+        /// Priority of the evaluation, 1 to 100. Default: the job's priority
+        eval_priority: Option<i32> = value("priority"),
+        /// Make a new version that replaces all allocations, or runs a batch job again, even if the job is unchanged
+        force: bool,
+        source: Source,
+        /// Print the job as JSON instead of submitting it
+        output: bool,
+        /// Keep the counts of an existing job
+        preserve_counts: bool,
+        /// Keep the resources of an existing job
+        preserve_resources: bool,
+        /// Let failed soft-mandatory Sentinel policies only warn. Needs the capability sentinel-override
+        policy_override: bool,
+        /// Accepted for compatibility; has no effect
+        _consul_token: Option<String> = value("token"),
+        /// Accepted for compatibility; has no effect
+        _consul_namespace: Option<String> = value("namespace"),
+        /// Display full identifiers
+        verbose: bool,
+        /// Path of the job file; `-` is standard input.
+        path: String = argument(),
+    }
+}
+
+pub(super) fn command() -> Command {
+    Command::new("run", "Run a new job or update an existing one", run)
+        .usage("[options] <path>")
+        .note(
+            "The command follows the evaluation and the deployment until they end. Ctrl-C stops only the \
+             command, not the job.",
+        )
+        .example("-var=release=1.5 web.nomad.hcl")
+        .arity(Arity::one("<path>"))
+        .alias("run")
+        .completes(Completion::Files)
+        .hint(ui_hint)
+}
+
+async fn run(args: &JobRun, console: Console) -> Result<u8, Failure> {
+    if args.source.json && !(args.source.var.is_empty() && args.source.var_file.is_empty()) {
+        return Err(Failure::new("Invalid job options: cannot use variables with JSON files."));
+    }
+    let (job, submission) = job_file::read_with_source(&args.path, &args.source)?;
+    if args.output {
+        if submission["Format"] == "hcl2" {
+            return print_raw(console, &Raw::Json, &json!({ "Job": job }));
+        }
+        // A JSON job file may omit keys that consumers of the output expect.
+        let job: Job = api::json::from_value(&job)
+            .map_err(|e| Failure::new(format!("Error getting job struct: {e}")))?;
+        return print_raw(console, &Raw::Json, &json!({ "Job": job }));
+    }
+    if args.attach {
+        check_attach(args, &job)?;
+    }
+    let client = job_client(&args.general, &job)?;
+    let (id, regions) =
+        (job_file::field(&job, "ID").unwrap_or_default().to_owned(), multiregion::regions(&job));
+    let left = multiregion::left_behind(&client, &id, &regions).await;
+    let unmonitored =
+        job_file::has(&job, "Periodic") || job_file::has(&job, "ParameterizedJob") || !regions.is_empty();
+    // Ignore decoding errors here; the servers report them.
+    let next = api::json::from_value::<Job>(&job)
+        .ok()
+        .filter(|job| job.parameterized_job.is_none())
+        .and_then(|job| view::job::next_launch(&job, now_ns()));
+    let body = request(args, job, submission)?;
+    let (answer, _) =
+        client.put::<_, Value>("/v1/jobs", &[], &body).await.map_err(|error| submit_error(&error))?;
+    let answer: RegisterResponse = api::json::from_value(&answer)
+        .map_err(|e| Failure::new(format!("Error submitting job: decoding the response: {e}")))?;
+    if !answer.warnings.is_empty() {
+        let warnings = format!("Job Warnings:\n{}\n", crate::output::listed(&answer.warnings));
+        if args.attach { console.error(warnings) } else { console.line(warnings) }
+    }
+    if args.attach {
+        return attach::follow(&client, console, &id, Some(answer.eval_create_index), args.verbose).await;
+    }
+    if !left.is_empty() {
+        let (path, names) = (format!("/v1/job/{}", path_segment(&id)), left.join(", "));
+        let failed =
+            |error| Failure::because(&format!("The job is registered, but still runs in {names}"), &error);
+        client.delete::<Value>(&path, &[("global", "true")]).await.map_err(failed)?;
+        console.line(format!("The job was stopped in the regions that it no longer names: {names}"));
+    }
+    if args.detach || unmonitored || answer.eval_id.is_empty() {
+        console.line("Job registration successful");
+        if let Some(next) = next {
+            console.line(format!("Approximate next launch time: {next}"));
+        } else if !answer.eval_id.is_empty() {
+            console.line(format!("Evaluation ID: {}", answer.eval_id));
+        }
+        return Ok(0);
+    }
+    monitor::evaluation(&client, console, &answer.eval_id, args.verbose).await
+}
+
+fn check_attach(args: &JobRun, job: &Value) -> Result<(), Refusal> {
+    let kind = job_file::field(job, "Type").unwrap_or("service");
+    let refusals = [
+        (args.detach, Refusal::Detached),
+        (!matches!(kind, "batch" | "sysbatch"), Refusal::NeverEnds(kind.to_owned())),
+        (job_file::has(job, "Periodic"), Refusal::Periodic),
+        (job_file::has(job, "ParameterizedJob"), Refusal::Parameterized),
+        (!multiregion::regions(job).is_empty(), Refusal::Multiregion),
+    ];
+    refusals.into_iter().find(|(applies, _)| *applies).map_or(Ok(()), |(_, refusal)| Err(refusal))
+}
+
+fn request(args: &JobRun, job: Value, submission: Value) -> Result<Value, Failure> {
+    let mut body = json!({ "Job": job, "Submission": submission });
+    if let Some(text) = args.check_index.as_deref().filter(|text| !text.is_empty()) {
+        let index = parse_index("check-index", text)?;
+        body["EnforceIndex"] = json!(true);
+        body["JobModifyIndex"] = json!(index);
+    }
+    if args.force {
+        body["Force"] = json!(true);
+    }
+    body["PreserveCounts"] = json!(args.preserve_counts);
+    body["PreserveResources"] = json!(args.preserve_resources);
+    body["PolicyOverride"] = json!(args.policy_override);
+    body["EvalPriority"] = json!(args.eval_priority.unwrap_or(0));
+    Ok(body)
+}
+
+fn submit_error(error: &HttpError) -> Failure {
+    match IndexConflict::within(&error.to_string()) {
+        Some(conflict) => Failure::new(format!("{conflict}\nJob not updated")),
+        None => Failure::because("Error submitting job", error),
+    }
+}
+
+async fn ui_hint(args: &JobRun, client: &ApiClient) -> Option<Hint> {
+    if args.output || args.attach {
+        return None;
+    }
+    // Standard input has been read already, and cannot be read again.
+    let job = (args.path != "-").then(|| job_file::read(&args.path, &args.source).ok()).flatten()?;
+    let namespace = job_file::field(&job, "Namespace").unwrap_or(&client.connection().namespace);
+    hint::link("View this job", hint::job_path(job_file::field(&job, "ID")?, namespace))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::args::parsed;
+
+    #[test]
+    fn a_check_index_mismatch_is_reported_in_two_lines() {
+        let status = |body: &str| HttpError::Status { code: 500, body: body.to_owned() };
+        assert_eq!(
+            submit_error(&status("Enforcing job modify index 0: job already exists")).message,
+            "Enforcing job modify index 0: job already exists\nJob not updated"
+        );
+        assert_eq!(
+            submit_error(&status("No cluster leader")).message,
+            "Error submitting job: Unexpected response code: 500 (No cluster leader)"
+        );
+    }
+
+    #[test]
+    fn all_go_flag_syntaxes_are_accepted() {
+        for words in [
+            "job run -address=http://x:1 -detach -eval-priority 7 -var a=b -var=c=d x.hcl",
+            "job run --address http://x:1 --detach=true --eval-priority=7 -var a=b --var c=d -- x.hcl",
+            "run -address=http://y -address http://x:1 -detach=1 -eval-priority=9 -eval-priority=7 -var=a=b -var=c=d x.hcl",
+        ] {
+            let run: JobRun = parsed(words);
+            assert_eq!(
+                (run.general.address.as_deref(), run.detach, run.eval_priority),
+                (Some("http://x:1"), true, Some(7))
+            );
+            assert_eq!((run.source.var.join(" ").as_str(), run.path.as_str()), ("a=b c=d", "x.hcl"));
+        }
+        let run: JobRun = parsed("job run -detach -detach=false -hcl2-strict=f -address '' -");
+        assert_eq!((run.detach, run.source.hcl2_strict, run.path.as_str()), (false, Some(false), "-"));
+        assert_eq!(run.general.connection(|_| None).address, "http://127.0.0.1:4646");
+    }
+}

@@ -1,0 +1,73 @@
+//! `monitor`: follow the log of an agent.
+
+mod export;
+
+use crate::args::General;
+use crate::console::{Console, Failure, client};
+use crate::definition::{Arity, Command};
+use crate::find;
+use crate::flags;
+use futures::StreamExt;
+
+flags! {
+    #[derive(Debug)]
+    struct Monitor {
+        general: General,
+        /// TRACE, DEBUG, INFO, WARN or ERROR. Default INFO
+        log_level: Option<String> = value("level"),
+        /// Output log lines as JSON
+        json: bool,
+        /// Accepted for compatibility; has no effect
+        _log_include_location: bool,
+        /// ID, prefix or name of the node to monitor
+        node_id: Option<String> = value("node-id"),
+        /// Name or ID of the server to monitor, or 'leader'
+        server_id: Option<String> = value("server-id"),
+    }
+}
+
+pub(super) fn command() -> Command {
+    Command::new("monitor", "Follow the log of an agent", run)
+        .example("-log-level=DEBUG -node-id=client1")
+        .arity(Arity::none())
+        .subcommand(export::command())
+}
+
+async fn run(args: &Monitor, console: Console) -> Result<u8, Failure> {
+    let level = args.log_level.as_deref().filter(|level| !level.is_empty()).unwrap_or("INFO");
+    let mut query = vec![("log_level", level), ("plain", "true")];
+    if args.json {
+        query.push(("log_json", "true"));
+    }
+    query.extend(args.server_id.as_deref().filter(|id| !id.is_empty()).map(|id| ("server_id", id)));
+    print(&args.general, console, "/v1/agent/monitor", &query, args.node_id.as_deref()).await
+}
+
+async fn print(
+    general: &General,
+    console: Console,
+    path: &str,
+    query: &[(&str, &str)],
+    node_prefix: Option<&str>,
+) -> Result<u8, Failure> {
+    let error_prefix = "Error starting monitor";
+    let client = client(general)?;
+    let node;
+    let mut query = query.to_vec();
+    if let Some(prefix) = node_prefix.filter(|id| !id.is_empty()) {
+        node = find::node(&client, prefix).await.map_err(find::or_id)?.id;
+        query.push(("node_id", &node));
+    }
+    let stream = client.stream(path, &query).await;
+    let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because(error_prefix, &e))?);
+    loop {
+        tokio::select! {
+            // Ctrl-C is the normal way to stop monitoring.
+            _ = tokio::signal::ctrl_c() => return Ok(0),
+            piece = stream.next() => match piece {
+                Some(piece) => console.write(&piece.map_err(|e| Failure::because("Error monitoring logs", &e))?),
+                None => return Ok(0),
+            },
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! `operator`: run cluster-level tools for operators.
+
+mod api;
+mod autopilot;
+mod debug;
+mod gossip;
+mod metrics;
+mod raft;
+mod rebalance;
+mod root;
+mod scheduler;
+mod utilization;
+mod whatif;
+
+use crate::definition::Command;
+
+pub(super) fn command(snapshot: Command) -> Command {
+    let subcommands = vec![
+        api::command(),
+        autopilot::command(),
+        debug::command(),
+        gossip::command(),
+        metrics::command(),
+        raft::command(),
+        rebalance::command(),
+        root::command(),
+        scheduler::command(),
+        snapshot,
+        utilization::command(),
+        whatif::command(),
+        Command::unsupported("client-state"),
+    ];
+    Command::group("operator", "Run cluster-level tools for operators", subcommands)
+}

@@ -1,0 +1,122 @@
+//! Code that commands of several groups use: decoding responses, `-json` and `-t` output, usage errors.
+
+pub(super) mod alloc_target;
+pub(super) mod exec;
+pub(super) mod hint;
+pub mod job_file;
+pub(super) mod multiregion;
+pub(super) mod passthrough;
+pub mod spec;
+pub(super) mod tail;
+
+use crate::args::{self, Format, General, Watch};
+use crate::console::{Console, Failure, client};
+use crate::http::{ApiClient, Meta};
+use crate::{monitor, output};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+/// Decodes a response into an API type. `error_prefix` is the error prefix.
+pub(super) fn decode<T: DeserializeOwned>(error_prefix: &str, value: &Value) -> Result<T, Failure> {
+    api::json::from_value(value)
+        .map_err(|e| Failure::new(format!("{error_prefix}: decoding the response: {e}")))
+}
+
+/// A usage error followed by a pointer to the command's help.
+pub(super) fn usage_error(path: &str, sentence: &str) -> Failure {
+    Failure::new(format!("{sentence}\n{}", args::help_pointer(path)))
+}
+
+/// A client for a job. The job's region and namespace override flags and environment.
+pub(super) fn job_client(general: &General, job: &Value) -> Result<ApiClient, Failure> {
+    let mut general = general.clone();
+    if let Some(namespace) = job_file::field(job, "Namespace") {
+        general.namespace = Some(namespace.to_owned());
+    }
+    if let Some(region) = job_file::field(job, "Region").filter(|region| *region != "global") {
+        general.region = Some(region.to_owned());
+    }
+    client(&general)
+}
+
+/// Monitors an evaluation or, with `-detach`, prints `before` and its ID.
+pub(super) async fn monitor_or_detach(
+    client: &ApiClient,
+    console: Console,
+    id: &Value,
+    how: Watch,
+    before: &str,
+) -> Result<u8, Failure> {
+    let id = id.as_str().unwrap_or_default();
+    if how.detach || id.is_empty() {
+        console.text(before);
+        if !id.is_empty() {
+            console.line(format!("Evaluation ID: {id}"));
+        }
+        return Ok(0);
+    }
+    monitor::evaluation(client, console, id, how.verbose).await
+}
+
+/// A machine-readable output format.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Raw {
+    Json,
+    Template(String),
+}
+
+/// `-json` or `-t`, if one of them was given.
+pub fn raw(format: &Format) -> Result<Option<Raw>, Failure> {
+    match (format.json, format.t.as_deref().filter(|text| !text.is_empty())) {
+        (true, Some(_)) => Err(Failure::new("Both json and template formatting are not allowed")),
+        (false, Some(text)) => Ok(Some(Raw::Template(text.to_owned()))),
+        (true, None) => Ok(Some(Raw::Json)),
+        (false, None) => Ok(None),
+    }
+}
+
+/// Prints the command for the next page, if there is one.
+pub(super) fn print_page(console: Console, command: &str, meta: &Meta) {
+    if !meta.next_token.is_empty() {
+        console.line(format!(
+            "\nResults have been paginated. To get the next page run:\n\ndrover {command} -page-token {}",
+            meta.next_token
+        ));
+    }
+}
+
+/// Print a value as JSON or through a template.
+pub fn print_raw<T: Serialize>(console: Console, raw: &Raw, value: &T) -> Result<u8, Failure> {
+    print_typed(console, raw, value, "")
+}
+
+/// Like `print_raw`. `name` is the value's Go type in Nomad, which template errors mention.
+pub(super) fn print_typed<T: Serialize>(
+    console: Console,
+    raw: &Raw,
+    value: &T,
+    name: &str,
+) -> Result<u8, Failure> {
+    let failed = |why: String| Failure::new(format!("Error formatting the data: {why}"));
+    let mut data = serde_json::to_value(value).map_err(|e| failed(e.to_string()))?;
+    output::complete(&mut data);
+    let text = match raw {
+        Raw::Json => output::pretty(&data).map_err(|e| failed(e.to_string()))?,
+        Raw::Template(template) => {
+            output::render(template, &data, name).map_err(|e| failed(e.to_string()))?
+        }
+    };
+    console.raw_line(text);
+    Ok(0)
+}
+
+pub fn now_ns() -> i64 {
+    runtime::Clock::system().now_ns()
+}
+
+/// Parses an unsigned flag value, with Go's error text.
+pub(super) fn parse_index(name: &str, text: &str) -> Result<u64, Failure> {
+    gotext::strconv::parse_uint(text)
+        .map_err(|why| Failure::new(format!("Error parsing {name} value {text:?}: {why}")))
+}

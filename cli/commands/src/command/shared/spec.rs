@@ -1,0 +1,75 @@
+//! Reads specification files other than jobs, and writes examples of them.
+
+use super::job_file::reason;
+use crate::args::Example;
+use crate::console::{Console, Failure};
+use std::io::{Read, Write};
+
+/// Maximum file size in bytes.
+const SIZE_LIMIT: u64 = 4 * 1024 * 1024;
+
+/// The text of a file, or of standard input for `-`. The error says what could not be opened and why.
+pub fn text(path: &str) -> Result<String, String> {
+    if path == "-" {
+        return limited(std::io::stdin().lock());
+    }
+    let file = std::fs::File::open(path).map_err(|error| format!("open {path}: {}", reason(&error)))?;
+    if file.metadata().is_ok_and(|data| data.is_dir()) {
+        return Err(format!("read {path}: is a directory"));
+    }
+    limited(file)
+}
+
+fn limited(from: impl Read) -> Result<String, String> {
+    let mut text = String::new();
+    from.take(SIZE_LIMIT + 1).read_to_string(&mut text).map_err(|error| reason(&error))?;
+    if text.len() as u64 > SIZE_LIMIT {
+        return Err(format!("larger than {SIZE_LIMIT} bytes"));
+    }
+    Ok(without_mark(text))
+}
+
+/// The text without the byte order mark that some editors put first.
+pub(crate) fn without_mark(text: String) -> String {
+    text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text)
+}
+
+/// An example in HCL and JSON, with its default file name without the extension.
+pub(crate) struct Examples {
+    /// The kind of object for the success message, such as `node pool`.
+    pub(crate) noun: &'static str,
+    pub(crate) name: &'static str,
+    pub(crate) hcl: &'static str,
+    pub(crate) json: &'static str,
+}
+
+/// Write an example to a new file.
+pub(crate) fn write(args: &Example, examples: &Examples) -> Result<u8, Failure> {
+    let (extension, text) = if args.json { ("json", examples.json) } else { ("hcl", examples.hcl) };
+    let given = args.filename.clone().filter(|name| !name.is_empty());
+    let name = given.unwrap_or_else(|| format!("{}.{extension}", examples.name));
+    let failed = |error: std::io::Error| match error.kind() {
+        std::io::ErrorKind::AlreadyExists => Failure::new(format!("File {name:?} already exists")),
+        _ => Failure::new(format!("Failed to write {name:?}: {}", reason(&error))),
+    };
+    let mut file = std::fs::File::create_new(&name).map_err(failed)?;
+    file.write_all(text.as_bytes()).map_err(failed)?;
+    if !args.quiet {
+        Console::plain().line(format!("Example {} specification written to {name}", examples.noun));
+    }
+    Ok(0)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn file_errors_are_reported() {
+        assert_eq!(super::text("missing.hcl"), Err("open missing.hcl: no such file or directory".to_owned()));
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().display().to_string();
+        assert_eq!(super::text(&path), Err(format!("read {path}: is a directory")));
+        let large = dir.path().join("large");
+        std::fs::write(&large, vec![b' '; super::SIZE_LIMIT as usize + 1]).unwrap();
+        assert!(super::text(&large.display().to_string()).unwrap_err().starts_with("larger than"));
+    }
+}

@@ -1,0 +1,29 @@
+//! `demo`: run a demo cluster of several servers and clients on this machine.
+
+use commands::console::{Console, Failure};
+use commands::definition::{Arity, Command};
+use commands::flags;
+
+flags! {
+    #[derive(Debug)]
+    pub(crate) struct DemoArgs {
+        /// Exit once the demo jobs run and the crashing update is reverted, instead of leaving the cluster running
+        pub(crate) exit: bool,
+        /// The port on which to act as the task of the demo's service.
+        serve: Option<u16> = hidden(),
+    }
+}
+
+/// The definition of `drover demo`.
+pub fn command() -> Command {
+    Command::new("demo", "Run a demo cluster of several servers and clients on this machine", run)
+        .example("-exit")
+        .arity(Arity::none())
+}
+
+async fn run(args: &DemoArgs, console: Console) -> Result<u8, Failure> {
+    match args.serve {
+        Some(port) => crate::service::serve(port, console).await,
+        None => Ok(crate::run(args).await),
+    }
+}

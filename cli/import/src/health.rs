@@ -1,0 +1,188 @@
+//! Tells whether a job is healthy, from routes that both Nomad and Drover have.
+
+use std::collections::{HashMap, HashSet};
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::checks::{self, Evidence};
+use super::cluster::{Cluster, items, number, text};
+use super::{Error, Name, job, obstacles};
+
+/// The default of `min_healthy_time`.
+const STEADY: Duration = Duration::from_secs(10);
+/// How many of a failed task's last events a reason quotes.
+const EVENTS_SHOWN: usize = 3;
+
+/// What a wait still waits for; `None` when it is over.
+pub(super) type Pending = Option<String>;
+
+/// Follows one version of a job until it is healthy.
+pub(super) struct Health<'a> {
+    cluster: &'a Cluster,
+    name: &'a Name,
+    /// The job's modify index.
+    index: u64,
+    /// The evaluation of its registration, until that has placed everything.
+    eval_id: String,
+    /// The job has just been started, so any failure of this version counts.
+    is_new: bool,
+    /// Since when each allocation has run, and with how many restarts.
+    running: HashMap<String, (Instant, u64)>,
+    checked: HashSet<String>,
+    /// This version has a deployment that has succeeded.
+    is_deployed: bool,
+    /// Says which checks could not be seen. The job then only runs, and is not known to be healthy.
+    pub(super) hidden: Option<String>,
+}
+
+impl<'a> Health<'a> {
+    /// `registered` is the answer to the registration, or else the job itself.
+    pub(super) fn of(cluster: &'a Cluster, name: &'a Name, registered: &Value) -> Self {
+        let (index, eval_id) =
+            (number(&registered["JobModifyIndex"]), text(&registered["EvalID"]).to_owned());
+        let is_new = !eval_id.is_empty();
+        Health {
+            cluster,
+            name,
+            index,
+            eval_id,
+            is_new,
+            running: HashMap::new(),
+            checked: HashSet::new(),
+            is_deployed: false,
+            hidden: None,
+        }
+    }
+
+    /// # Errors
+    /// [`Error::Unfit`] as soon as the job is known not to become healthy. A deployment would try for ten more minutes,
+    /// during which the job may run nowhere.
+    pub(super) async fn look(&mut self) -> Result<Pending, Error> {
+        let (cluster, name, query) = (self.cluster, self.name, self.name.query());
+        let job = cluster.get(&name.job_path(""), &query).await?;
+        if job["JobModifyIndex"] != self.index {
+            return Err(Error::Unfit(format!("it was changed or reverted on {} meanwhile", cluster.name)));
+        }
+        if job::launches_children(&job) {
+            return Ok(None);
+        }
+        if !self.eval_id.is_empty() {
+            let eval = cluster.get(&format!("/v1/evaluation/{}", self.eval_id), &query).await?;
+            match obstacles::of_plan(&eval) {
+                _ if eval["Status"] == "pending" => {
+                    return Ok(Some("the scheduler has not placed it".to_owned()));
+                }
+                unplaced if unplaced.is_empty() => self.eval_id.clear(),
+                unplaced => return Err(Error::Unfit(unplaced.join("; "))),
+            }
+        }
+        let mut allocs = cluster.list(&name.job_path("/allocations"), &query).await?;
+        allocs.retain(|alloc| alloc["JobVersion"] == job["Version"]);
+        if let Some(why) = allocs.iter().filter(|_| self.is_new).find_map(failure) {
+            return Err(Error::Unfit(why));
+        }
+        let deployment = cluster.get(&name.job_path("/deployment"), &query).await?;
+        let is_own =
+            deployment["JobVersion"] == job["Version"] && deployment["JobCreateIndex"] == job["CreateIndex"];
+        self.hidden = None;
+        self.is_deployed = is_own && deployment["Status"] == "successful";
+        match text(&deployment["Status"]) {
+            // Allocations may have failed since their deployment succeeded.
+            status if !is_own || status == "successful" => self.of_allocations(&job, &allocs).await,
+            "failed" | "cancelled" => Err(Error::Unfit(format!(
+                "its deployment has ended: {}",
+                text(&deployment["StatusDescription"])
+            ))),
+            _ => Ok(Some(format!("its deployment is not done: {}", text(&deployment["StatusDescription"])))),
+        }
+    }
+
+    async fn of_allocations(&mut self, job: &Value, allocs: &[Value]) -> Result<Pending, Error> {
+        let mut by_group: HashMap<&str, Vec<&Value>> = HashMap::new();
+        for alloc in allocs.iter().filter(|alloc| alloc["DesiredStatus"] == "run") {
+            by_group.entry(text(&alloc["TaskGroup"])).or_default().push(alloc);
+        }
+        let mut pending = None;
+        for group in job::groups(job) {
+            let (name, mut healthy) = (text(&group["Name"]), 0);
+            let own = by_group.remove(name).unwrap_or_default();
+            for alloc in &own {
+                healthy += u64::from(self.is_healthy(job, group, alloc).await?);
+            }
+            let wanted = if job::is_on_every_node(job) { own.len() as u64 } else { number(&group["Count"]) };
+            if healthy < wanted {
+                pending =
+                    pending.or(Some(format!("group {name:?} has {healthy} of {wanted} healthy allocations")));
+            }
+        }
+        let is_nowhere = job::is_on_every_node(job) && allocs.is_empty();
+        Ok(pending.or(is_nowhere.then(|| "it runs on no node".to_owned())))
+    }
+
+    /// Takes the node's verdict. Without one, the allocation must run for `min_healthy_time` and pass its checks.
+    async fn is_healthy(&mut self, job: &Value, group: &Value, alloc: &Value) -> Result<bool, Error> {
+        let id = text(&alloc["ID"]);
+        let evidence = checks::evidence(self.cluster.name, job, group);
+        let is_deployed = self.is_deployed && number(&group["Update"]["MaxParallel"]) > 0;
+        let verdict_counts =
+            is_deployed || evidence == Evidence::Needless || checks::is_judged_by_checks(job, group);
+        match text(&alloc["ClientStatus"]) {
+            "complete" => return Ok(job::is_batch(job)),
+            "running" if verdict_counts && alloc["DeploymentStatus"]["Healthy"] == true => return Ok(true),
+            "running" if evidence != Evidence::Verdict => {}
+            _ => return Ok(false),
+        }
+        let restarts = states(alloc).map(|(_, state)| number(&state["Restarts"])).sum();
+        // A task that waits for its restart is pending, and so is a poststop task that has never run.
+        let is_restarting =
+            states(alloc).any(|(_, state)| state["State"] == "pending" && number(&state["Restarts"]) > 0);
+        let seen = self.running.entry(id.to_owned()).or_insert((Instant::now(), restarts));
+        if seen.1 != restarts || is_restarting {
+            *seen = (Instant::now(), restarts);
+            return Ok(false);
+        }
+        if seen.0.elapsed() < group["Update"]["MinHealthyTime"].as_u64().map_or(STEADY, Duration::from_nanos)
+        {
+            return Ok(false);
+        }
+        if evidence != Evidence::Needless && !self.checked.contains(id) {
+            let listed =
+                self.cluster.get(&format!("/v1/client/allocation/{id}/checks"), &self.name.query()).await?;
+            let has_none = listed.as_object().is_none_or(serde_json::Map::is_empty);
+            if !(checks::pass(&listed) || (evidence == Evidence::Hidden && has_none)) {
+                return Ok(false);
+            }
+            self.checked.insert(id.to_owned());
+        }
+        if evidence == Evidence::Hidden {
+            self.hidden = Some(checks::hidden_in(self.cluster.name, group));
+        }
+        Ok(true)
+    }
+}
+
+/// Why an allocation has failed, if it has.
+fn failure(alloc: &Value) -> Option<String> {
+    let verdict = match text(&alloc["ClientStatus"]) {
+        "failed" => "has failed",
+        _ if alloc["DeploymentStatus"]["Healthy"] == false => "is unhealthy",
+        _ => return None,
+    };
+    let worst = states(alloc).max_by_key(|(_, state)| (state["Failed"] == true, number(&state["Restarts"])));
+    let told = worst.map(|(task, state)| {
+        let events = items(&state["Events"]);
+        let last = events[events.len().saturating_sub(EVENTS_SHOWN)..].iter();
+        let last = last.map(|event| format!("{}: {}", text(&event["Type"]), text(&event["DisplayMessage"])));
+        format!("; task {task:?}: {}", Vec::from_iter(last).join("; "))
+    });
+    Some(format!(
+        "allocation {} {verdict}{}",
+        commands::output::id(text(&alloc["ID"]), false),
+        told.unwrap_or_default()
+    ))
+}
+
+fn states(alloc: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    alloc["TaskStates"].as_object().into_iter().flatten()
+}

@@ -1,0 +1,31 @@
+//! Copies a Nomad cluster's objects into Drover, and hands its jobs over one by one. See `docs/design/import.md`.
+//!
+//! Objects stay JSON on their way, so that each cluster judges what it is sent.
+
+mod checks;
+mod cluster;
+mod command;
+mod connect;
+mod copy;
+mod decide;
+mod error;
+mod handover;
+mod health;
+mod job;
+mod kind;
+mod moves;
+mod object;
+mod obstacles;
+mod record;
+mod remains;
+mod report;
+mod write;
+
+pub use command::command;
+
+use cluster::Name;
+use connect::{Clusters, SOURCE_PREFIX};
+use copy::Import;
+use error::Error;
+use handover::Rules;
+use moves::{Direction, Moves};

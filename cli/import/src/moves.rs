@@ -1,0 +1,210 @@
+//! `-move` and `-back`: finds where a job runs, chooses the version to start, and keeps the tag and the record in step.
+
+use serde_json::Value;
+use tokio_util::sync::CancellationToken;
+
+use super::cluster::{Cluster, number, text};
+use super::handover::{Handover, Rules};
+use super::job::{self, Submission};
+use super::kind::Kind;
+use super::record::{Entry, Record};
+use super::{Clusters, Error, Name, obstacles};
+use commands::console::Console;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Direction {
+    ToDrover,
+    ToNomad,
+}
+
+/// The moves of one command.
+pub(crate) struct Moves<'a> {
+    pub(crate) clusters: &'a Clusters,
+    pub(crate) direction: Direction,
+    pub(crate) rules: Rules,
+    pub(crate) dry_run: bool,
+    pub(crate) console: Console,
+    pub(crate) interrupt: &'a CancellationToken,
+}
+
+impl Moves<'_> {
+    /// Finds each job in Drover by its whole id, so that a mistake shows before the first job moves. `namespace` may be
+    /// `*`.
+    pub(crate) async fn names(&self, namespace: &str, ids: &[String]) -> Result<Vec<Name>, Error> {
+        let mut names = Vec::new();
+        for id in ids {
+            let mut stubs =
+                self.clusters.drover.list("/v1/jobs", &[("namespace", namespace), ("prefix", id)]).await?;
+            stubs.retain(|stub| stub["ID"] == id.as_str());
+            names.push(match stubs.as_slice() {
+                [stub] => Name { namespace: text(&stub["Namespace"]).to_owned(), key: id.clone() },
+                [] => {
+                    let why = format!(
+                        "Drover has no job {id:?} in namespace {namespace:?}; run `drover import` first"
+                    );
+                    return Err(Error::Unfit(why));
+                }
+                _ => {
+                    return Err(Error::Unfit(format!(
+                        "several namespaces have a job {id:?}; name one with -namespace"
+                    )));
+                }
+            });
+        }
+        Ok(names)
+    }
+
+    /// Moves the jobs in order, and prints a line for each.
+    ///
+    /// # Errors
+    /// At the first job that does not move, because later ones may depend on it.
+    pub(crate) async fn run(&self, names: &[Name]) -> Result<(), Error> {
+        let mut record = Record::load(&self.clusters.drover).await?;
+        for (done, name) in (1..).zip(names) {
+            match self.one(name, &mut record).await {
+                Ok(result) => self.console.line(format!("Job {name} {result}")),
+                Err(error) => {
+                    let rest = Vec::from_iter(names[done..].iter().map(Name::to_string)).join(", ");
+                    let rest = if rest.is_empty() { rest } else { format!(" Not tried: {rest}") };
+                    return Err(Error::Unfit(format!("job {name}: {error}{rest}")));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn one(&self, name: &Name, record: &mut Record) -> Result<String, Error> {
+        let Clusters { nomad, drover } = self.clusters;
+        if self.interrupt.is_cancelled() {
+            return Err(Error::Interrupted);
+        }
+        let theirs = nomad.find(&name.job_path(""), &name.query()).await?;
+        let ours = drover.get(&name.job_path(""), &name.query()).await?;
+        let (from, to, old, new) = match self.direction {
+            Direction::ToDrover => (nomad, drover, theirs.as_ref(), Some(&ours)),
+            Direction::ToNomad => (drover, nomad, Some(&ours), theirs.as_ref()),
+        };
+        let running = old.filter(|job| job["Stop"] != true);
+        if let Some(why) = running.and_then(job::left_out) {
+            return Err(Error::Unfit(format!("{why} on {}, so it does not move.", from.name)));
+        }
+        let handover = Handover {
+            from,
+            to,
+            name,
+            running,
+            rules: self.rules,
+            console: self.console,
+            interrupt: self.interrupt,
+        };
+        let recorded = record.get(Kind::Job, name);
+        let (result, is_copy) = match (running, new.filter(|job| job["Stop"] != true)) {
+            (None, Some(_)) => (Ok(format!("already runs on {}", to.name)), false),
+            (Some(_), Some(_)) if self.dry_run => {
+                return Ok(format!("runs in both clusters, and would stop on {}", from.name));
+            }
+            (Some(old), Some(new)) => {
+                (handover.finish(old, new).await.map(|()| format!("runs on {}", to.name)), false)
+            }
+            (None, None) if !self.rules.force => {
+                return Err(Error::Unfit(format!(
+                    "it runs in neither cluster; -force starts it on {}.",
+                    to.name
+                )));
+            }
+            (_, None) => {
+                let (holder, job) = self.version(theirs.as_ref(), &ours, recorded)?;
+                let wanted = Submission::of(holder, name, job, false).await?;
+                let is_copy = self.direction == Direction::ToNomad || holder.name == nomad.name;
+                (self.start(&handover, &wanted, new).await, is_copy)
+            }
+        };
+        if self.dry_run {
+            return result;
+        }
+        let nomad_index = theirs.as_ref().map_or(0, index);
+        let is_copy = is_copy && (result.is_ok() || self.direction == Direction::ToDrover);
+        let settled = self.settle(name, record, is_copy.then_some((nomad_index, index(&ours)))).await;
+        let result = result?;
+        settled.map_err(|error| {
+            Error::Unfit(format!("it {result}, but its tag or its record is outdated: {error}"))
+        })?;
+        Ok(result)
+    }
+
+    /// The version to start, and the cluster that has its source.
+    fn version<'a>(
+        &'a self,
+        theirs: Option<&'a Value>,
+        ours: &'a Value,
+        recorded: Option<Entry>,
+    ) -> Result<(&'a Cluster, &'a Value), Error> {
+        let Clusters { nomad, drover } = self.clusters;
+        let Some(theirs) = theirs.filter(|_| self.direction == Direction::ToDrover) else {
+            return Ok((drover, ours));
+        };
+        match recorded {
+            // Nomad may have a later version or other counts than the import saw.
+            Some(entry) if entry.drover == index(ours) => Ok((nomad, theirs)),
+            _ if theirs["Stop"] == true => Ok((drover, ours)),
+            _ if self.rules.force => Ok((nomad, theirs)),
+            Some(entry) if entry.nomad == index(theirs) => Ok((drover, ours)),
+            _ => Err(Error::Unfit(
+                "both clusters have a version of their own. -force starts Nomad's; for Drover's, use `drover job start` and then -move."
+                    .to_owned(),
+            )),
+        }
+    }
+
+    async fn start(
+        &self,
+        handover: &Handover<'_>,
+        wanted: &Submission,
+        present: Option<&Value>,
+    ) -> Result<String, Error> {
+        let (from, to) = (handover.from.name, handover.to.name);
+        if wanted.job["Multiregion"].is_object() {
+            return Err(Error::Unfit(format!(
+                "it has a multiregion block; run it on {to} with `job run` first."
+            )));
+        }
+        let found =
+            if self.direction == Direction::ToDrover { obstacles::of_tasks(&wanted.job) } else { Vec::new() };
+        if !found.is_empty() {
+            return Err(Error::Unfit(format!("{}. Nothing has changed.", found.join("; "))));
+        }
+        obstacles::cautions(&wanted.job).for_each(|caution| handover.say(caution));
+        if self.dry_run {
+            return Ok(match handover.plan(wanted).await? {
+                Some(why) => format!("would stop on {from} first ({why}), and then start on {to}"),
+                None => format!("would start on {to}, and then stop on {from}"),
+            });
+        }
+        handover.run(wanted, present.map_or(0, index)).await?;
+        Ok(format!("runs on {to}"))
+    }
+
+    /// Tags the job in Drover if it is stopped there, and only then. `copied` has the indexes in Nomad and Drover before
+    /// the move, if the move has given both the same version.
+    async fn settle(
+        &self,
+        name: &Name,
+        record: &mut Record,
+        copied: Option<(u64, u64)>,
+    ) -> Result<(), Error> {
+        let drover = &self.clusters.drover;
+        let ours = drover.get(&name.job_path(""), &name.query()).await?;
+        if ours["Stop"] != true {
+            return job::release(drover, name).await;
+        }
+        job::hold(drover, name).await?;
+        if let Some((nomad, _)) = copied.filter(|(_, before)| *before != index(&ours)) {
+            record.set(Kind::Job, name, Entry { nomad, drover: index(&ours) });
+        }
+        record.save(drover).await
+    }
+}
+
+fn index(job: &Value) -> u64 {
+    number(&job["JobModifyIndex"])
+}

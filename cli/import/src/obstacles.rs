@@ -1,0 +1,123 @@
+//! Finds what would keep a job from running in a cluster, and says what to do about it.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use super::cluster::{Cluster, text};
+use super::{Error, Name, job};
+
+/// The drivers that Drover has. It loads no others.
+const DRIVERS: [&str; 7] = ["docker", "podman", "exec", "raw_exec", "java", "qemu", "mock_driver"];
+
+/// The namespaces and node pools that Drover has before an import.
+#[derive(Default)]
+pub(super) struct Places {
+    pub(super) namespaces: BTreeSet<String>,
+    pub(super) pools: BTreeSet<String>,
+}
+
+/// Plans a job in Drover without changing anything. Returns what would keep it from running.
+///
+/// # Errors
+/// A refusal if Drover would not even register it.
+pub(super) async fn of_trial(
+    drover: &Cluster,
+    places: &Places,
+    name: &Name,
+    job: &Value,
+) -> Result<Vec<String>, Error> {
+    let (mut name, mut job) = (name.clone(), job::portable(job, false));
+    // The import would create these first.
+    if !places.namespaces.contains(&name.namespace) {
+        // The default namespace may have another job with this id.
+        name = Name {
+            key: format!("{}@{}", name.key, name.namespace),
+            namespace: model::id::DEFAULT_NAMESPACE.to_owned(),
+        };
+        (job["ID"], job["Namespace"]) = (json!(name.key), json!(name.namespace));
+    }
+    if !places.pools.contains(text(&job["NodePool"])) {
+        job["NodePool"] = json!(model::job::defaults::ALL_NODE_POOL);
+    }
+    let plan = job::plan(drover, &name, &job, false).await?;
+    let own = of_tasks(&job);
+    Ok(if own.is_empty() { of_plan(&plan) } else { own })
+}
+
+/// What the servers accept and no node of Drover's can run.
+pub(super) fn of_tasks(job: &Value) -> Vec<String> {
+    let unknown = job::tasks(job).filter(|task| !DRIVERS.contains(&text(&task["Driver"])));
+    let mut found = Vec::from_iter(unknown.map(|task| {
+        format!(
+            "task {:?}: Drover has no driver {:?}; use one of {}, or leave the job on Nomad",
+            text(&task["Name"]),
+            text(&task["Driver"]),
+            DRIVERS[..DRIVERS.len() - 1].join(", ")
+        )
+    }));
+    // The servers report a job that cannot be decoded.
+    let decoded = api::json::from_value::<api::job::Job>(job).ok().and_then(|job| job.into_model().ok());
+    for task in decoded.iter().flat_map(|job| &job.task_groups).flat_map(|group| &group.tasks) {
+        let advised =
+            |why| format!("task {:?}: {why}; remove the block, or leave the job on Nomad", task.name);
+        found.extend(client_agent::task_refusal(task).map(advised));
+        let advised = |why| format!("task {:?}: {why}; remove it, or leave the job on Nomad", task.name);
+        found.extend(client_agent::unsupported_option(&task.driver, &task.config).map(advised));
+    }
+    found
+}
+
+/// The groups that find no place in a plan or an evaluation.
+pub(super) fn of_plan(plan: &Value) -> Vec<String> {
+    let failed = plan["FailedTGAllocs"].as_object().into_iter().flatten();
+    let failed = failed.map(|(group, metric)| {
+        let metric: api::evaluations::Metric = api::json::from_value(metric).unwrap_or_default();
+        let lines = commands::view::metric::lines(&metric, "");
+        let reasons = Vec::from_iter(lines.iter().map(|line| line.trim_start_matches("* "))).join("; ");
+        let advice =
+            if metric.lacks_drivers() { "enable the driver on a node" } else { "add a node that fits" };
+        format!("group {group:?} finds no place ({reasons}); {advice}")
+    });
+    failed.collect()
+}
+
+/// Adds to the reason for which Drover refuses a job what the user can do.
+pub(super) fn advised(refusal: &str) -> String {
+    let advice = match refusal.contains("needs Consul") {
+        true => "Drover has no service mesh and no partitions: remove the block, or leave the job on Nomad",
+        false => "change the job file, run it with `drover job run`, and then use -move",
+    };
+    format!("{refusal}; {advice}")
+}
+
+/// What a user should know before the job moves.
+pub(super) fn cautions(job: &Value) -> impl Iterator<Item = &'static str> {
+    let keeps = |group: &Value| ["Sticky", "Migrate"].iter().any(|key| group["EphemeralDisk"][key] == true);
+    let all = [
+        (
+            job::tasks(job).any(|task| task["CSIPluginConfig"].is_object()),
+            "it is a CSI plugin, which both clusters need until the jobs that use its volumes have moved",
+        ),
+        (
+            job::groups(job).iter().any(|group| group["Scaling"]["Enabled"] == false),
+            "a scaling policy is disabled and stays so; if the job's file enables it, `job run` that file",
+        ),
+        (job::groups(job).iter().any(keeps), "the data of its ephemeral_disk does not move with it"),
+    ];
+    all.into_iter().filter_map(|(applies, caution)| applies.then_some(caution))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_caution_hides_another() {
+        let group = json!({
+            "Scaling": {"Enabled": false}, "EphemeralDisk": {"Sticky": true}, "Tasks": [{"CSIPluginConfig": {}}],
+        });
+        assert_eq!(cautions(&json!({"TaskGroups": [group]})).count(), 3);
+        assert_eq!(cautions(&json!({"TaskGroups": [{}]})).count(), 0);
+    }
+}

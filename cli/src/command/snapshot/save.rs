@@ -1,0 +1,89 @@
+//! `operator snapshot save`: save a snapshot of the cluster state to a file.
+
+use super::key::{self, SnapshotKey};
+use super::{PATH, describe, has_root_keys, with_key};
+use commands::args::General;
+use commands::command::shared::job_file::reason;
+use commands::command::shared::now_ns;
+use commands::console::{Console, Failure, client};
+use commands::definition::{Arity, Command};
+use commands::flags;
+use futures::StreamExt;
+use std::io::Write;
+
+flags! {
+    #[derive(Debug)]
+    struct SnapshotSave {
+        general: General,
+        /// Allow any server to respond, not only the leader
+        stale: bool,
+        key: SnapshotKey,
+        /// Defaults to a name with a timestamp.
+        file: Option<String> = argument(),
+    }
+}
+
+pub(super) fn command() -> Command {
+    Command::new("save", "Save a snapshot of the cluster state to a file", run)
+        .usage("[options] [<file>]")
+        .example("backup.snap")
+        .arity(Arity::at_most(1, "This command takes up to one argument: <filename>"))
+}
+
+async fn run(args: &SnapshotSave, console: Console) -> Result<u8, Failure> {
+    let client = client(&args.general)?;
+    let name = match args.file.as_deref().filter(|file| !file.is_empty()) {
+        Some(file) => file.to_owned(),
+        None => {
+            let seconds = now_ns() / 1_000_000_000;
+            format!("nomad-state-{}-{seconds}.snap", day(seconds))
+        }
+    };
+    let query: &[(&str, &str)] = if args.stale { &[("stale", "true")] } else { &[] };
+    let key = key::to_save(&args.key, console)?;
+    let client = with_key(client, key.as_ref());
+    let stream = client.stream(PATH, query).await;
+    let mut stream = std::pin::pin!(stream.map_err(|e| Failure::because("Failed to get snapshot file", &e))?);
+    let failed = |e: std::io::Error| Failure::new(format!("Failed to write {name:?}: {}", reason(&e)));
+    let mut file = std::fs::File::create_new(&name).map_err(failed)?;
+    while let Some(piece) = stream.next().await {
+        let written = piece
+            .map_err(|e| Failure::because("Failed to get snapshot file", &e))
+            .and_then(|piece| file.write_all(&piece).map_err(failed));
+        if let Err(failure) = written {
+            // Remove the partial file, so that it is not mistaken for a snapshot.
+            let _gone = std::fs::remove_file(&name);
+            return Err(failure);
+        }
+    }
+    file.sync_all().map_err(failed)?;
+    // Verify now, or a silently truncated download would only show up during a restore.
+    if let Err(failure) = describe(&name) {
+        let _gone = std::fs::remove_file(&name);
+        return Err(failure);
+    }
+    console.line(format!("State file written to {name}"));
+    console.error(match key.filter(|_| has_root_keys(&name)) {
+        Some(key) => format!(
+            "Its root keys are sealed with the key in {}. Keep a copy of that file away from the servers.",
+            key.path
+        ),
+        None if has_root_keys(&name) => {
+            "Its root keys are sealed with the server's snapshot_key_file.".to_owned()
+        }
+        None => "It holds no root keys: new servers could not read its variables. See -key-file.".to_owned(),
+    });
+    Ok(0)
+}
+
+fn day(seconds: i64) -> String {
+    jiff::Timestamp::from_second(seconds).map(|time| time.strftime("%Y%m%d").to_string()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn default_file_names_use_a_compact_date() {
+        assert_eq!(super::day(1_795_224_071), "20261121");
+    }
+}
