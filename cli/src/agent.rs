@@ -141,9 +141,10 @@ impl Running {
         let components = CancellationToken::new();
         let http = listeners::http(config, &data_dir, &transport)?;
         let (server, client_only_listeners) = if config.server.enabled {
-            let options = server::options(config, &data_dir, &addresses, &http, local.clone());
+            let options = server::options(config, &data_dir, &addresses, &http.transport, local.clone());
             let listeners = ::server::Listeners { http: sockets.http, rpc: sockets.rpc };
-            let started = ::server::Server::start(options, listeners, components.child_token()).await;
+            let started =
+                ::server::Server::start(options, http.clone(), listeners, components.child_token()).await;
             (Some(started.map_err(AgentError::Server)?), Vec::new())
         } else {
             (None, sockets.http)

@@ -15,9 +15,9 @@ use runtime::{Clock, Mint};
 use serde_json::{Value, json};
 use state::State;
 
-use crate::app::access::Requester;
-use crate::error::ApiError;
-use crate::message::{Body, Origin, Request, Response};
+use app::access::Requester;
+use app::error::ApiError;
+use app::message::{Body, Origin, Request, Response};
 use mask::Mask;
 use sink::Sink;
 

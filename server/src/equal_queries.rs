@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use runtime::metrics::{Events, Gauge, Metrics};
 use tokio::sync::OnceCell;
 
-use crate::message::{Body, Request, Response, SharedGzip};
+use app::message::{Body, Request, Response, SharedGzip};
 
 static WAITING: LazyLock<Gauge> =
     LazyLock::new(|| Metrics::global().gauge("nomad.http.blocking.waiting", &[]));

@@ -1,4 +1,4 @@
-//! The HTTP API. Only this module uses axum: handlers see [`crate::message::Request`] and [`crate::message::Response`],
+//! The HTTP API. Only this module uses axum: handlers see [`app::message::Request`] and [`app::message::Response`],
 //! so a forwarded request goes through the same router as a direct one.
 //!
 //! A request enters by `serve`, `proxy` or `forwarded`, passes the `pipeline`, and reaches one of the `handlers` by its
@@ -12,8 +12,10 @@ pub(crate) mod serve;
 
 mod blocking;
 mod filter_types;
+mod http_app;
 mod lookup;
 mod page;
 mod routes;
 
+pub(crate) use http_app::HttpApp;
 pub(crate) use routes::path_parameter;

@@ -11,8 +11,8 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use state::JobSummary;
 
-use crate::error::ApiError;
-use crate::job_summary::summary_of;
+use app::error::ApiError;
+use app::job_summary::summary_of;
 
 /// Capacity of each of the two generations, in bytes.
 const GENERATION_BYTES: usize = 16 << 20;

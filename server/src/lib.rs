@@ -1,29 +1,15 @@
-//! The Drover server.
+//! The Drover server: its entry points `http/` and `rpc/`, and its start.
 //!
-//! `http/` and `rpc/` are the entry points. Both call the use cases in `app/`, which owns the clock and the id mint for
-//! commands. `leader/` runs the controllers while this server leads. `error`, `message` and `upload` are shared by all
-//! of them.
+//! Both entry points call the use cases of the crate `app`.
 
-mod app;
 mod audit;
 mod csi_view;
 mod equal_queries;
-mod error;
-mod events;
 mod http;
-mod job_summary;
 mod json_cache;
-mod keystore;
-mod leader;
-mod limits;
-mod message;
-mod metrics;
 mod open_pages;
 mod options;
 mod rpc;
-mod sessions;
-mod upload;
-mod watch;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -34,13 +20,14 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-pub use crate::app::App;
 pub use crate::audit::AuditLog;
 pub use crate::http::handlers::consul::port::serve_consul_port;
 pub use crate::http::pipeline::throttle::Throttle;
 pub use crate::http::proxy::{Proxied, Proxy, serve_client_only};
-pub use crate::limits::{Limits, SearchLimits};
-pub use crate::options::{HttpOptions, Listeners, LocalAgent, Options, StartError};
+pub use crate::options::{HttpOptions, Listeners, StartError};
+pub use app::App;
+pub use app::options::{LocalAgent, Options};
+pub use app::{Limits, SearchLimits};
 pub use controllers::gc::Thresholds;
 pub use controllers::heartbeat::HeartbeatTimes;
 pub use raft::{
@@ -63,35 +50,30 @@ impl Server {
     /// [`StartError`] names what could not be started and why.
     pub fn start(
         options: Options,
+        http_options: HttpOptions,
         listeners: Listeners,
         cancel: CancellationToken,
     ) -> BoxFuture<'static, Result<Server, StartError>> {
-        Server::begin(options, listeners, cancel).boxed()
+        Server::begin(options, http_options, listeners, cancel).boxed()
     }
 
     async fn begin(
         options: Options,
+        http_options: HttpOptions,
         listeners: Listeners,
         cancel: CancellationToken,
     ) -> Result<Server, StartError> {
         let background = Background::start().map_err(StartError::Threads)?;
         let raft = raft::start(options.raft.clone()).await.map_err(StartError::Raft)?;
         let app = App::new(options, raft);
-        app.metrics.register(&app);
         let tasks = TaskTracker::new();
+        let http_app = http::HttpApp::new(app.clone(), http_options);
         for listener in listeners.rpc {
-            tasks.spawn(rpc::serve(app.clone(), listener, cancel.clone()));
+            tasks.spawn(rpc::serve(http_app.clone(), listener, cancel.clone()).boxed());
         }
-        tasks.spawn(watch::run(app.clone(), cancel.clone()));
-        tasks.spawn(app::health::probe(app.clone(), cancel.clone()));
-        tasks.spawn(cancel.clone().run_until_cancelled_owned(app::regions::keep_in_touch(app.clone())));
-        tasks.spawn(cancel.clone().run_until_cancelled_owned(app::access::keep_fresh(app.clone())));
-        tasks.spawn(app::keys::replicate(app.clone(), cancel.clone()));
-        tasks.spawn(sessions::report::report_alive(app.clone(), cancel.clone()));
-        let leading = leader::tenure::watch_leadership(app.clone(), cancel.clone());
-        tasks.spawn_on(leading, background.tasks());
+        app.start_tasks(&tasks, &background, &cancel);
         for listener in listeners.http {
-            tasks.spawn(http::serve::serve(app.clone(), listener, cancel.clone()));
+            tasks.spawn(http::serve::serve(http_app.clone(), listener, cancel.clone()).boxed());
         }
         tasks.close();
         Ok(Server { app, tasks, cancel, _background: background })

@@ -21,16 +21,16 @@ use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use transport::{Acceptor, Peer, Port};
 
-use crate::app::App;
+use crate::http::HttpApp;
 
 /// Serves gRPC and peer connections on one listener until the server stops.
-pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
+pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: CancellationToken) {
     let peers = peer::PeerService::new(app.clone(), cancel.clone());
     let acceptor = Acceptor::new(app.options.raft.transport.clone(), Port::Rpc, app.options.rpc_connections);
     let incoming = peer_connection::incoming(listener, acceptor, handler(Arc::clone(&app), peers.clone()));
     let peers = ServerServer::new(peers);
-    let agents = NodeAgentServer::new(agent::AgentService::new(app.clone(), cancel.clone()));
-    let regions = FederationServer::new(federation::FederationService::new(app.clone(), cancel.clone()));
+    let agents = NodeAgentServer::new(agent::AgentService::new(app.shared(), cancel.clone()));
+    let regions = FederationServer::new(federation::FederationService::new(app.shared(), cancel.clone()));
     let routes = Routes::new(app.raft.service())
         .add_service(regions)
         .add_service(peers.max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX))
@@ -55,7 +55,7 @@ async fn require_role(Extension(peer): Extension<Peer>, request: Request, next: 
 }
 
 /// Dispatches peer connections by topic.
-fn handler(app: Arc<App>, peers: peer::PeerService) -> Handler {
+fn handler(app: Arc<HttpApp>, peers: peer::PeerService) -> Handler {
     Arc::new(move |topic, stream| match topic {
         Topic::Raft => {
             app.raft.serve_connection(stream);

@@ -21,12 +21,12 @@ pub(super) fn options(
     config: &Config,
     data_dir: &DataDir,
     addresses: &Addresses,
-    http: &server::HttpOptions,
+    transport: &transport::Transport,
     local: Arc<Local>,
 ) -> Options {
     let server = &config.server;
     Options {
-        raft: RaftOptions { transport: http.transport.clone(), ..raft(config, data_dir, addresses) },
+        raft: RaftOptions { transport: transport.clone(), ..raft(config, data_dir, addresses) },
         serf_port: config.ports.serf,
         snapshot_key_file: Some(&server.snapshot_key_file).filter(|path| !path.is_empty()).map(Into::into),
         snapshot_schedule: server.snapshot_schedule.clone(),
@@ -53,7 +53,6 @@ pub(super) fn options(
         token_gc_ns: ns(Some(server.acl_token_gc_threshold).filter(|set| !set.is_zero()).unwrap_or(TOKEN_GC)),
         gc_interval_ms: ms(server.job_gc_interval),
         workers: server.num_schedulers.map_or(WORKERS, |count| usize::try_from(count).unwrap_or(WORKERS)),
-        http: http.clone(),
         rpc_connections: super::listeners::rpc(config),
         introduction: server.client_introduction.clone(),
         prometheus: config.telemetry.prometheus_metrics,

@@ -6,7 +6,7 @@ use state::State;
 
 use super::mask;
 use crate::http::path_parameter;
-use crate::message::{Origin, Request};
+use app::message::{Origin, Request};
 
 /// Longest user agent and job id, in characters.
 const NAME_MAX: usize = 512;

@@ -7,8 +7,8 @@ use regex::{Captures, Regex};
 use serde_json::Value;
 use state::State;
 
-use crate::app::acl::secrets::hash_of;
-use crate::message::Request;
+use app::acl::secrets::hash_of;
+use app::message::Request;
 
 const MASK: &str = "<redacted>";
 /// Query parameters that carry secrets: a one-time token, the result of an OIDC login, and misplaced tokens.

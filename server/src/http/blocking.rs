@@ -13,10 +13,10 @@ use state::{State, Table};
 use tokio::time::Instant;
 
 use super::pipeline::router::NO_LEADER_LIMIT;
-use crate::app::App;
 use crate::equal_queries::Unchanged;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// The result of a read.
 pub(super) struct Found<T> {
@@ -40,7 +40,7 @@ impl<T> Found<T> {
 /// Runs `query` on the newest state until its result is new enough or the wait ends. Responds with JSON and the index
 /// headers. Equal requests of one caller that wait together share a run of `query`, so it must not read their headers.
 pub(super) async fn read<T: Serialize>(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     tables: &[Table],
     query: impl Fn(&State, &ReadOptions) -> Found<T>,
@@ -51,7 +51,7 @@ pub(super) async fn read<T: Serialize>(
 
 /// Like [`read`], for a `query` that returns compact JSON.
 pub(super) async fn read_encoded(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     tables: &[Table],
     query: impl Fn(&State, &ReadOptions) -> Found<Bytes>,
@@ -65,7 +65,7 @@ pub(super) async fn read_encoded(
 }
 
 async fn read_as<T>(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     tables: &[Table],
     query: impl Fn(&State, &ReadOptions) -> Found<T>,
@@ -97,7 +97,7 @@ async fn read_as<T>(
         ControlFlow::Break(response) => return Ok(response),
         ControlFlow::Continue(unchanged) => unchanged,
     };
-    let place = app.answers.equal_queries.join(request);
+    let place = app.equal_queries.join(request);
     loop {
         app.tables.changed(tables, unchanged.tables_index, deadline).await;
         let newest = app.state().index();
@@ -114,7 +114,7 @@ async fn read_as<T>(
 }
 
 /// Waits until this server has applied every acknowledged write. Retries for a while if there is no leader.
-pub(super) async fn barrier(app: &App) -> Result<(), ApiError> {
+pub(super) async fn barrier(app: &HttpApp) -> Result<(), ApiError> {
     let deadline = Instant::now() + NO_LEADER_LIMIT;
     loop {
         match app.raft.read_barrier().await {
@@ -130,7 +130,7 @@ pub(super) async fn barrier(app: &App) -> Result<(), ApiError> {
     }
 }
 
-fn answer<T>(app: &App, found: Found<T>, stale: bool, show: impl Fn(T) -> Response) -> Response {
+fn answer<T>(app: &HttpApp, found: Found<T>, stale: bool, show: impl Fn(T) -> Response) -> Response {
     let mut response = match found.value {
         Ok(value) => show(value),
         Err(error) => error.into_response(),
@@ -143,7 +143,7 @@ fn answer<T>(app: &App, found: Found<T>, stale: bool, show: impl Fn(T) -> Respon
 
 /// Adds the headers of a read: the index, whether a leader is known, and the milliseconds since the last leader
 /// contact. That time is 0 after a read barrier.
-pub(super) fn indexed(app: &App, response: Response, index: u64, stale: bool) -> Response {
+pub(super) fn indexed(app: &HttpApp, response: Response, index: u64, stale: bool) -> Response {
     let known_leader = app.leadership.borrow().leader.is_some();
     let last_contact = if stale { app.raft.last_contact().as_millis() } else { 0 };
     response
@@ -160,10 +160,10 @@ mod tests {
     use state::Command;
 
     use super::*;
-    use crate::options::Options;
+    use app::options::Options;
 
     /// A single-server cluster without listeners.
-    async fn leader(dir: &Path) -> Arc<App> {
+    async fn leader(dir: &Path) -> Arc<HttpApp> {
         let raft = raft::Options {
             data_dir: dir.to_path_buf(),
             name: "one".to_owned(),
@@ -184,7 +184,7 @@ mod tests {
             snapshot_key_file: None,
             snapshot_schedule: None,
             autoscaling: Default::default(),
-            limits: crate::Limits::default(),
+            limits: app::Limits::default(),
             scheduler: model::SchedulerConfiguration::initial(),
             keystore_dir: dir.join("keys"),
             heartbeats: controllers::heartbeat::HeartbeatTimes {
@@ -195,7 +195,6 @@ mod tests {
             gc: controllers::gc::Thresholds::now(),
             gc_interval_ms: 60_000,
             workers: 1,
-            http: Default::default(),
             rpc_connections: Default::default(),
             introduction: Default::default(),
             prometheus: false,
@@ -205,7 +204,7 @@ mod tests {
             local_agent: None,
             raft: raft.clone(),
         };
-        let app = App::new(options, raft::start(raft).await.unwrap());
+        let app = HttpApp::new(app::App::new(options, raft::start(raft).await.unwrap()), Default::default());
         app.leadership.clone().wait_for(|now| now.is_leader).await.unwrap();
         app.propose(Command::Noop).await.unwrap();
         app

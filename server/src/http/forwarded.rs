@@ -9,10 +9,10 @@ use super::handlers::client;
 use super::pipeline::entry::Entry;
 use super::pipeline::{catch_panic, router};
 use super::routes::{Access, Route};
-use crate::app::App;
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
-use crate::message::{Origin, Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Origin, Request, Response};
 
 /// True if only the leader can answer the request.
 pub(crate) fn needs_leader(request: &Request) -> bool {
@@ -20,7 +20,7 @@ pub(crate) fn needs_leader(request: &Request) -> bool {
 }
 
 /// Answers a forwarded request with the same router as a direct one.
-pub(crate) async fn answer(app: &Arc<App>, request: Request, from: IpAddr) -> Result<Response, ApiError> {
+pub(crate) async fn answer(app: &Arc<HttpApp>, request: Request, from: IpAddr) -> Result<Response, ApiError> {
     let request = Request { origin: Some(Origin::ClientAgent(from)), ..request };
     let (entry, target) = (admit(app, &request, from).await?, request.target());
     entry.finish(catch_panic::catch_panic(app.metrics, &target, router::dispatch(app, request)).await).await
@@ -28,7 +28,7 @@ pub(crate) async fn answer(app: &Arc<App>, request: Request, from: IpAddr) -> Re
 
 /// Opens the exec stream that a forwarded request asks for.
 pub(crate) async fn open_exec_stream(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     from: IpAddr,
 ) -> Result<ExecStream, ApiError> {
@@ -36,7 +36,7 @@ pub(crate) async fn open_exec_stream(
     admit(app, request, from).await?.finish_exec(client::open_exec_stream(app, request).await).await
 }
 
-async fn admit(app: &App, request: &Request, from: IpAddr) -> Result<Entry, ApiError> {
+async fn admit(app: &HttpApp, request: &Request, from: IpAddr) -> Result<Entry, ApiError> {
     if request.hops > 0 {
         return Ok(Entry::default());
     }

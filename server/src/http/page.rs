@@ -9,7 +9,7 @@ use filter::Filter;
 
 use super::blocking::Found;
 use super::filter_types::FilterView;
-use crate::error::ApiError;
+use app::error::ApiError;
 
 /// One page of a list, and the token of the next one.
 pub(super) struct Page<T> {

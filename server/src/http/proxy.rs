@@ -26,11 +26,11 @@ use super::pipeline::entry::Entry;
 use super::pipeline::listener::accept;
 use super::pipeline::read;
 use super::serve::outgoing;
-use crate::app::exec_stream::{ExecStream, open_via_server};
-use crate::app::forward::forward_to_any;
-use crate::app::peers::Peers;
-use crate::error::ApiError;
-use crate::message::{Body, Origin, Request, Response};
+use app::error::ApiError;
+use app::exec_stream::{ExecStream, open_via_server};
+use app::forward::forward_to_any;
+use app::message::{Body, Origin, Request, Response};
+use app::peers::Peers;
 
 /// Messages of an exec stream buffered in each direction.
 const MESSAGES_MAX: usize = 16;

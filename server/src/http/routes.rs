@@ -19,10 +19,10 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use http::Method;
 
-use crate::app::App;
-use crate::app::access::Rule;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::access::Rule;
+use app::error::ApiError;
+use app::message::{Request, Response};
 pub(super) use document::openapi_document;
 pub(super) use pattern::Args;
 
@@ -53,7 +53,7 @@ pub(super) enum Verb {
 }
 
 pub(super) type Handler =
-    for<'a> fn(&'a Arc<App>, &'a Request, &'a Args) -> BoxFuture<'a, Result<Response, ApiError>>;
+    for<'a> fn(&'a Arc<HttpApp>, &'a Request, &'a Args) -> BoxFuture<'a, Result<Response, ApiError>>;
 
 /// One route: a method and path with everything needed to serve and document it.
 pub(super) struct Row {
@@ -153,7 +153,7 @@ impl Route {
     }
 
     /// Calls the handler.
-    pub(super) async fn answer(&self, app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+    pub(super) async fn answer(&self, app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
         (self.row.handler)(app, request, &self.args).await
     }
 }

@@ -16,18 +16,18 @@ use super::pipeline::entry::Entry;
 use super::pipeline::listener::accept;
 use super::pipeline::{catch_panic, cross_site, router};
 use super::pipeline::{gzip, read};
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Body, Origin, Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Body, Origin, Request, Response};
 
 /// Serves HTTP on one listener until the server stops.
-pub(crate) async fn serve(app: Arc<App>, listener: TcpListener, cancel: CancellationToken) {
-    let options = app.options.http.clone();
+pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: CancellationToken) {
+    let options = app.http_options.clone();
     accept(axum::Router::new().fallback(answer).with_state(app), listener, options, cancel).await;
 }
 
 async fn answer(
-    AxumState(app): AxumState<Arc<App>>,
+    AxumState(app): AxumState<Arc<HttpApp>>,
     Extension(origin): Extension<Origin>,
     request: AxumRequest,
 ) -> AxumResponse {

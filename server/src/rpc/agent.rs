@@ -23,9 +23,9 @@ use self::admit::admit;
 use self::desired::push_desired;
 use self::refusals::RefusalLog;
 use super::template_data::Subscriptions;
-use crate::app::App;
-use crate::metrics::timers;
-use crate::sessions::Sessions;
+use app::App;
+use app::metrics::timers;
+use app::sessions::Sessions;
 
 /// Maximum number of messages queued for an agent.
 const QUEUE: usize = 64;

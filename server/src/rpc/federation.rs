@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
 use super::peer::malformed;
-use crate::app::App;
+use app::App;
 
 pub(super) struct FederationService {
     app: Arc<App>,

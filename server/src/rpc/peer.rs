@@ -22,22 +22,22 @@ use tonic::{Request, Response, Status, Streaming};
 use tracing::Instrument;
 use transport::{Peer, Role};
 
-use crate::app::App;
-use crate::app::exec_stream::ExecStream;
-use crate::app::nodes::reply;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::forwarded;
-use crate::message::{self, Body, Crossing};
-use crate::upload::Upload;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{self, Body, Crossing};
+use app::nodes::reply;
+use app::upload::Upload;
 
 #[derive(Clone)]
 pub(super) struct PeerService {
-    app: Arc<App>,
+    app: Arc<HttpApp>,
     stop: CancellationToken,
 }
 
 impl PeerService {
-    pub(super) fn new(app: Arc<App>, stop: CancellationToken) -> Self {
+    pub(super) fn new(app: Arc<HttpApp>, stop: CancellationToken) -> Self {
         PeerService { app, stop }
     }
 }

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use tonic::Status;
 
 use super::agent::send;
-use crate::app::App;
+use app::App;
 
 const TABLES: [Table; 4] = [Table::Nodes, Table::Acl, Table::Variables, Table::Services];
 /// Maximum number of subscriptions per agent.

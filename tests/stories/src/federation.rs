@@ -78,7 +78,7 @@ impl Federation {
         self.check()
     }
 
-    /// Does what `server/src/app/multiregion.rs` does for a job that has changed.
+    /// Does what `server/app/src/multiregion.rs` does for a job that has changed.
     fn roll_out(&mut self, words: &str) {
         let setting =
             |name: &str| words.split(' ').find_map(|word| word.strip_prefix(name)?.strip_prefix('='));
@@ -115,7 +115,7 @@ impl Federation {
         }
     }
 
-    /// Does what `server/src/leader/turns.rs` does, and lets one second pass.
+    /// Does what `server/app/src/leader/turns.rs` does, and lets one second pass.
     fn tick(&mut self) -> Result<(), Breach> {
         let mut asked = BTreeMap::new();
         for at in 0..self.worlds.len() {

@@ -1,4 +1,4 @@
-//! Does what `server/src/leader` does: feeds the controllers, runs the scheduler and proposes their commands.
+//! Does what `server/app/src/leader` does: feeds the controllers, runs the scheduler and proposes their commands.
 
 use controllers::blocked_evals::BlockedEvals;
 use controllers::deployment::Deployments;

@@ -33,10 +33,30 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("tables", &["disk", "model", "runtime", "state"]),
     ("raft", &["disk", "model", "proto", "runtime", "state", "tables", "transport", "wal"]),
     (
+        "app",
+        &[
+            "acl",
+            "api",
+            "config",
+            "controllers",
+            "filter",
+            "model",
+            "proto",
+            "raft",
+            "runtime",
+            "scheduler",
+            "sentinel",
+            "state",
+            "transport",
+            "workdir",
+        ],
+    ),
+    (
         "server",
         &[
             "acl",
             "api",
+            "app",
             "catalog",
             "config",
             "controllers",
@@ -48,11 +68,9 @@ const ARROWS: &[(&str, &[&str])] = &[
             "raft",
             "runtime",
             "scheduler",
-            "sentinel",
             "state",
             "transport",
             "ui",
-            "workdir",
         ],
     ),
     ("workdir", &["model"]),
@@ -164,13 +182,5 @@ fn what_is_shipped_is_built_without_the_suites_features() {
             let found = features.find(|feature| ["planted", "simulation", "test-util"].contains(feature));
             assert_eq!(found, None, "{} asks {} for it", package.name, dependency.name);
         }
-    }
-}
-
-#[test]
-fn the_servers_use_cases_do_not_import_its_http_layer() {
-    let is_use_case = |path: &std::path::PathBuf| path.to_string_lossy().contains("server/src/app");
-    for path in super::files::sources().into_iter().filter(is_use_case) {
-        assert!(!std::fs::read_to_string(&path).unwrap().contains("crate::http"), "{}", path.display());
     }
 }

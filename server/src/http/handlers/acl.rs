@@ -12,12 +12,12 @@ use serde::Serialize;
 use serde_json::Value;
 use state::{Answer, State, Table};
 
-use crate::app::App;
-use crate::app::operations::Operated;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::json;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
+use app::operations::Operated;
 
 type Answered = Result<Response, ApiError>;
 
@@ -30,7 +30,7 @@ enum Shown {
     Other(Value),
 }
 
-fn shown(app: &App, state: &State, object: &Object) -> Shown {
+fn shown(app: &HttpApp, state: &State, object: &Object) -> Shown {
     match object {
         Object::Token(token) => Shown::Token(app.acls().reveal_token(state, token).into()),
         _ => Shown::Other(event(object).map(|(_, value)| value).unwrap_or_default()),
@@ -53,13 +53,13 @@ pub(crate) fn event(object: &Object) -> Option<(&'static str, Value)> {
     })
 }
 
-pub(in crate::http) async fn import(app: &App, request: &Request) -> Answered {
+pub(in crate::http) async fn import(app: &HttpApp, request: &Request) -> Answered {
     written(app, request, app.acls().import(api::json::from_slice(&request.body)?).await?)
 }
 
 /// Answers with the object that `find` returns, or with `ACL <noun> not found`.
 async fn read(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     noun: &str,
     find: impl Fn(&State) -> Option<Object>,
@@ -72,7 +72,11 @@ async fn read(
 }
 
 /// Answers with what `find` returns for the request's prefix. As in Nomad, only tokens have filters and pages.
-async fn list<T: Serialize>(app: &Arc<App>, request: &Request, find: impl Fn(&State, &str) -> T) -> Answered {
+async fn list<T: Serialize>(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    find: impl Fn(&State, &str) -> T,
+) -> Answered {
     blocking::read(app, request, &[Table::Acl], |state, options| {
         Found::new(find(state, &options.prefix), index(state))
     })
@@ -80,7 +84,7 @@ async fn list<T: Serialize>(app: &Arc<App>, request: &Request, find: impl Fn(&St
 }
 
 /// Answers with the object that was written.
-fn written(app: &App, request: &Request, done: Operated) -> Answered {
+fn written(app: &HttpApp, request: &Request, done: Operated) -> Answered {
     let Answer::Acl(object) = done.answer else {
         return Err(ApiError::Internal("unexpected outcome of an ACL write".into()));
     };
@@ -88,7 +92,7 @@ fn written(app: &App, request: &Request, done: Operated) -> Answered {
         .with_header("x-nomad-index", done.index))
 }
 
-async fn delete(app: &App, kind: Kind, id: &str, unknown: ApiError) -> Answered {
+async fn delete(app: &HttpApp, kind: Kind, id: &str, unknown: ApiError) -> Answered {
     let (index, existed) = app.acls().delete_acl(kind, id).await?;
     if existed { Ok(Response::written(index)) } else { Err(unknown) }
 }

@@ -9,11 +9,11 @@ use controllers::health::Fault;
 use http::StatusCode;
 use model::region::RegionServer;
 
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let me = app.raft.server_id();
     let member = app.raft.servers().into_iter().find(|member| member.id == me);
     let member = member.map(|found| member_of(app, found)).unwrap_or_default();
@@ -53,7 +53,7 @@ pub(crate) async fn own(app: &Arc<App>, request: &Request) -> Result<Response, A
 }
 
 /// The cluster's feature level, and the highest that each server knows.
-fn feature_levels(app: &App) -> BTreeMap<String, String> {
+fn feature_levels(app: &HttpApp) -> BTreeMap<String, String> {
     let known = |server: raft::Member| (format!("{}.{}", server.name, server.region), server.feature_level());
     let cluster = ("cluster".to_owned(), app.state().feature_level());
     let all = app.raft.servers().into_iter().map(known).chain([cluster]);
@@ -61,7 +61,7 @@ fn feature_levels(app: &App) -> BTreeMap<String, String> {
 }
 
 /// Raft's statistics as strings.
-pub(crate) fn raft_stats(app: &App) -> Vec<(String, String)> {
+pub(crate) fn raft_stats(app: &HttpApp) -> Vec<(String, String)> {
     let stats = app.raft.stats();
     let position = |index: Option<u64>| index.unwrap_or(0);
     let figures = [
@@ -89,7 +89,7 @@ pub(crate) fn raft_stats(app: &App) -> Vec<(String, String)> {
 }
 
 /// Reports the health of the server, the client or both. Answers 500 if one is unhealthy.
-pub(crate) async fn health(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let asked = request.params.get("type").unwrap_or_default();
     let mut answer: BTreeMap<&str, HealthOf> = BTreeMap::new();
     let well =
@@ -119,7 +119,7 @@ pub(crate) async fn health(app: &Arc<App>, request: &Request) -> Result<Response
     Ok(Response::text(StatusCode::INTERNAL_SERVER_ERROR, text))
 }
 
-pub(crate) async fn members(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn members(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let me = &app.options.raft;
     let mut members: Vec<_> = app.raft.servers().into_iter().map(|member| member_of(app, member)).collect();
     members.extend(
@@ -135,7 +135,7 @@ pub(crate) async fn members(app: &Arc<App>, request: &Request) -> Result<Respons
     Ok(Response::json(&answer, request.params.pretty()))
 }
 
-fn member_of(app: &App, member: raft::Member) -> Member {
+fn member_of(app: &HttpApp, member: raft::Member) -> Member {
     let status = if app.reachable(member.id) { Status::Alive } else { Status::Failed };
     let mut shown = shown(&member.region.clone(), app.regions().entry_of(member), status);
     let expect = app.options.raft.bootstrap_expect;

@@ -7,12 +7,12 @@ use http::StatusCode;
 use model::region::Departure;
 
 use super::system;
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// Lists the servers known to this agent's client. Fails if the agent runs no client.
-pub(crate) async fn servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn servers(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     if app.options.local_agent.is_none() {
         return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
     }
@@ -22,7 +22,7 @@ pub(crate) async fn servers(app: &Arc<App>, request: &Request) -> Result<Respons
 }
 
 /// The list cannot be set, because a client learns it from the servers.
-pub(crate) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn set_servers(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     if app.options.local_agent.is_none() {
         return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
     }
@@ -33,7 +33,7 @@ pub(crate) async fn set_servers(app: &Arc<App>, request: &Request) -> Result<Res
 }
 
 /// Joins this server to others. The status is 200 even if joining fails.
-pub(crate) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn join(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let addresses: Vec<String> = values(request, "address");
     if addresses.is_empty() {
         return Err(ApiError::BadRequest("missing address to join".into()));
@@ -53,7 +53,7 @@ pub(crate) async fn join(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// Removes a permanently failed server from the cluster. An unknown name is not an error.
-pub(crate) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn force_leave(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let name = request.params.get("node").unwrap_or_default();
     if name.is_empty() {
         return Err(ApiError::BadRequest("missing node to force leave".into()));
@@ -70,7 +70,7 @@ pub(crate) async fn force_leave(app: &Arc<App>, request: &Request) -> Result<Res
 }
 
 /// Marks a server of another region. Only its own region can take it out of raft, so that is asked too, if it can be.
-async fn force_out_abroad(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+async fn force_out_abroad(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let how = if request.params.flag("prune").unwrap_or(false) { Departure::Pruned } else { Departure::Left };
     match app.regions().force_out(name, how).await? {
         Some(region) if request.crossings() == 0 => {

@@ -3,12 +3,12 @@
 use http::StatusCode;
 use serde_json::json;
 
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// Leaves out the environment, which often holds secrets.
-pub(crate) async fn host(app: &App, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn host(app: &HttpApp, request: &Request) -> Result<Response, ApiError> {
     only_this_server(request)?;
     let mut data = json!({});
     for (name, path) in [("OS", "/proc/version"), ("Hosts", "/etc/hosts"), ("ResolvConf", "/etc/resolv.conf")]
@@ -22,7 +22,7 @@ pub(crate) async fn host(app: &App, request: &Request) -> Result<Response, ApiEr
 }
 
 /// Of Go's profiles only the command line exists. It shows the flags without their values, which may be secrets.
-pub(crate) async fn profile(_: &App, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn profile(_: &HttpApp, request: &Request, name: &str) -> Result<Response, ApiError> {
     only_this_server(request)?;
     if name != "cmdline" {
         return Err(ApiError::Unsupported("Drover is not written in Go and has no such profile"));

@@ -10,18 +10,18 @@ use state::{State, Table};
 
 use super::client;
 use super::jobs::key_of;
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
 use crate::http::page::{self, Page, seek};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Allocs];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     lookup::prefix(request.param("prefix"), "alloc")?;
     let (resources, states) = shown(request)?;
     blocking::read(app, request, &TABLES, |state, options| {
@@ -36,7 +36,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
@@ -63,7 +63,7 @@ fn whole(state: &State, alloc: &model::Allocation) -> Allocation {
 }
 
 /// Stops an allocation; the scheduler places another one.
-pub(crate) async fn stop(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn stop(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let no_shutdown_delay = request.params.flag("no_shutdown_delay")?;
     let reschedule = request.params.flag("reschedule")?;
     let id = AllocId(lookup::id(id, "alloc")?);
@@ -76,12 +76,12 @@ pub(crate) async fn stop(app: &Arc<App>, request: &Request, id: &str) -> Result<
 }
 
 /// Fetches the statuses of an allocation's checks from its agent.
-pub(crate) async fn checks(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn checks(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let path = format!("/v1/client/allocation/{id}/checks");
     client::of_alloc(app, &Request { path, ..request.clone() }, id).await
 }
 
-pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing job ID".into()));
     }
@@ -99,7 +99,7 @@ pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
     .await
 }
 
-pub(crate) async fn of_eval(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_eval(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = EvalId(lookup::bare_id(id)?);
     blocking::read(app, request, &TABLES, |state, _| {
         let stubs: Vec<_> = state
@@ -112,7 +112,11 @@ pub(crate) async fn of_eval(app: &Arc<App>, request: &Request, id: &str) -> Resu
     .await
 }
 
-pub(crate) async fn of_deployment(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_deployment(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing deployment ID".into()));
     }
@@ -130,7 +134,7 @@ pub(crate) async fn of_deployment(app: &Arc<App>, request: &Request, id: &str) -
     .await
 }
 
-pub(crate) async fn of_node(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id: NodeId = id.parse().unwrap_or(NodeId::NIL);
     blocking::read(app, request, &TABLES, |state, options| {
         let shown = || state.allocs_of_node(id).filter(|alloc| request.allows(&alloc.namespace));

@@ -13,18 +13,18 @@ use model::id::AllocId;
 use proto::fs_request::{FsRequest, error_status};
 use serde::Serialize;
 
-use crate::app::App;
-use crate::app::access::{Permit, Rule, Verdict};
-use crate::app::exec_stream::ExecStream;
-use crate::app::route_to_agent::ask_agent;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::pipeline::{destination, guard};
 use crate::http::{blocking, lookup};
-use crate::message::{Request, Response};
+use app::access::{Permit, Rule, Verdict};
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Request, Response};
+use app::route_to_agent::ask_agent;
 
 /// `/v1/client/fs/…`
 pub(crate) async fn fs(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     what: &str,
     id: &str,
@@ -51,13 +51,13 @@ pub(crate) fn as_streamed(path: &str, answered: Response) -> Response {
 }
 
 /// `/v1/client/fs/logs/:alloc`, a separate route because it requires a different capability.
-pub(crate) async fn logs(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn logs(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     fs(app, request, "logs", id).await
 }
 
 /// `/v1/client/fs/…` without an allocation.
 pub(crate) async fn fs_without_alloc(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     what: &str,
 ) -> Result<Response, ApiError> {
@@ -65,7 +65,7 @@ pub(crate) async fn fs_without_alloc(
 }
 
 /// The node that an allocation is on, terminal ones included: their files stay for a while.
-async fn node_of(app: &Arc<App>, request: &Request, id: &str) -> Result<NodeId, ApiError> {
+async fn node_of(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<NodeId, ApiError> {
     let alloc = AllocId(lookup::id(id, "alloc")?);
     if let Some(alloc) = app.state().alloc(alloc).filter(|alloc| request.allows(&alloc.namespace)) {
         return Ok(alloc.node_id);
@@ -77,7 +77,7 @@ async fn node_of(app: &Arc<App>, request: &Request, id: &str) -> Result<NodeId, 
 }
 
 /// Routes a request to the agent of an allocation's node.
-pub(crate) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_alloc(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node = node_of(app, request, id).await?;
     ask_agent(app, request, node).await
 }
@@ -93,13 +93,13 @@ fn with_canonical_body<T: Serialize>(request: &Request, body: &T) -> Result<Requ
 }
 
 /// `PUT /v1/client/allocation/:alloc/signal`
-pub(crate) async fn signal(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn signal(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: AllocSignalRequest = decoded(api::json::from_slice(&request.body))?;
     of_alloc(app, &with_canonical_body(request, &body)?, id).await
 }
 
 /// `PUT /v1/client/allocation/:alloc/restart`; the body may be left out.
-pub(crate) async fn restart(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn restart(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: AllocRestartRequest = match api::json::from_slice(&request.body) {
         Err(JsonError::Empty) => AllocRestartRequest::default(),
         body => decoded(body)?,
@@ -108,17 +108,17 @@ pub(crate) async fn restart(app: &Arc<App>, request: &Request, id: &str) -> Resu
 }
 
 /// Documented allocation paths that are not implemented yet.
-pub(crate) async fn not_implemented(_: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn not_implemented(_: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotImplemented(request.path.clone()))
 }
 
 /// Unknown paths under an allocation.
-pub(crate) async fn no_resource(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn no_resource(_: &Arc<HttpApp>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotFound("resource not found".into()))
 }
 
 /// The node that a request names, or that of this process.
-fn target_node(app: &App, named: &str, unknown: fn(String) -> ApiError) -> Result<NodeId, ApiError> {
+fn target_node(app: &HttpApp, named: &str, unknown: fn(String) -> ApiError) -> Result<NodeId, ApiError> {
     if named.is_empty() {
         let local = app.options.local_agent.as_ref().and_then(|agent| agent.node_id());
         let none = || ApiError::BadRequest("No local Node and node_id not provided".into());
@@ -132,7 +132,7 @@ fn target_node(app: &App, named: &str, unknown: fn(String) -> ApiError) -> Resul
 }
 
 /// Routes a request to a node's agent. Adds `node_id`, because a forwarding server would default to its own node.
-async fn ask_node(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
+async fn ask_node(app: &Arc<HttpApp>, request: &Request, node: NodeId) -> Result<Response, ApiError> {
     if request.param("node_id") == node.text() {
         return ask_agent(app, request, node).await;
     }
@@ -143,19 +143,19 @@ async fn ask_node(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
 }
 
 /// `GET /v1/client/stats`
-pub(crate) async fn stats(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn stats(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let node = target_node(app, request.param("node_id"), ApiError::NotFound)?;
     ask_node(app, request, node).await
 }
 
 /// `GET /v1/client/gc`, and reading the metadata of a node.
-pub(crate) async fn of_node(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn of_node(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let node = target_node(app, request.param("node_id"), ApiError::Server)?;
     ask_node(app, request, node).await
 }
 
 /// `POST /v1/client/metadata`
-pub(crate) async fn apply_metadata(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn apply_metadata(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: NodeMetaApplyRequest = api::json::from_slice(&request.body)?;
     let named = if body.node_id.is_empty() { request.param("node_id") } else { &body.node_id };
     let node = target_node(app, named, ApiError::Server)?;
@@ -163,7 +163,7 @@ pub(crate) async fn apply_metadata(app: &Arc<App>, request: &Request) -> Result<
 }
 
 /// `POST /v1/client/identity/renew`; the body may be left out.
-pub(crate) async fn renew_identity(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn renew_identity(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: api::client::NodeIdentityRenewRequest = match api::json::from_slice(&request.body) {
         Err(JsonError::Empty) => Default::default(),
         body => body?,
@@ -226,7 +226,7 @@ pub(crate) fn parse_exec_request(request: &Request) -> Result<Request, ApiError>
 }
 
 /// Rejects an exec or action request that is not a WebSocket upgrade.
-pub(crate) async fn without_socket(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn without_socket(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     if app.acls_enabled() {
         return Err(ApiError::Server("websocket connection not found in context".into()));
     }
@@ -238,7 +238,7 @@ pub(crate) async fn without_socket(app: &Arc<App>, request: &Request) -> Result<
 }
 
 /// Opens an exec stream to the allocation in the path.
-pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Result<ExecStream, ApiError> {
+pub(crate) async fn open_exec_stream(app: &Arc<HttpApp>, request: &Request) -> Result<ExecStream, ApiError> {
     if request.path.starts_with(super::ui::sockets::PREFIX) {
         return super::ui::sockets::open(app, request).await;
     }
@@ -267,6 +267,6 @@ pub(crate) async fn open_exec_stream(app: &Arc<App>, request: &Request) -> Resul
     }
     let stream = app.open_exec_stream(request, node).await?;
     let permit =
-        Permit { app: app.clone(), request: request.clone(), rule: &Rule::Exec, subject: id.to_owned() };
+        Permit { app: app.shared(), request: request.clone(), rule: &Rule::Exec, subject: id.to_owned() };
     Ok(if app.acls_enabled() { guard::until_ended(permit, stream) } else { stream })
 }

@@ -12,12 +12,12 @@ use http::StatusCode;
 use state::{State, Table};
 use tokio::time::{Instant, sleep};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 /// A waiting read rests this many times as long as its last look took, so that large answers cannot fill a processor.
 const REST_FACTOR: u32 = 20;
@@ -25,7 +25,7 @@ const REST_FACTOR: u32 = 20;
 const REST_MIN: Duration = Duration::from_millis(20);
 
 /// `node_id` names the node that `agent/…` is about.
-pub(crate) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     let rights = &request.caller.rights;
     require(
         app.state()
@@ -69,7 +69,7 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Resul
 }
 
 fn read_catalog(
-    app: &App,
+    app: &HttpApp,
     request: &Request,
     state: &State,
     path: &str,
@@ -89,7 +89,7 @@ fn read_catalog(
 }
 
 async fn read_keys(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     state: &State,
     key: &str,

@@ -12,15 +12,15 @@ use http::StatusCode;
 use model::csi::VolumeKey;
 use state::{State, Table};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
 use crate::csi_view;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 pub(crate) use change::{create, delete, deregister, detach, register};
 pub(crate) use provider::{create_snapshots, delete_snapshot, external_volumes, snapshots};
 
@@ -29,7 +29,7 @@ pub(crate) const LIST: &[Capability] =
     &[Capability::CsiListVolume, Capability::CsiReadVolume, Capability::CsiMountVolume, Capability::ListJobs];
 
 /// `GET /v1/volumes?type=csi`
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
     require(rights.namespace(namespace, LIST))?;
     blocking::read(app, request, &[Table::Volumes], |state, options| {
@@ -65,7 +65,7 @@ fn volumes_of_node(state: &State, id: &str) -> BTreeSet<VolumeKey> {
     claimed.chain(state.volumes_attached_to(node).cloned()).collect()
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Volumes], |state, _| {
         let index = state.table_index(Table::Volumes);
         match state.csi_volume(&key_of(request, id)) {
@@ -83,7 +83,7 @@ fn key_of(request: &Request, id: &str) -> VolumeKey {
 /// What a plugin's counts follow from.
 const PLUGIN_TABLES: &[Table] = &[Table::Volumes, Table::Jobs];
 
-pub(crate) async fn plugins(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn plugins(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     match request.param("type") {
         "csi" => {}
         "" => return Ok(Response::json(&[(); 0], request.params.pretty())),
@@ -100,7 +100,7 @@ pub(crate) async fn plugins(app: &Arc<App>, request: &Request) -> Result<Respons
     .await
 }
 
-pub(crate) async fn plugin(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn plugin(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, PLUGIN_TABLES, |state, _| {
         if !state.plugin_ids().contains(id) {
             return Found::missing("plugin not found", state.table_index(Table::Volumes));

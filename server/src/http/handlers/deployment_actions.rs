@@ -9,23 +9,23 @@ use api::actions::{
 use model::id::{AllocId, DeploymentId, EvalId};
 use state::{Answer, DeploymentAction, Operation, Refusal};
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::lookup;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn fail(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn fail(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     change(app, request, known(app, request, id)?, DeploymentAction::Fail).await
 }
 
-pub(crate) async fn pause(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn pause(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentPauseRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let action = if body.pause { DeploymentAction::Pause } else { DeploymentAction::Resume };
     change(app, request, known(app, request, id)?, action).await
 }
 
-pub(crate) async fn promote(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn promote(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentPromoteRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let action = DeploymentAction::Promote { all: body.all, groups: body.groups.unwrap_or_default() };
@@ -33,7 +33,7 @@ pub(crate) async fn promote(app: &Arc<App>, request: &Request, id: &str) -> Resu
 }
 
 /// As in Nomad's free edition, an active deployment of one region gets a response of zero values.
-pub(crate) async fn unblock(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn unblock(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentUnblockRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let id = known(app, request, id)?;
@@ -47,7 +47,7 @@ pub(crate) async fn unblock(app: &Arc<App>, request: &Request, id: &str) -> Resu
     Ok(Response::json(&nothing, request.params.pretty()).with_header("x-nomad-index", 0))
 }
 
-pub(crate) async fn health(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DeploymentAllocHealthRequest = api::json::from_slice(&request.body)?;
     same(&body.deployment_id, id)?;
     let (healthy, unhealthy) = (body.healthy.unwrap_or_default(), body.unhealthy.unwrap_or_default());
@@ -77,7 +77,7 @@ fn same(named: &str, id: &str) -> Result<(), ApiError> {
     }
 }
 
-fn known(app: &App, request: &Request, id: &str) -> Result<DeploymentId, ApiError> {
+fn known(app: &HttpApp, request: &Request, id: &str) -> Result<DeploymentId, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing deployment ID".into()));
     }
@@ -89,7 +89,7 @@ fn known(app: &App, request: &Request, id: &str) -> Result<DeploymentId, ApiErro
 }
 
 async fn change(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     id: DeploymentId,
     action: DeploymentAction,

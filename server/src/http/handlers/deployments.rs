@@ -7,18 +7,18 @@ use model::id::DeploymentId;
 use state::Table;
 
 use super::jobs::key_of;
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
 use crate::http::page::{self, Page, seek};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Deployments];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     lookup::bare_prefix(request.params.get("prefix").unwrap_or_default())?;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
@@ -33,7 +33,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing deployment ID".into()));
     }
@@ -47,7 +47,7 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
     .await
 }
 
-pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let all = request.params.flag("all").unwrap_or(false);
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, incarnation) = key_of(state, options, id);
@@ -62,7 +62,11 @@ pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Resul
 }
 
 /// The newest deployment; without one the answer is `null`, not 404.
-pub(crate) async fn latest_of_job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn latest_of_job(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, _) = key_of(state, options, id);
         let latest = state.latest_deployment(&key).map(|deployment| Deployment::from(&**deployment));

@@ -8,15 +8,15 @@ use model::{ClientStatus, Evaluation, JobStatus};
 use state::{Answer, Operation, State, Table};
 
 use super::evaluations::filter_view;
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
 use crate::http::page::parse_filter;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
-pub(crate) async fn count(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn count(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Evals], |state, options| {
         let index = state.table_index(Table::Evals);
         let namespace = namespace_or_default(options.namespace.as_deref());
@@ -34,7 +34,7 @@ pub(crate) async fn count(app: &Arc<App>, request: &Request) -> Result<Response,
 }
 
 /// Removes evaluations, by id or by filter, while the broker is paused.
-pub(crate) async fn delete(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: EvalDeleteRequest = api::json::from_slice(&request.body)?;
     let named = body.eval_ids.unwrap_or_default();
     match (named.is_empty(), body.filter.is_empty()) {

@@ -7,18 +7,18 @@ use model::id::EvalId;
 use state::{State, Table};
 
 use super::jobs::key_of;
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
 use crate::http::page::{self, Page, seek};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Evals];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default().to_owned();
     let (job, status) = (text("job"), text("status"));
     let narrowed = !job.is_empty() || !status.is_empty();
@@ -42,7 +42,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
     let related = request.params.flag("related").unwrap_or(false);
     blocking::read(app, request, &TABLES, |state, _| {
@@ -91,7 +91,7 @@ fn related_to(state: &State, eval: &model::Evaluation) -> Vec<serde_json::Value>
     state.evals_of_job(&eval.job_key()).filter(linked).map(stub).collect()
 }
 
-pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, _) = key_of(state, options, id);
         let evals: Vec<_> = state.evals_of_job(&key).map(|eval| Evaluation::from(&**eval)).collect();

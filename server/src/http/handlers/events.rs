@@ -15,13 +15,13 @@ use serde_json::{Value, json};
 use state::{Event, State};
 use tokio::time::Instant;
 
-use crate::app::App;
-use crate::app::access::Denial;
-use crate::app::jobs::namespace_or_default;
 use crate::csi_view;
-use crate::error::ApiError;
-use crate::events::CommandEvents;
-use crate::message::{Body, Request, Response};
+use crate::http::HttpApp;
+use app::access::Denial;
+use app::error::ApiError;
+use app::events::CommandEvents;
+use app::jobs::namespace_or_default;
+use app::message::{Body, Request, Response};
 
 /// Interval between heartbeat lines.
 const HEARTBEAT: Duration = Duration::from_secs(30);
@@ -47,7 +47,7 @@ struct Line {
 
 /// A subscriber and its position in the stream.
 struct Subscriber {
-    app: Arc<App>,
+    app: Arc<HttpApp>,
     subscription: Subscription,
     /// Sequence number of the next command to send.
     number: u64,
@@ -78,7 +78,7 @@ impl Subscriber {
     }
 }
 
-pub(crate) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     if app.options.limits.event_buffer.is_none() {
         return Err(ApiError::Server("the event stream is off: server.enable_event_broker is false".into()));
     }

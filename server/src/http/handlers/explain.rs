@@ -13,17 +13,17 @@ use model::{Allocation, Evaluation};
 use state::{State, Table};
 
 use super::jobs::key;
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 5] = [Table::Jobs, Table::Allocs, Table::Evals, Table::Nodes, Table::Deployments];
 
-pub(crate) async fn job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
         Some(job) => {
             let mut explanation = job::explanation(state, job);
@@ -35,7 +35,11 @@ pub(crate) async fn job(app: &Arc<App>, request: &Request, id: &str) -> Result<R
     .await
 }
 
-pub(crate) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn evaluation(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     let id = EvalId(lookup::id(id, "failed to lookup eval: eval")?);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.eval(id).filter(|eval| request.allows(&eval.namespace)) {
@@ -50,7 +54,7 @@ pub(crate) async fn evaluation(app: &Arc<App>, request: &Request, id: &str) -> R
 }
 
 /// Reports what would move and what would not fit after a hypothetical change.
-pub(crate) async fn what_if(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn what_if(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: WhatIfRequest = api::json::from_slice(&request.body)?;
     if let Some(job) = &body.job {
         require(request.allows(namespace_or_default(job.namespace.as_deref())))?;

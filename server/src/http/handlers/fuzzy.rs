@@ -9,17 +9,17 @@ use model::{Job, Task};
 use state::{State, Table};
 
 use super::search::{contexts, in_context, may_search};
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::limits::SearchLimits;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::limits::SearchLimits;
+use app::message::{Request, Response};
 
 /// Contexts whose objects have only an id, and are searched by id prefix.
 const BY_PREFIX: [&str; 5] = ["evals", "deployment", "volumes", "scaling_policy", "host_volumes"];
 
-pub(crate) async fn search(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn search(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: FuzzySearchRequest = api::json::from_slice(&request.body)?;
     let SearchLimits { fuzzy, text_min, objects_max, matches_max } = app.options.limits.search;
     if !fuzzy {

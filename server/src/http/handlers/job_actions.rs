@@ -13,14 +13,14 @@ use serde::Serialize;
 use state::Table;
 
 use super::jobs::{key, register_response};
-use crate::app::App;
-use crate::app::dispatch::ChildJob;
-use crate::app::job_operations::check_scaling_request;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::pipeline::destination;
-use crate::message::{Request, Response};
+use app::dispatch::ChildJob;
+use app::error::ApiError;
+use app::job_operations::check_scaling_request;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 fn key_of(request: &Request, id: &str) -> JobKey {
     JobKey::new(namespace_or_default(request.namespace()), id)
@@ -35,7 +35,11 @@ fn bad(text: &str) -> ApiError {
 }
 
 /// Returns the source of a job version.
-pub(crate) async fn submission(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn submission(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     let version = request.param("version").parse::<u64>();
     let version = version.map_err(|_| bad("Unable to parse job submission version parameter"))?;
     blocking::read(app, request, &[Table::Jobs], |state, options| {
@@ -48,7 +52,7 @@ pub(crate) async fn submission(app: &Arc<App>, request: &Request, id: &str) -> R
     .await
 }
 
-pub(crate) async fn revert(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn revert(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: RevertRequest = api::json::from_slice(&request.body)?;
     same_job(&body.job_id, id)?;
     let written = app.jobs().revert_job(&request.caller, &key_of(request, id), &body).await?;
@@ -65,7 +69,7 @@ fn same_job(named: &str, id: &str) -> Result<(), ApiError> {
     }
 }
 
-pub(crate) async fn stable(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn stable(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: StableRequest = api::json::from_slice(&request.body)?;
     same_job(&body.job_id, id)?;
     let written = app.jobs().mark_stable(key_of(request, id), body.job_version, body.stable).await?;
@@ -74,7 +78,7 @@ pub(crate) async fn stable(app: &App, request: &Request, id: &str) -> Result<Res
 }
 
 /// Runs a registration as a dry run.
-pub(crate) async fn plan(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn plan(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let mut body: PlanRequest = api::json::from_slice(&request.body)?;
     destination::settle(app, request, &body.region, &mut body.job);
     if body.job.as_ref().is_some_and(|job| job.id.as_deref() != Some(id)) {
@@ -84,7 +88,7 @@ pub(crate) async fn plan(app: &App, request: &Request, id: &str) -> Result<Respo
     Ok(answer(request, &plan, plan.index))
 }
 
-pub(crate) async fn evaluate(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn evaluate(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let mut force = false;
     if !request.body.is_empty() {
         let body: EvaluateRequest = api::json::from_slice(&request.body)?;
@@ -98,7 +102,7 @@ pub(crate) async fn evaluate(app: &App, request: &Request, id: &str) -> Result<R
     Ok(answer(request, &register_response(&written), written.index))
 }
 
-pub(crate) async fn scale(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn scale(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: ScaleRequest = api::json::from_slice(&request.body)?;
     check_scaling_request(&body).map_err(ApiError::BadRequest)?;
     app.access().accepts_jobs_from(&request.caller)?;
@@ -107,7 +111,7 @@ pub(crate) async fn scale(app: &App, request: &Request, id: &str) -> Result<Resp
     Ok(answer(request, &body, written.index))
 }
 
-pub(crate) async fn dispatch(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn dispatch(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: DispatchRequest = api::json::from_slice(&request.body)?;
     if !body.job_id.is_empty() {
         same_job(&body.job_id, id)?;
@@ -117,7 +121,11 @@ pub(crate) async fn dispatch(app: &App, request: &Request, id: &str) -> Result<R
 }
 
 /// The body is the payload itself.
-pub(crate) async fn dispatch_payload(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn dispatch_payload(
+    app: &HttpApp,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     let body = DispatchRequest { payload: request.body.to_vec().into(), ..DispatchRequest::default() };
     app.access().accepts_jobs_from(&request.caller)?;
     launched(request, app.jobs().dispatch_job(&key_of(request, id), body, token(request)).await?)
@@ -138,7 +146,7 @@ fn launched(request: &Request, child: ChildJob) -> Result<Response, ApiError> {
     Ok(answer(request, &body, child.index))
 }
 
-pub(crate) async fn force_periodic(app: &App, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn force_periodic(app: &HttpApp, request: &Request, id: &str) -> Result<Response, ApiError> {
     let child = app.jobs().force_periodic(&key_of(request, id)).await?;
     let body = PeriodicForceResponse {
         eval_id: child.eval_id.text(),
@@ -148,7 +156,12 @@ pub(crate) async fn force_periodic(app: &App, request: &Request, id: &str) -> Re
     Ok(answer(request, &body, child.index))
 }
 
-pub(crate) async fn tag(app: &App, request: &Request, id: &str, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn tag(
+    app: &HttpApp,
+    request: &Request,
+    id: &str,
+    name: &str,
+) -> Result<Response, ApiError> {
     let body: TagRequest = match request.body.is_empty() {
         true => TagRequest::default(),
         false => api::json::from_slice(&request.body)?,
@@ -162,19 +175,24 @@ pub(crate) async fn tag(app: &App, request: &Request, id: &str, name: &str) -> R
     Ok(answer(request, &body, index))
 }
 
-fn tagged_time(app: &App, key: &JobKey, name: &str) -> i64 {
+fn tagged_time(app: &HttpApp, key: &JobKey, name: &str) -> i64 {
     let versions = app.state().job_versions(key);
     let tags = versions.iter().filter_map(|job| job.version_tag.as_ref());
     tags.filter(|tag| tag.name == name).map(|tag| tag.tagged_time_ns).next().unwrap_or(0)
 }
 
-pub(crate) async fn untag(app: &App, request: &Request, id: &str, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn untag(
+    app: &HttpApp,
+    request: &Request,
+    id: &str,
+    name: &str,
+) -> Result<Response, ApiError> {
     let written = app.jobs().untag_job(key_of(request, id), name).await?;
     Ok(answer(request, &TagResponse { index: written.index, ..TagResponse::default() }, written.index))
 }
 
 /// Lists the actions defined in the job's tasks.
-pub(crate) async fn actions(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn actions(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let Some(job) = state.job(&key(options, id)) else {
             let unknown = ApiError::Server(format!("Unknown job \"{id}\""));

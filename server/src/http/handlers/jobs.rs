@@ -10,25 +10,25 @@ use api::query::ReadOptions;
 use model::id::JobKey;
 use state::{State, Table};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::admission::check_eval_priority;
-use crate::app::jobs::{JobWriteResult, namespace_or_default};
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token, seek};
 use crate::http::pipeline::destination;
-use crate::job_summary::summary_of;
 use crate::json_cache;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::admission::check_eval_priority;
+use app::error::ApiError;
+use app::job_summary::summary_of;
+use app::jobs::{JobWriteResult, namespace_or_default};
+use app::message::{Request, Response};
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
     blocking::read_encoded(app, request, &tables, |state, options| {
         let show = |(job, summary): Listed<'_>| match place_of(state, job) {
-            None => app.answers.json_cache.stub(job, summary, meta),
+            None => app.json_cache.stub(job, summary, meta),
             queue_position => json_cache::encoded(&JobStub {
                 queue_position,
                 ..JobStub::new(job, summary_of(job, summary), meta)
@@ -77,12 +77,16 @@ pub(super) fn filter_view<'a>() -> FilterView<Listed<'a>> {
 }
 
 /// Registers the job in the body.
-pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn register(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     update(app, request, "").await
 }
 
 /// Registers the job in the body. Its id must equal `path_id`, unless that is empty.
-pub(crate) async fn update(app: &Arc<App>, request: &Request, path_id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn update(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    path_id: &str,
+) -> Result<Response, ApiError> {
     let mut body: RegisterRequest = api::json::from_slice(&request.body)?;
     destination::settle(app, request, &body.region, &mut body.job);
     if let Some(order) = request.copy_order() {
@@ -123,7 +127,11 @@ pub(crate) fn register_response(written: &JobWriteResult) -> RegisterResponse {
     }
 }
 
-pub(crate) async fn deregister(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn deregister(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     if id.is_empty() {
         return Err(ApiError::Server("missing job ID for deregistering".into()));
     }
@@ -182,12 +190,12 @@ pub(crate) async fn deregister(app: &Arc<App>, request: &Request, id: &str) -> R
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read_encoded(app, request, &[Table::Jobs], |state, options| {
         match state.job(&key(options, id)) {
             Some(job) => {
                 let value = match place_of(state, job) {
-                    None => app.answers.json_cache.job(job),
+                    None => app.json_cache.job(job),
                     queue_position => json_cache::encoded(&Job { queue_position, ..Job::from(&**job) }),
                 };
                 Found { value, index: job.modify_index, next_token: None }
@@ -198,7 +206,7 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<
     .await
 }
 
-pub(crate) async fn summary(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn summary(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::JobSummaries], |state, options| {
         let key = key(options, id);
         match (state.job(&key), state.job_summary(&key)) {
@@ -209,7 +217,7 @@ pub(crate) async fn summary(app: &Arc<App>, request: &Request, id: &str) -> Resu
     .await
 }
 
-pub(crate) async fn versions(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn versions(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let diffs = request.params.flag("diffs")?;
     let base = match request.param("diff_version") {
         "" => None,

@@ -8,14 +8,14 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use state::{Operation, Table};
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::RootKeys];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     app.keys().await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
         let keys: Vec<RootKey> = state.root_keys().map(|key| shown(key)).collect();
@@ -25,7 +25,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// Creates a new active key. With `full`, all variables are re-encrypted in the background.
-pub(crate) async fn rotate(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn rotate(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let full = request.params.flag("full")?;
     for parameter in ["prepublish", "publish_time"] {
         let value = request.params.get(parameter).unwrap_or_default();
@@ -44,7 +44,7 @@ pub(crate) async fn rotate(app: &Arc<App>, request: &Request) -> Result<Response
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", index))
 }
 
-pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let _ = request;
     if id.is_empty() {
         return Err(ApiError::BadRequest("missing keyring key ID".into()));
@@ -66,7 +66,7 @@ fn shown(key: &model::RootKey) -> RootKey {
 }
 
 /// Returns the public keys. Waits until a leader has created one, so clients also use this as a readiness check.
-pub(crate) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn jwks(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     app.keys().await_root_key().await;
     blocking::read(app, request, &TABLES, |state, _| {
         let key = |key: &Arc<model::RootKey>| Jwk {
@@ -89,7 +89,7 @@ pub(crate) async fn jwks(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// A signed token that introduces a new client node.
-pub(crate) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn introduction(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: IntroductionRequest = api::json::from_slice(&request.body)?;
     let ttl_ns =
         u64::try_from(body.ttl.0).map_err(|_| ApiError::BadRequest("TTL must not be negative".to_owned()))?;
@@ -101,6 +101,6 @@ pub(crate) async fn introduction(app: &Arc<App>, request: &Request) -> Result<Re
 }
 
 /// OIDC discovery needs an issuer, which cannot be configured.
-pub(crate) async fn discovery(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn discovery(_: &Arc<HttpApp>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotFound("OIDC Discovery endpoint disabled".into()))
 }

@@ -14,10 +14,10 @@ use http::StatusCode;
 use runtime::trace::{Monitor, MonitorError};
 
 use super::client;
-use crate::app::App;
-use crate::app::forward::{ForwardResult, HOPS_MAX};
-use crate::error::ApiError;
-use crate::message::{Body, Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::forward::{ForwardResult, HOPS_MAX};
+use app::message::{Body, Request, Response};
 
 /// Idle time after which a stream sends a heartbeat frame.
 const HEARTBEAT: Duration = Duration::from_secs(1);
@@ -26,7 +26,7 @@ pub(crate) const NO_EXPORT_OF_CLIENTS: ApiError = ApiError::Unsupported(
     "only servers export their log file: follow a client agent's log with `monitor -node-id`",
 );
 
-pub(crate) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn stream(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default();
     let level = if text("log_level").is_empty() { "INFO" } else { text("log_level") };
     let json = flag(request, "log_json", "Unknown option for log json")?;
@@ -45,7 +45,7 @@ pub(crate) async fn stream(app: &Arc<App>, request: &Request) -> Result<Response
 }
 
 /// Returns the current contents of a server's `log_file`.
-pub(crate) async fn export(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn export(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let bad = |text: &str| Err(ApiError::BadRequest(text.to_owned()));
     let plain = flag(request, "plain", "Unknown option for plain")?;
     match (flag(request, "on_disk", "Unknown value for on-disk")?, request.param("service_name")) {
@@ -84,7 +84,7 @@ fn streamed(plain: bool, body: BoxStream<'static, io::Result<Bytes>>) -> Respons
 }
 
 /// True when the request names a node that is not in this process.
-fn names_other_node(app: &App, request: &Request) -> Result<bool, ApiError> {
+fn names_other_node(app: &HttpApp, request: &Request) -> Result<bool, ApiError> {
     let node = request.param("node_id");
     if !node.is_empty() && !request.param("server_id").is_empty() {
         return Err(ApiError::BadRequest("Cannot target node and server simultaneously".into()));
@@ -94,7 +94,7 @@ fn names_other_node(app: &App, request: &Request) -> Result<bool, ApiError> {
 }
 
 /// Forwards the request if it names another server.
-async fn from_other_server(app: &Arc<App>, request: &Request) -> Result<Option<Response>, ApiError> {
+async fn from_other_server(app: &Arc<HttpApp>, request: &Request) -> Result<Option<Response>, ApiError> {
     let other = other_server(app, request.param("server_id"))?;
     let Some(member) = other.filter(|_| request.hops < HOPS_MAX) else { return Ok(None) };
     match app.forward_to(&member, request).await? {
@@ -104,7 +104,7 @@ async fn from_other_server(app: &Arc<App>, request: &Request) -> Result<Option<R
 }
 
 /// Resolves `server_id` to a member. `None` if it is this server.
-fn other_server(app: &App, asked: &str) -> Result<Option<raft::Member>, ApiError> {
+fn other_server(app: &HttpApp, asked: &str) -> Result<Option<raft::Member>, ApiError> {
     let members = app.raft.members();
     let leader = app.leadership.borrow().leader.as_ref().map(|leader| leader.id);
     let named = |member: &&raft::Member| {

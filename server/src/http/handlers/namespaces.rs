@@ -8,16 +8,16 @@ use model::job::validate::Faults;
 use state::shared::{SharedKey, SharedKind};
 use state::{Operation, Table};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Namespaces];
 
 /// Lists namespaces. As in Nomad, filters and pagination are ignored.
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let namespaces: Vec<_> = state
             .namespaces(&options.prefix)
@@ -29,7 +29,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     require(request.caller.rights.anything_in(Scope::Namespace, name))?;
     blocking::read(app, request, &TABLES, |state, _| match state.namespace(name) {
@@ -40,17 +40,17 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
 }
 
 /// Creates or replaces the namespace in the body.
-pub(crate) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     put_named(app, request, None).await
 }
 
 /// Like [`put`], but the name in the body must match the path.
-pub(crate) async fn put_at(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn put_at(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     put_named(app, request, Some(name)).await
 }
 
-async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Result<Response, ApiError> {
+async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) -> Result<Response, ApiError> {
     let body: Namespace = api::json::from_slice(&request.body)?;
     if path.is_some_and(|path| path != body.name) {
         return Err(ApiError::BadRequest("Namespace name does not match request path".into()));
@@ -89,7 +89,7 @@ fn not_built(body: &Namespace) -> Vec<String> {
     rules.into_iter().filter(|(is_set, _)| *is_set).map(|(_, fault)| fault.to_owned()).collect()
 }
 
-pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, _: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     app.regions().require_unused_abroad(&SharedKey(SharedKind::Namespace, name.to_owned())).await?;
     let written = app.operate(Operation::DeleteNamespace { name: name.to_owned() }).await?;

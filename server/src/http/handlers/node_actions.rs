@@ -8,13 +8,13 @@ use model::id::{EvalId, NodeId};
 use model::node::Eligibility;
 use state::{Answer, Command, Operation};
 
-use crate::app::App;
-use crate::app::operations::{Operated, operated};
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::lookup;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
+use app::operations::{Operated, operated};
 
-pub(crate) async fn drain(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn drain(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let body: NodeUpdateDrainRequest = api::json::from_slice(&request.body)?;
     let node_id = target_node(&body.node_id, id)?;
     let drain = body.drain_spec.map(|spec| DrainStrategy {
@@ -35,7 +35,11 @@ pub(crate) async fn drain(app: &Arc<App>, request: &Request, id: &str) -> Result
     Ok(changed(request, &done))
 }
 
-pub(crate) async fn eligibility(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn eligibility(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     let body: NodeUpdateEligibilityRequest = api::json::from_slice(&request.body)?;
     let eligibility = match body.eligibility.as_str() {
         "eligible" => Eligibility::Eligible,
@@ -54,13 +58,13 @@ pub(crate) async fn eligibility(app: &Arc<App>, request: &Request, id: &str) -> 
     Ok(changed(request, &operated(committed.index, committed.outcome)?))
 }
 
-pub(crate) async fn evaluate(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn evaluate(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node_id = NodeId(lookup::id(id, "node")?);
     let done = app.operate(Operation::EvaluateNode { node_id, seed: app.seed() }).await?;
     Ok(updated(request, &done))
 }
 
-pub(crate) async fn purge(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn purge(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node_id = NodeId(lookup::id(id, "node")?);
     let done = app.operate(Operation::PurgeNode { node_id, seed: app.seed() }).await?;
     Ok(updated(request, &done))

@@ -12,19 +12,19 @@ use state::{Operation, Table};
 
 use super::jobs;
 use super::nodes::{self, StubFields};
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
-use crate::job_summary::summary_of;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::job_summary::summary_of;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::NodePools];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let mut pools: Vec<_> = state
             .node_pools(&options.prefix)
@@ -44,7 +44,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     blocking::read(app, request, &TABLES, |state, _| match state.node_pool(name) {
         Some(pool) => Found::new(NodePool::from(&**pool), pool.modify_index),
@@ -54,17 +54,17 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
 }
 
 /// Creates or replaces the pool in the body.
-pub(crate) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     put_named(app, request, None).await
 }
 
 /// Like [`put`], but the name in the body must match the path.
-pub(crate) async fn put_at(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn put_at(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     put_named(app, request, Some(name)).await
 }
 
-async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Result<Response, ApiError> {
+async fn put_named(app: &Arc<HttpApp>, request: &Request, path: Option<&str>) -> Result<Response, ApiError> {
     let body: NodePool = api::json::from_slice(&request.body)?;
     if path.is_some_and(|path| path != body.name) {
         return Err(ApiError::BadRequest("Node pool name does not match request path".into()));
@@ -87,7 +87,7 @@ async fn put_named(app: &Arc<App>, request: &Request, path: Option<&str>) -> Res
     Ok(Response::written(written.index))
 }
 
-pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, _: &Request, name: &str) -> Result<Response, ApiError> {
     named(name)?;
     app.regions().require_unused_abroad(&SharedKey(SharedKind::NodePool, name.to_owned())).await?;
     let written = app.operate(Operation::DeleteNodePool { name: name.to_owned() }).await?;
@@ -95,7 +95,7 @@ pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Re
 }
 
 /// Lists a pool's nodes. An unknown pool yields an empty list at index 0.
-pub(crate) async fn nodes(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn nodes(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let shown = StubFields::of(request)?;
     blocking::read(app, request, &[Table::Nodes, Table::NodePools], |state, options| {
         let index = match state.node_pool(name) {
@@ -115,7 +115,7 @@ pub(crate) async fn nodes(app: &Arc<App>, request: &Request, name: &str) -> Resu
 }
 
 /// Lists a pool's jobs. An unknown pool yields an empty list at index 0.
-pub(crate) async fn jobs(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn jobs(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let meta = request.params.flag("meta")?;
     let tables = [Table::Jobs, Table::JobSummaries];
     blocking::read(app, request, &tables, |state, options| {

@@ -6,17 +6,17 @@ use api::nodes::{Node, NodeStub};
 use model::id::NodeId;
 use state::Table;
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
 use crate::http::page::{self, Page, Token, seek};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Nodes];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (shown, prefix) = (StubFields::of(request)?, request.params.get("prefix").unwrap_or_default());
     lookup::prefix(prefix, "node")?;
     blocking::read(app, request, &TABLES, |state, options| {
@@ -27,7 +27,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = NodeId(lookup::id(id, "node")?);
     blocking::read(app, request, &TABLES, |state, _| match state.node(id) {
         Some(node) => Found::new(Node::from(&**node), node.modify_index),

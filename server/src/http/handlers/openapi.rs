@@ -5,15 +5,15 @@ use std::sync::{Arc, LazyLock};
 use bytes::Bytes;
 use http::StatusCode;
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::routes;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// Built once, because the route table is constant.
 static DOCUMENT: LazyLock<Bytes> = LazyLock::new(|| routes::openapi_document().to_string().into());
 
 /// OpenAPI 3.1, made from the route table and the types of the API.
-pub(crate) async fn document(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn document(_: &Arc<HttpApp>, _: &Request) -> Result<Response, ApiError> {
     Ok(Response::typed(StatusCode::OK, "application/json", DOCUMENT.clone()))
 }

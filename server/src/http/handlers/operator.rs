@@ -6,12 +6,12 @@ use api::agent::{RaftConfiguration, RaftServer};
 use api::replication::ReplicationStatus;
 use http::StatusCode;
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::pipeline::router::{NO_LEADER_LIMIT, RETRY};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn leader(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn leader(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let known = async {
         let mut leadership = app.leadership.clone();
         loop {
@@ -28,23 +28,23 @@ pub(crate) async fn leader(app: &Arc<App>, request: &Request) -> Result<Response
     Ok(Response::json(&address, request.params.pretty()))
 }
 
-pub(crate) async fn peers(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn peers(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
     addresses.sort();
     Ok(Response::json(&addresses, request.params.pretty()))
 }
 
-pub(crate) async fn regions(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn regions(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     Ok(Response::json(&app.regions().alive(), request.params.pretty()))
 }
 
-pub(crate) async fn replication(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn replication(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let authoritative_region = app.regions().followed().unwrap_or_default().to_owned();
     let status = ReplicationStatus { authoritative_region, ..app.leader.replication.lock().clone() };
     Ok(Response::json(&status, request.params.pretty()))
 }
 
-pub(crate) async fn raft_configuration(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let leader = app.working_leader().map(|leader| leader.id);
     let server = |member: raft::Member| RaftServer {
         id: member.id.to_string(),
@@ -58,7 +58,7 @@ pub(crate) async fn raft_configuration(app: &Arc<App>, request: &Request) -> Res
     Ok(Response::json(&RaftConfiguration { servers, index: 0 }, request.params.pretty()))
 }
 
-pub(crate) async fn metrics(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn metrics(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     publish_gauges(app);
     match request.params.get("format") {
         Some("prometheus") if app.options.prometheus => Ok(Response::typed(
@@ -74,7 +74,7 @@ pub(crate) async fn metrics(app: &Arc<App>, request: &Request) -> Result<Respons
 }
 
 /// Sets the gauges that are cheaper to compute on demand than to maintain.
-fn publish_gauges(app: &App) {
+fn publish_gauges(app: &HttpApp) {
     let state = app.state();
     let gauge = |name: &str, value: f64| app.metrics.gauge(name, &[]).set(value);
     gauge("nomad.state.index", state.index() as f64);

@@ -9,12 +9,12 @@ use api::operator::{
 use api::time::GoDuration;
 use state::{Answer, Operation, Table};
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn scheduler(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn scheduler(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Configurations], |state, _| {
         let config = state.scheduler_configuration();
         let index = config.modify_index;
@@ -27,7 +27,7 @@ pub(crate) async fn scheduler(app: &Arc<App>, request: &Request) -> Result<Respo
 }
 
 /// Replaces the configuration. Omitted settings are turned off.
-pub(crate) async fn set_scheduler(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn set_scheduler(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let parsing = |error: JsonError| ApiError::BadRequest(format!("Error parsing scheduler config: {error}"));
     let body: SchedulerConfiguration = api::json::from_slice(&request.body).map_err(parsing)?;
     let mut config = Box::new(body.into_model().map_err(ApiError::BadRequest)?);
@@ -38,14 +38,14 @@ pub(crate) async fn set_scheduler(app: &Arc<App>, request: &Request) -> Result<R
     Ok(Response::json(&answer, request.params.pretty()).with_header("x-nomad-index", done.index))
 }
 
-pub(crate) async fn autopilot(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn autopilot(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     request.params.read_options()?;
     let config = app.state().autopilot_configuration();
     Ok(Response::json(&Autopilot::from(&*config), request.params.pretty()))
 }
 
 /// Replaces the configuration. The answer is a bare `true` or `false`.
-pub(crate) async fn set_autopilot(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn set_autopilot(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let parsing = |error: JsonError| ApiError::BadRequest(format!("Error parsing autopilot config: {error}"));
     let body: Autopilot = api::json::from_slice(&request.body).map_err(parsing)?;
     let config = Box::new(model::AutopilotConfiguration::from(body));
@@ -55,7 +55,7 @@ pub(crate) async fn set_autopilot(app: &Arc<App>, request: &Request) -> Result<R
 }
 
 /// Reports the servers' health as this server sees it.
-pub(crate) async fn autopilot_health(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn autopilot_health(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let leader = app.working_leader().map(|leader| leader.id);
     let members = app.raft.members();
     let server = |member: &raft::Member| {
@@ -90,7 +90,7 @@ pub(crate) async fn autopilot_health(app: &Arc<App>, request: &Request) -> Resul
 }
 
 /// Nomad answers 404 for unsupported methods on these paths.
-pub(crate) async fn unknown_method(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn unknown_method(_: &Arc<HttpApp>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::NotFound("Invalid method".to_owned()))
 }
 

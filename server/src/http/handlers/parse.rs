@@ -6,16 +6,16 @@ use api::parse::ParseRequest;
 use jobspec::{Cancel, Given, Options};
 use serde_json::Value;
 
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// The file name shown in diagnostics.
 const NAME: &str = "input.hcl";
 /// Files that are evaluated at a time. Others wait, because raft needs the same pool of threads.
 static AT_ONCE: tokio::sync::Semaphore = tokio::sync::Semaphore::const_new(8);
 
-pub(crate) async fn job_file(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: ParseRequest = api::json::from_slice(&request.body)?;
     if body.job_hcl.is_empty() {
         return Err(ApiError::BadRequest("Job spec is empty".to_owned()));
@@ -35,7 +35,7 @@ pub(crate) async fn job_file(app: &Arc<App>, request: &Request) -> Result<Respon
     Ok(Response::json(&job, request.params.pretty()))
 }
 
-fn parse(app: &App, body: ParseRequest, cancel: &Cancel) -> Result<Value, ApiError> {
+fn parse(app: &HttpApp, body: ParseRequest, cancel: &Cancel) -> Result<Value, ApiError> {
     let variables = Given::File { name: NAME.to_owned(), text: body.variables };
     let options = Options {
         given: vec![variables],

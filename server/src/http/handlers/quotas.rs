@@ -10,38 +10,42 @@ use model::quota::{HOST_VOLUMES, VARIABLES, mebibytes};
 use serde::Serialize;
 use state::{Operation, State, Table};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 const SPEC_TABLES: &[Table] = &[Table::Namespaces];
 const USAGE_TABLES: &[Table] = &[Table::Namespaces, Table::Allocs, Table::Variables, Table::Nodes];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     all(app, request, SPEC_TABLES, |_, quota| QuotaSpec::from(quota)).await
 }
 
-pub(crate) async fn list_usages(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list_usages(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     all(app, request, USAGE_TABLES, usage).await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     one(app, request, name, SPEC_TABLES, |_, quota| QuotaSpec::from(quota)).await
 }
 
-pub(crate) async fn read_usage(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read_usage(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    name: &str,
+) -> Result<Response, ApiError> {
     one(app, request, name, USAGE_TABLES, usage).await
 }
 
 /// Creates or replaces the quota in the body.
-pub(crate) async fn put(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     put_at(app, request, "").await
 }
 
 /// Like [`put`], but the name in the body must match the path.
-pub(crate) async fn put_at(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+pub(crate) async fn put_at(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     let body: QuotaSpec = api::json::from_slice(&request.body)?;
     let name = body.name.clone();
     if !path.is_empty() && path != name {
@@ -53,12 +57,12 @@ pub(crate) async fn put_at(app: &Arc<App>, request: &Request, path: &str) -> Res
     Ok(Response::written(app.operate(Operation::PutQuota { quota }).await?.index))
 }
 
-pub(crate) async fn delete(app: &Arc<App>, _: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, _: &Request, name: &str) -> Result<Response, ApiError> {
     Ok(Response::written(app.operate(Operation::DeleteQuota { name: name.to_owned() }).await?.index))
 }
 
 async fn all<T: Serialize>(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     tables: &[Table],
     show: fn(&State, &Quota) -> T,
@@ -71,7 +75,7 @@ async fn all<T: Serialize>(
 }
 
 async fn one<T: Serialize>(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     name: &str,
     tables: &[Table],

@@ -6,13 +6,13 @@ use acl::Capability;
 use api::rebalance::RebalanceRequest;
 use model::id::JobKey;
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let id = request.params.get("job").filter(|id| !id.is_empty()).map(str::to_owned);
     // A job is looked up in one namespace, as everywhere else. Without one, all namespaces are meant.
     let namespace =
@@ -34,7 +34,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     Ok(Response::json(&listed, request.params.pretty()))
 }
 
-pub(crate) async fn begin(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn begin(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: RebalanceRequest = api::json::from_slice(&request.body)?;
     for agreed in &body.moves {
         require(request.caller.rights.namespace(&agreed.namespace, &[Capability::AllocLifecycle]))?;

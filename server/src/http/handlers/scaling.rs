@@ -7,15 +7,15 @@ use model::{ClientStatus, Job};
 use state::{State, Table};
 
 use super::jobs::key;
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 2] = [Table::Jobs, Table::Allocs];
 
-pub(crate) async fn status(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn status(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| match state.job(&key(options, id)) {
         Some(job) => Found::new(status_of(state, job), state.last_index(&TABLES)),
         None => Found::missing("job not found", state.table_index(Table::Jobs)),
@@ -51,7 +51,7 @@ fn status_of(state: &State, job: &Job) -> ScaleStatus {
     }
 }
 
-pub(crate) async fn policies(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn policies(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (job, kind) = (request.param("job"), request.param("type"));
     blocking::read(app, request, &[Table::Jobs], |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
@@ -70,7 +70,7 @@ pub(crate) async fn policies(app: &Arc<App>, request: &Request) -> Result<Respon
     .await
 }
 
-pub(crate) async fn policy(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn policy(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Jobs], |state, _| {
         let mut all = state
             .scaled_jobs()

@@ -7,13 +7,13 @@ use acl::{Capability, Rights, Scope};
 use api::search::{SearchRequest, SearchResponse};
 use state::{Seek, State, Table};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::lookup;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 /// Maximum number of matches per context.
 pub(crate) const MATCHES_MAX: usize = 20;
@@ -37,7 +37,7 @@ pub(crate) const CONTEXTS: [(&str, Option<Table>); 12] = [
 /// Contexts keyed by UUID. They are omitted from the response if the prefix cannot start a UUID.
 const IDS: [&str; 4] = ["allocs", "nodes", "evals", "deployment"];
 
-pub(crate) async fn by_prefix(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn by_prefix(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: SearchRequest = api::json::from_slice(&request.body)?;
     let contexts = contexts(request, &body.context)?;
     let tables: Vec<Table> = contexts.iter().filter_map(|(_, table)| *table).collect();

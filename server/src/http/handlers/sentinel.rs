@@ -5,12 +5,12 @@ use std::sync::Arc;
 use api::sentinel::{Policy, PolicyStub};
 use state::{State, Table};
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     require_acls(app)?;
     blocking::read(app, request, &[Table::Configurations], |state, options| {
         let policies = state.sentinel_policies(&options.prefix).map(|policy| PolicyStub::from(&**policy));
@@ -19,7 +19,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     require_acls_and_name(app, name)?;
     blocking::read(app, request, &[Table::Configurations], |state, _| match state.sentinel_policy(name) {
         Some(policy) => Found::new(Policy::from(&**policy), policy.modify_index),
@@ -28,23 +28,23 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Resul
     .await
 }
 
-pub(crate) async fn put(app: &App, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn put(app: &HttpApp, request: &Request, name: &str) -> Result<Response, ApiError> {
     Ok(Response::written(app.policies().put_policy(submitted(app, request, name)?).await?))
 }
 
-pub(crate) async fn delete(app: &App, _: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &HttpApp, _: &Request, name: &str) -> Result<Response, ApiError> {
     require_acls_and_name(app, name)?;
     Ok(Response::written(app.policies().delete_policy(name).await?))
 }
 
-pub(crate) async fn dry_run(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn dry_run(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let (policy, trying, caller) = (submitted(app, request, name)?, app.clone(), request.caller.clone());
     let tried = tokio::task::spawn_blocking(move || trying.policies().dry_run(&caller, policy)).await;
     let tried = tried.map_err(|error| ApiError::Internal(format!("the dry run failed: {error}")))??;
     Ok(Response::json(&tried, request.params.pretty()))
 }
 
-fn submitted(app: &App, request: &Request, name: &str) -> Result<Policy, ApiError> {
+fn submitted(app: &HttpApp, request: &Request, name: &str) -> Result<Policy, ApiError> {
     require_acls_and_name(app, name)?;
     let policy: Policy = api::json::from_slice(&request.body)?;
     if policy.name != name {
@@ -54,11 +54,11 @@ fn submitted(app: &App, request: &Request, name: &str) -> Result<Policy, ApiErro
 }
 
 /// Without ACLs, a caller that a policy refuses could delete it.
-fn require_acls(app: &App) -> Result<(), ApiError> {
+fn require_acls(app: &HttpApp) -> Result<(), ApiError> {
     if app.acls_enabled() { Ok(()) } else { Err(ApiError::BadRequest("ACL support disabled".to_owned())) }
 }
 
-fn require_acls_and_name(app: &App, name: &str) -> Result<(), ApiError> {
+fn require_acls_and_name(app: &HttpApp, name: &str) -> Result<(), ApiError> {
     require_acls(app)?;
     if name.is_empty() { Err(ApiError::BadRequest("Missing Policy Name".to_owned())) } else { Ok(()) }
 }

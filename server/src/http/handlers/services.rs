@@ -10,14 +10,14 @@ use sha2::{Digest, Sha256};
 use state::{Operation, State, Table};
 
 use super::jobs::key_of;
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::lookup;
 use crate::http::page::{self, Page, Token};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Services];
 
@@ -39,7 +39,7 @@ fn shown(registration: &Registration) -> ServiceRegistration {
 }
 
 /// Lists service names and tags by namespace.
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
         let mine = |registration: &&Registration| {
@@ -74,7 +74,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// Lists the registrations of one service. `choose` selects a subset that is stable for a given key.
-pub(crate) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Result<Response, ApiError> {
     let choose = match request.param("choose") {
         "" => None,
         text => Some(choice(text)?),
@@ -111,7 +111,7 @@ fn choice(text: &str) -> Result<(usize, String), ApiError> {
 
 /// Removes one registration.
 pub(crate) async fn delete(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     name: &str,
     id: &str,
@@ -126,7 +126,7 @@ pub(crate) async fn delete(
 }
 
 /// Lists an allocation's registrations.
-pub(crate) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_alloc(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let id = AllocId(lookup::id(id, "alloc")?);
     blocking::read(app, request, &TABLES, |state, _| {
         match state.alloc(id).filter(|alloc| request.allows(&alloc.namespace)) {
@@ -138,7 +138,7 @@ pub(crate) async fn of_alloc(app: &Arc<App>, request: &Request, id: &str) -> Res
 }
 
 /// Registrations of a job's allocations.
-pub(crate) async fn of_job(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &TABLES, |state, options| {
         let (key, _) = key_of(state, options, id);
         if state.job(&key).is_none() {

@@ -12,17 +12,17 @@ use http::StatusCode;
 use http::header::CONTENT_LENGTH;
 use tokio_util::io::ReaderStream;
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{barrier, indexed};
-use crate::keystore::snapshot_key::SnapshotKey;
-use crate::message::{Body, Request, Response};
+use app::error::ApiError;
+use app::keystore::snapshot_key::SnapshotKey;
+use app::message::{Body, Request, Response};
 
 /// Chunk size of the download, in bytes.
 const PART: usize = 256 << 10;
 
 /// Saves a snapshot. It includes every acknowledged write unless `stale` is set.
-pub(crate) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn save(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let stale = request.params.read_options()?.stale;
     if !stale {
         barrier(app).await?;
@@ -46,7 +46,7 @@ pub(crate) async fn save(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// Replaces the state with an uploaded snapshot.
-pub(crate) async fn restore(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn restore(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let Some(upload) = &request.upload else {
         return Err(ApiError::BadRequest("the request body must contain the snapshot".to_owned()));
     };
@@ -55,7 +55,7 @@ pub(crate) async fn restore(app: &Arc<App>, request: &Request) -> Result<Respons
 }
 
 /// The operator's snapshot keys, from the request and from the configuration.
-fn keys(app: &App, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
+fn keys(app: &HttpApp, request: &Request) -> Result<Vec<SnapshotKey>, ApiError> {
     let sent = request
         .headers
         .get(KEY_HEADER)

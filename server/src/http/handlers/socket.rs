@@ -15,11 +15,11 @@ use serde::Deserialize;
 
 use super::client;
 use super::ui::sockets;
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
 use crate::http::pipeline::cross_site;
 use crate::http::serve::outgoing;
-use crate::message::{Body, Request};
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Body, Request};
 
 /// Largest message, bytes.
 const MESSAGE_BYTES: usize = 256 << 10;

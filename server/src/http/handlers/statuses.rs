@@ -9,18 +9,18 @@ use model::Job;
 use model::id::JobKey;
 use state::{State, Table};
 
-use crate::app::App;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking;
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token, seek};
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 4] = [Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments];
 
 /// Lists all jobs, most recently modified first.
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let children = match request.params.get("include_children").unwrap_or_default() {
         "" => false,
         text => gotext::strconv::parse_bool(text).map_err(|fault| {
@@ -43,7 +43,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 /// The jobs that the body names.
-pub(crate) async fn some(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn some(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let decoding = |error: JsonError| ApiError::BadRequest(format!("error decoding request: {error}"));
     let body: JobStatusesRequest = api::json::from_slice(&request.body).map_err(decoding)?;
     let named = body.jobs.unwrap_or_default();
@@ -67,7 +67,7 @@ pub(crate) async fn some(app: &Arc<App>, request: &Request) -> Result<Response, 
 }
 
 async fn answer(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     choose: impl Fn(&State, &ReadOptions) -> Result<Page<Arc<Job>>, ApiError>,
 ) -> Result<Response, ApiError> {

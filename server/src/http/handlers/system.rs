@@ -7,15 +7,15 @@ use controllers::gc::{Ages, Thresholds, candidates};
 use http::StatusCode;
 use state::{Collect, Command, Operation};
 
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// Maximum rounds of a forced garbage collection. Each round can make more objects collectable.
 const ROUNDS_MAX: usize = 64;
 
 /// Garbage-collects all terminal objects now.
-pub(crate) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn gc(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let _ = request;
     app.acls().collect_tokens(0).await?;
     let mut before = Collect::default();
@@ -36,14 +36,14 @@ pub(crate) async fn gc(app: &Arc<App>, request: &Request) -> Result<Response, Ap
 }
 
 /// Recomputes the summary of every job.
-pub(crate) async fn reconcile(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn reconcile(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let _ = request;
     app.operate(Operation::ReconcileSummaries).await?;
     Ok(Response::empty(StatusCode::OK))
 }
 
 /// Removes a server from the raft membership.
-pub(crate) async fn remove_peer(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn remove_peer(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default();
     if !text("address").is_empty() {
         let fault = "Removing a peer by address is not supported in the current raft protocol version";
@@ -58,7 +58,7 @@ pub(crate) async fn remove_peer(app: &Arc<App>, request: &Request) -> Result<Res
 }
 
 /// Transfers leadership to another server.
-pub(crate) async fn transfer(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn transfer(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let text = |name| request.params.get(name).unwrap_or_default();
     let target = match (text("id"), text("address")) {
         ("", "") => return Err(ApiError::BadRequest("must specify id or address".into())),
@@ -85,7 +85,7 @@ pub(crate) async fn transfer(app: &Arc<App>, request: &Request) -> Result<Respon
 }
 
 /// The member that an id names.
-fn member_with(app: &App, id: &str) -> Result<u64, String> {
+fn member_with(app: &HttpApp, id: &str) -> Result<u64, String> {
     let members = app.raft.members();
     let found = members.iter().find(|member| member.id.to_string() == id);
     found
@@ -94,7 +94,7 @@ fn member_with(app: &App, id: &str) -> Result<u64, String> {
 }
 
 /// Removes a member, mapping a failure to an API error.
-pub(crate) async fn remove(app: &App, id: u64) -> Result<(), ApiError> {
+pub(crate) async fn remove(app: &HttpApp, id: u64) -> Result<(), ApiError> {
     app.raft.remove_member(id).await.map_err(member_error)
 }
 

@@ -21,9 +21,9 @@ use tokio::time::Instant;
 use ui::shell::{self, Site};
 use ui::{Call, Interrupt, Url, assets};
 
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 use viewer::Viewer;
 use visit::Visit;
 
@@ -42,7 +42,7 @@ pub(crate) fn owns(path: &str) -> bool {
 }
 
 /// The secret of a request's token. The cookie counts only below `/ui`, and there before the headers.
-pub(crate) async fn secret(app: &App, request: &Request) -> String {
+pub(crate) async fn secret(app: &HttpApp, request: &Request) -> String {
     let sealed = if owns(&request.path) { cookie::TOKEN.open(app, request).await } else { None };
     sealed.unwrap_or_else(|| request.secret().to_owned())
 }
@@ -57,7 +57,7 @@ pub(crate) fn require_enabled(enabled: bool) -> Result<(), ApiError> {
 }
 
 /// Answers every request below `/ui` but those for sockets.
-pub(crate) async fn answer(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn answer(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     require_enabled(app.options.ui.enabled)?;
     let url = Url::parse(&request.target());
     let response = match url.segments().as_slice() {
@@ -76,7 +76,7 @@ fn asset(version: &str, name: &str) -> Result<Response, ApiError> {
     Ok(Response::typed(StatusCode::OK, content_type, text.into()).with_header("cache-control", keep))
 }
 
-async fn respond(app: &Arc<App>, request: &Request, url: Url) -> Response {
+async fn respond(app: &Arc<HttpApp>, request: &Request, url: Url) -> Response {
     let viewer = Viewer::of(app, request).await;
     // The index is one of the chosen region.
     let after = url.param("after").parse::<u64>().ok().filter(|_| viewer.region.is_none());

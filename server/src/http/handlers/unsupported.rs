@@ -7,36 +7,36 @@ use api::acl::Token;
 use http::StatusCode;
 use serde_json::json;
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 type HandlerResult = Result<Response, ApiError>;
 
-pub(crate) async fn enterprise(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn enterprise(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Nomad Enterprise only endpoint"))
 }
 
-pub(crate) async fn gossip_keyring(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn gossip_keyring(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Err(ApiError::Unsupported(
         "Drover has no gossip keyring: its servers do not gossip, they keep their members in raft",
     ))
 }
 
 /// There is no licence to show.
-pub(crate) async fn license(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn license(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::NO_CONTENT))
 }
 
 /// Nomad's error for a cluster without a gossip key has status 500.
-pub(crate) async fn no_gossip_key(app: &Arc<App>, request: &Request) -> HandlerResult {
+pub(crate) async fn no_gossip_key(app: &Arc<HttpApp>, request: &Request) -> HandlerResult {
     let explained = gossip_keyring(app, request).await.unwrap_or_else(ApiError::into_response);
     Ok(Response { status: StatusCode::INTERNAL_SERVER_ERROR, ..explained })
 }
 
 /// Every ACL request while ACLs are off, and an unknown one while they are on.
-pub(crate) async fn acl(app: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn acl(app: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Err(if app.acls_enabled() {
         ApiError::NoRoute
     } else {
@@ -45,7 +45,7 @@ pub(crate) async fn acl(app: &Arc<App>, _: &Request) -> HandlerResult {
 }
 
 /// The placeholder token that Nomad returns while access control is disabled.
-pub(crate) async fn acl_token_self(app: &Arc<App>, request: &Request) -> HandlerResult {
+pub(crate) async fn acl_token_self(app: &Arc<HttpApp>, request: &Request) -> HandlerResult {
     let token = Token {
         accessor_id: "acls-disabled".to_owned(),
         create_time: api::time::ZERO_TIME.to_owned(),
@@ -57,7 +57,7 @@ pub(crate) async fn acl_token_self(app: &Arc<App>, request: &Request) -> Handler
 }
 
 /// A list of a kind of volume that has no list: empty without a `type`, as in Nomad.
-pub(crate) async fn volumes(app: &Arc<App>, request: &Request) -> HandlerResult {
+pub(crate) async fn volumes(app: &Arc<HttpApp>, request: &Request) -> HandlerResult {
     let none = Response::json(&json!([]), request.params.pretty());
     match request.params.get("type").unwrap_or_default() {
         "" => Ok(none),
@@ -67,30 +67,30 @@ pub(crate) async fn volumes(app: &Arc<App>, request: &Request) -> HandlerResult 
 }
 
 /// An unknown path under a known resource.
-pub(crate) async fn no_resource(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn no_resource(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Err(ApiError::NotFound("resource not found".into()))
 }
 
 /// Rejects a method with 404 instead of 405.
-pub(crate) async fn not_found_method(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn not_found_method(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Err(ApiError::NotFound("Invalid method".into()))
 }
 
 /// Rejects a method with the usual 405.
-pub(crate) async fn wrong_method(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn wrong_method(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Err(ApiError::MethodNotAllowed)
 }
 
 /// Rejects a method with 405 and an empty body.
-pub(crate) async fn silent_wrong_method(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn silent_wrong_method(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Ok(Response::empty(StatusCode::METHOD_NOT_ALLOWED))
 }
 
 /// Profiles and host data require debug mode, which cannot be enabled.
-pub(crate) async fn profiling(_: &Arc<App>, _: &Request) -> HandlerResult {
+pub(crate) async fn profiling(_: &Arc<HttpApp>, _: &Request) -> HandlerResult {
     Ok(Response::text(StatusCode::FORBIDDEN, "Permission denied"))
 }
 
-fn indexed(app: &App, response: Response, index: u64) -> Response {
+fn indexed(app: &HttpApp, response: Response, index: u64) -> Response {
     blocking::indexed(app, response, index, false)
 }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use api::validate::{JobValidateRequest, JobValidateResponse};
 use model::job::warnings::warnings_text;
 
-use crate::app::App;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn job(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn job(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: JobValidateRequest = api::json::from_slice(&request.body)?;
     let (faults, warnings) = app.jobs().validate_job(&request.caller, body.job, request.namespace())?;
     let answer = JobValidateResponse {

@@ -12,18 +12,18 @@ use model::variable::{LOCK_DEFAULT_NS, Lock, LockOperation, VARIABLE_MAX, check_
 use serde_json::json;
 use state::{Answer, Operation, Table};
 
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::FilterView;
 use crate::http::page::{self, Page, Token};
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 const TABLES: [Table; 1] = [Table::Variables];
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     parsable(request)?;
     blocking::read(app, request, &TABLES, |state, options| {
         let namespace = namespace_or_default(options.namespace.as_deref());
@@ -46,7 +46,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     parsable(request)?;
     if path.is_empty() {
         return Err(ApiError::BadRequest("missing variable path".into()));
@@ -68,7 +68,7 @@ pub(crate) async fn read(app: &Arc<App>, request: &Request, path: &str) -> Resul
 }
 
 /// Writes a variable, or acquires, renews or releases its lock.
-pub(crate) async fn put(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+pub(crate) async fn put(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     if path.is_empty() {
         return Err(ApiError::BadRequest("missing variable path".into()));
     }
@@ -95,7 +95,7 @@ pub(crate) async fn put(app: &Arc<App>, request: &Request, path: &str) -> Result
 }
 
 async fn write(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     mut variable: Variable,
     body: VariableDecrypted,
@@ -139,7 +139,7 @@ async fn write(
 }
 
 /// Renews a lock. This only resets the leader's timer and writes nothing.
-fn renew(app: &App, request: &Request, variable: &Variable, id: LockId) -> Result<Response, ApiError> {
+fn renew(app: &HttpApp, request: &Request, variable: &Variable, id: LockId) -> Result<Response, ApiError> {
     let state = app.state();
     let Some(held) = state.variable(&variable.namespace, &variable.path) else {
         return Err(ApiError::NotFound("variable not found".into()));
@@ -155,7 +155,7 @@ fn renew(app: &App, request: &Request, variable: &Variable, id: LockId) -> Resul
 }
 
 async fn release(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     variable: Variable,
     id: LockId,
@@ -178,7 +178,7 @@ async fn release(
     }
 }
 
-pub(crate) async fn delete(app: &Arc<App>, request: &Request, path: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, path: &str) -> Result<Response, ApiError> {
     if path.is_empty() {
         return Err(ApiError::BadRequest("missing variable path".into()));
     }
@@ -192,7 +192,7 @@ pub(crate) async fn delete(app: &Arc<App>, request: &Request, path: &str) -> Res
 }
 
 /// Wrong methods are 400 here.
-pub(crate) async fn unknown_method(_: &Arc<App>, _: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn unknown_method(_: &Arc<HttpApp>, _: &Request) -> Result<Response, ApiError> {
     Err(ApiError::BadRequest("Invalid method".to_owned()))
 }
 
@@ -244,10 +244,10 @@ fn without_foreign_lock(request: &Request, variable: &Arc<Variable>) -> Arc<Vari
 
 /// The stored items, or none for a caller who may write the variable but not read it.
 async fn opened(
-    app: &App,
+    app: &HttpApp,
     request: &Request,
     variable: &Variable,
-) -> Result<crate::app::variables::Items, ApiError> {
+) -> Result<app::variables::Items, ApiError> {
     if !may(request, variable, Capability::Read) {
         return Ok(Default::default());
     }
@@ -258,7 +258,7 @@ async fn opened(
 fn shown(
     request: &Request,
     variable: &Variable,
-    items: Option<crate::app::variables::Items>,
+    items: Option<app::variables::Items>,
     index: u64,
 ) -> Response {
     let answer = VariableDecrypted::new(variable, items);
@@ -266,7 +266,7 @@ fn shown(
 }
 
 /// Responds with the conflicting variable, as JSON with a text content type.
-async fn conflict(app: &App, request: &Request, variable: &Variable) -> Result<Response, ApiError> {
+async fn conflict(app: &HttpApp, request: &Request, variable: &Variable) -> Result<Response, ApiError> {
     let items = opened(app, request, variable).await?;
     let mut answer = shown(request, variable, Some(items), variable.modify_index);
     answer.status = StatusCode::CONFLICT;

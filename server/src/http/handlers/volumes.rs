@@ -14,17 +14,17 @@ use model::{Allocation, Node};
 use state::{State, Table};
 
 use super::{csi, unsupported};
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::blocking::{self, Found};
 use crate::http::filter_types::{self, FilterView};
 use crate::http::page::{self, Page, Token};
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 pub(crate) use change::{create, delete, register};
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (namespace, rights) = (namespace_or_default(request.namespace()), &request.caller.rights);
     if request.param("type") == "csi" {
         return csi::list(app, request).await;
@@ -58,7 +58,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     .await
 }
 
-pub(crate) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     blocking::read(app, request, &[Table::Nodes], |state, _| {
         let Some((node, volume)) = find(state, namespace_or_default(request.namespace()), id)
             .filter(|(_, volume)| request.allows(&volume.namespace))

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use api::agent::{Schedulers, SchedulersConfig, Worker};
 
-use crate::app::App;
-use crate::app::workers::{KINDS, Workers};
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::message::{Request, Response};
+use app::workers::{KINDS, Workers};
 
-pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn list(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (busy, workers) = (app.leads(), app.leader.workers.borrow());
     let worker = |number: usize| Worker {
         enabled_schedulers: workers.kinds.clone(),
@@ -22,7 +22,7 @@ pub(crate) async fn list(app: &Arc<App>, request: &Request) -> Result<Response, 
     Ok(Response::json(&answer, request.params.pretty()))
 }
 
-pub(crate) async fn config(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn config(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let workers = app.leader.workers.borrow();
     let answer = SchedulersConfig {
         enabled_schedulers: workers.kinds.clone(),
@@ -33,7 +33,7 @@ pub(crate) async fn config(app: &Arc<App>, request: &Request) -> Result<Response
 }
 
 /// The setting holds for this server until it restarts.
-pub(crate) async fn set_config(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn set_config(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let body: SchedulersConfig = api::json::from_slice(&request.body)?;
     let most = std::thread::available_parallelism().map_or(1, usize::from).max(app.options.workers);
     let kinds = body.enabled_schedulers;
@@ -52,6 +52,6 @@ pub(crate) async fn set_config(app: &Arc<App>, request: &Request) -> Result<Resp
     config(app, request).await
 }
 
-fn name(app: &App) -> String {
+fn name(app: &HttpApp) -> String {
     format!("{}.{}", app.options.raft.name, app.options.raft.region)
 }

@@ -6,7 +6,7 @@ use std::panic::AssertUnwindSafe;
 use futures::FutureExt;
 use runtime::metrics::Metrics;
 
-use crate::error::ApiError;
+use app::error::ApiError;
 
 const COUNTER: &str = "nomad.http.panic";
 
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
     use crate::http::pipeline::listener::accept;
     use crate::http::serve::outgoing;
-    use crate::message::Response;
+    use app::message::Response;
 
     #[derive(Clone, Default)]
     struct Log(Arc<Mutex<Vec<u8>>>);

@@ -5,10 +5,10 @@ mod shared_writes;
 
 use model::job::defaults::DEFAULT_REGION;
 
-use crate::app::App;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::routes::{Route, Verb};
-use crate::message::Request;
+use app::error::ApiError;
+use app::message::Request;
 
 /// A request goes to the region that it names, and from there to the authoritative one.
 const CROSSINGS_MAX: u32 = 2;
@@ -31,7 +31,7 @@ const OF_THIS_AGENT: [&str; 11] = [
 ];
 
 /// The other region that has to answer the request; `None` for this one.
-pub(super) async fn of(app: &App, request: &Request, route: &Route) -> Result<Option<String>, ApiError> {
+pub(super) async fn of(app: &HttpApp, request: &Request, route: &Route) -> Result<Option<String>, ApiError> {
     if request.hops > 0 {
         return Ok(None);
     }
@@ -55,14 +55,14 @@ pub(super) async fn of(app: &App, request: &Request, route: &Route) -> Result<Op
 }
 
 /// The other region that the query names, unless the request has been sent on already.
-pub(crate) fn asked_for<'a>(app: &App, request: &'a Request) -> Option<&'a str> {
+pub(crate) fn asked_for<'a>(app: &HttpApp, request: &'a Request) -> Option<&'a str> {
     let (asked, is_fresh) = (request.param("region"), request.hops == 0 && request.crossings() == 0);
     let is_here = asked.is_empty() || asked == app.regions().own() || is_default_of_node_call(app, request);
     (is_fresh && !is_here).then_some(asked)
 }
 
 /// Nomad's client library says `global` in its calls to a node whenever its user has named no region.
-fn is_default_of_node_call(app: &App, request: &Request) -> bool {
+fn is_default_of_node_call(app: &HttpApp, request: &Request) -> bool {
     if request.param("region") != DEFAULT_REGION || !request.path.starts_with("/v1/client/") {
         return false;
     }
@@ -74,7 +74,7 @@ fn is_default_of_node_call(app: &App, request: &Request) -> bool {
 }
 
 /// Gives the job of a registration or a plan the region that the request has chosen. `in_body` is its own `Region`.
-pub(crate) fn settle(app: &App, request: &Request, in_body: &str, job: &mut Option<api::job::Job>) {
+pub(crate) fn settle(app: &HttpApp, request: &Request, in_body: &str, job: &mut Option<api::job::Job>) {
     let arrived = if request.crossings() > 0 { app.regions().own() } else { "" };
     let chosen = [arrived, in_body, request.param("region")].into_iter().find(|region| !region.is_empty());
     if let (Some(job), Some(chosen)) = (job, chosen) {

@@ -10,12 +10,12 @@ use state::State;
 
 use super::throttle::OpenRequest;
 use crate::HttpOptions;
-use crate::app::App;
-use crate::app::access::Requester;
-use crate::app::exec_stream::ExecStream;
 use crate::audit::Pending;
-use crate::error::ApiError;
-use crate::message::{Body, Origin, Request, Response};
+use crate::http::HttpApp;
+use app::access::Requester;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Body, Origin, Request, Response};
 
 /// The paths below `/v1/acl/` that give a token to a caller without one.
 const LOGINS: [&str; 5] =
@@ -29,9 +29,9 @@ pub(crate) trait Receiver: Sync {
     fn identify(&self, request: &Request) -> impl Future<Output = Requester> + Send;
 }
 
-impl Receiver for App {
+impl Receiver for HttpApp {
     fn options(&self) -> &HttpOptions {
-        &self.options.http
+        &self.http_options
     }
 
     fn replicated_state(&self) -> Option<Arc<State>> {

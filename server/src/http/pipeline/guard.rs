@@ -9,12 +9,12 @@ use futures::StreamExt;
 use tokio::sync::mpsc;
 
 use super::router;
-use crate::app::App;
-use crate::app::access::{Caller, Denial, Identity, Permit, Rule};
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
-use crate::message::{Body, Request, Response};
+use app::access::{Caller, Denial, Identity, Permit, Rule};
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Body, Request, Response};
 
 pub(crate) use refusal::log_refusal;
 
@@ -23,7 +23,7 @@ const ANONYMOUS_BODY_MAX: usize = 64 << 10;
 
 /// Answers a request if its route's rule allows it, and leaves its caller in the request.
 pub(super) async fn answer(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &mut Request,
     route: &Route,
 ) -> Result<Response, ApiError> {
@@ -55,7 +55,7 @@ pub(super) async fn answer(
         // A write may take away its caller's rights, and its answer must still arrive.
         Body::Stream(parts) if !route.row.changes() && response.status.is_success() => {
             let permit = Arc::new(Permit {
-                app: app.clone(),
+                app: app.shared(),
                 request: request.clone(),
                 rule,
                 subject: subject.to_owned(),

@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 use http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, VARY};
 use http::{HeaderMap, HeaderValue};
 
-use crate::message::{Body, Response};
+use app::message::{Body, Response};
 
 /// True if the request accepts gzip.
 pub(crate) fn wanted(headers: &HeaderMap) -> bool {
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn a_shared_body_is_compressed_once() {
-        let shared = crate::message::SharedGzip::default();
+        let shared = app::message::SharedGzip::default();
         let sent = |gzip: bool| {
             let mut answer = Response::text(http::StatusCode::OK, "text");
             answer.shared_gzip = Some(shared.clone());

@@ -12,7 +12,7 @@ use tower::ServiceExt;
 use transport::{Acceptor, ConnectionLimits, Port, Stream};
 
 use crate::HttpOptions;
-use crate::message::Origin;
+use app::message::Origin;
 
 /// Most connections that are being told of the limit. Further ones are closed at once, to save file descriptors.
 const REFUSALS_MAX: usize = 256;

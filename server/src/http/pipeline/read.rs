@@ -11,10 +11,10 @@ use http_body_util::LengthLimitError;
 
 use super::cross_site;
 use super::entry::{Entry, Receiver};
-use crate::app::access::{RequesterKind, require};
-use crate::error::ApiError;
-use crate::message::{Origin, Request, Response};
-use crate::upload::{self, Upload};
+use app::access::{RequesterKind, require};
+use app::error::ApiError;
+use app::message::{Origin, Request, Response};
+use app::upload::{self, Upload};
 
 /// Reads and admits a request, and passes it to `handle`. An upload is spooled to a file in `dir`.
 pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(

@@ -7,11 +7,11 @@ use http::StatusCode;
 use tokio::time::Instant;
 
 use super::{destination, guard};
-use crate::app::App;
-use crate::app::access::Caller;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::routes::{Access, Route};
-use crate::message::{Request, Response};
+use app::access::Caller;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 /// How long a request is held while there is no leader.
 pub(crate) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
@@ -19,7 +19,7 @@ pub(crate) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
 pub(crate) const RETRY: Duration = Duration::from_millis(25);
 
 /// Answers a request locally or by forwarding it.
-pub(crate) async fn dispatch(app: &Arc<App>, mut request: Request) -> Result<Response, ApiError> {
+pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result<Response, ApiError> {
     if let Some(target) = redirect_target(&request) {
         let response = Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", target);
         return Ok(response);
@@ -38,7 +38,7 @@ pub(crate) async fn dispatch(app: &Arc<App>, mut request: Request) -> Result<Res
 }
 
 /// Answers a request that its caller may make.
-pub(super) async fn run(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
+pub(super) async fn run(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     match route.row.access {
         Access::Write => write(app, request, route).await,
         Access::Read | Access::Local | Access::Session => route.answer(app, request).await,
@@ -63,7 +63,7 @@ fn redirect_target(request: &Request) -> Option<String> {
 
 /// Runs a write on the leader, waiting for a while if there is none. It retries in a loop, not by recursion, because a
 /// server that has just lost leadership may briefly still report itself as leader.
-async fn write(app: &Arc<App>, request: &Request, route: &Route) -> Result<Response, ApiError> {
+async fn write(app: &Arc<HttpApp>, request: &Request, route: &Route) -> Result<Response, ApiError> {
     let deadline = Instant::now() + NO_LEADER_LIMIT;
     loop {
         let answered = match app.leads() {

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use config::Limits;
 use parking_lot::Mutex;
 
-use crate::app::access::{Requester, RequesterKind};
-use crate::error::ApiError;
+use app::access::{Requester, RequesterKind};
+use app::error::ApiError;
 
 /// Idle callers are not removed while there are fewer than this.
 const SWEEP_MIN: usize = 1_024;

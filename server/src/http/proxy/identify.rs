@@ -8,9 +8,9 @@ use state::State;
 
 use super::{ProxyState, guarded};
 use crate::HttpOptions;
-use crate::app::access::Requester;
 use crate::http::pipeline::entry::Receiver;
-use crate::message::Request;
+use app::access::Requester;
+use app::message::Request;
 
 /// How long each server has to answer.
 const TIMEOUT: Duration = Duration::from_secs(2);

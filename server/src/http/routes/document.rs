@@ -4,7 +4,7 @@ use acl::Capability;
 use api::openapi::Endpoint;
 
 use super::{Verb, table};
-use crate::app::access::Rule;
+use app::access::Rule;
 
 pub(in crate::http) fn openapi_document() -> serde_json::Value {
     let (mut endpoints, mut refused) = (Vec::new(), table::NOT_IMPLEMENTED.to_vec());

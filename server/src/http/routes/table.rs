@@ -51,7 +51,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Row> {
 
 /// Defines rows of the form `Verb "path" Access [rule] => module::handler(path, parameters), operation;`.
 ///
-/// `rule` is a [`crate::app::access::Rule`], written with the names in `rules.rs`.
+/// `rule` is a [`app::access::Rule`], written with the names in `rules.rs`.
 ///
 /// The handler is called with the app, the request and the named path parameters. `operation` is an
 /// [`api::openapi::Operation`]: the query parameters, request body and responses. `Other` rows only reject requests

@@ -7,9 +7,9 @@ use model::codec::decode;
 use model::id::NodeId;
 use proto::v1::{Hello, Refused};
 
-use crate::app::nodes::secret_hash;
-use crate::app::{App, CommandError};
-use crate::metrics::timers;
+use app::metrics::timers;
+use app::nodes::secret_hash;
+use app::{App, CommandError};
 
 /// The agent of a session, once its secret has been checked.
 pub(super) struct Agent {
@@ -95,7 +95,7 @@ fn check_cluster(app: &App, theirs: &str, node: NodeId, secret_hash: &str) -> Re
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::app::nodes::{from_reply, reply};
+    use app::nodes::{from_reply, reply};
 
     #[test]
     fn only_a_wrong_secret_is_a_fatal_refusal() {

@@ -16,9 +16,9 @@ use tracing::Instrument;
 
 use super::admit::Agent;
 use super::send;
-use crate::app::App;
-use crate::metrics::timers;
-use crate::sessions::SessionGuard;
+use app::App;
+use app::metrics::timers;
+use app::sessions::SessionGuard;
 
 /// Allocations and jobs are split into messages of about this many bytes.
 const BODIES_BYTES: usize = 2 << 20;

@@ -17,10 +17,10 @@ use tracing::Instrument;
 use super::admit::Agent;
 use super::desired::send_bodies;
 use super::send;
-use crate::app::App;
-use crate::metrics::timers;
 use crate::rpc::peer::malformed;
 use crate::rpc::template_data::Subscriptions;
+use app::App;
+use app::metrics::timers;
 
 /// A session is closed after this many heartbeat TTLs without a message.
 const SILENCE_TTLS: u32 = 10;

@@ -1,4 +1,4 @@
-//! Does what `server/src/leader/volumes.rs` and the controller's agent do. Any call may be late, also one of a leader
+//! Does what `server/app/src/leader/volumes.rs` and the controller's agent do. Any call may be late, also one of a leader
 //! that has been replaced.
 
 use controllers::volumes::{Errand, ErrandKind};

@@ -12,24 +12,24 @@ use model::wire::List;
 use state::State;
 
 use super::{Answered, not_empty};
-use crate::app::App;
-use crate::app::access::{Caller, Identity, require};
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::access::{Caller, Identity, require};
+use app::message::{Request, Response};
 
 const NO_NAME: &str = "Missing Policy Name";
 /// The most characters of an explanation, which may quote the policy.
 const DETAIL_MAX: usize = 1_500;
 
-pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered {
+pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answered {
     super::list(app, request, |state, prefix| visible(state, &request.caller, prefix)).await
 }
 
-pub(in crate::http) async fn own(app: &Arc<App>, request: &Request) -> Answered {
+pub(in crate::http) async fn own(app: &Arc<HttpApp>, request: &Request) -> Answered {
     require(!matches!(request.caller.identity, Identity::Unchecked | Identity::Anonymous))?;
     super::list(app, request, |state, prefix| List(visible(state, &request.caller, prefix))).await
 }
 
-pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, name: &str) -> Answered {
+pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> Answered {
     not_empty(name, NO_NAME)?;
     let caller = &request.caller;
     require(
@@ -39,7 +39,7 @@ pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, name: &str)
     super::read(app, request, "policy", |state| state.acl().get(Kind::Policy, name)).await
 }
 
-pub(in crate::http) async fn put(app: &App, request: &Request, name: &str) -> Answered {
+pub(in crate::http) async fn put(app: &HttpApp, request: &Request, name: &str) -> Answered {
     not_empty(name, NO_NAME)?;
     let body: Policy = api::json::from_slice(&request.body)?;
     super::same(name, &body.name, "policy name")?;
@@ -55,12 +55,12 @@ pub(in crate::http) async fn put(app: &App, request: &Request, name: &str) -> An
 }
 
 /// Deleting an unknown policy is not an error.
-pub(in crate::http) async fn delete(app: &App, _: &Request, name: &str) -> Answered {
+pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, name: &str) -> Answered {
     not_empty(name, NO_NAME)?;
     Ok(Response::written(app.acls().delete_acl(Kind::Policy, name).await?.0))
 }
 
-pub(in crate::http) async fn add_slash(_: &App, _: &Request) -> Answered {
+pub(in crate::http) async fn add_slash(_: &HttpApp, _: &Request) -> Answered {
     Ok(Response::empty(StatusCode::TEMPORARY_REDIRECT).with_header("location", "/v1/acl/policy/"))
 }
 

@@ -6,14 +6,14 @@ use api::acl::Role;
 use model::acl::{Kind, Object};
 
 use super::{Answered, not_empty};
-use crate::app::App;
-use crate::app::access::{Identity, require};
-use crate::error::ApiError;
-use crate::message::Request;
+use crate::http::HttpApp;
+use app::access::{Identity, require};
+use app::error::ApiError;
+use app::message::Request;
 
 const NO_ID: &str = "missing ACL role ID";
 
-pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered {
+pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answered {
     if let Identity::Task { .. } = request.caller.identity {
         return Err(super::not_a_token());
     }
@@ -24,13 +24,13 @@ pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered
     .await
 }
 
-pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Answered {
+pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Answered {
     not_empty(id, NO_ID)?;
     require(may_read(request, id))?;
     super::read(app, request, "role", |state| state.acl().get(Kind::Role, id)).await
 }
 
-pub(in crate::http) async fn read_by_name(app: &Arc<App>, request: &Request, name: &str) -> Answered {
+pub(in crate::http) async fn read_by_name(app: &Arc<HttpApp>, request: &Request, name: &str) -> Answered {
     not_empty(name, "missing ACL role name")?;
     let find = |state: &state::State| {
         state.acl().role_named(name).filter(|role| may_read(request, &role.id)).cloned().map(Object::Role)
@@ -40,13 +40,13 @@ pub(in crate::http) async fn read_by_name(app: &Arc<App>, request: &Request, nam
 }
 
 /// `id` is empty on the route that has none.
-pub(in crate::http) async fn put(app: &App, request: &Request, id: &str) -> Answered {
+pub(in crate::http) async fn put(app: &HttpApp, request: &Request, id: &str) -> Answered {
     let body: Role = api::json::from_slice(&request.body)?;
     super::same(id, &body.id, "role ID")?;
     super::written(app, request, app.acls().put_role(body).await?)
 }
 
-pub(in crate::http) async fn delete(app: &App, _: &Request, id: &str) -> Answered {
+pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, id: &str) -> Answered {
     not_empty(id, NO_ID)?;
     super::delete(app, Kind::Role, id, ApiError::Server("ACL role not found".to_owned())).await
 }

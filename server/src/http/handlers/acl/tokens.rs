@@ -8,20 +8,20 @@ use model::acl::Kind;
 use state::Table;
 
 use super::{Answered, not_empty, written};
-use crate::app::App;
-use crate::app::access::{Identity, require};
-use crate::app::acl::tokens::without_secret;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::filter_types::{self, FilterView};
 use crate::http::handlers::unsupported;
 use crate::http::page::{self, Page, seek};
 use crate::http::{blocking, lookup};
-use crate::message::{Request, Response};
+use app::access::{Identity, require};
+use app::acl::tokens::without_secret;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 const NO_ACCESSOR: &str = "Missing Token Accessor";
 const LOOKUP_FOR_WRITE: &str = "token lookup failed: acl token";
 
-pub(in crate::http) async fn bootstrap(app: &App, request: &Request) -> Answered {
+pub(in crate::http) async fn bootstrap(app: &HttpApp, request: &Request) -> Answered {
     let body = match api::json::from_slice(&request.body) {
         Err(JsonError::Empty) => BootstrapRequest::default(),
         body => {
@@ -31,7 +31,7 @@ pub(in crate::http) async fn bootstrap(app: &App, request: &Request) -> Answered
     written(app, request, app.acls().bootstrap_acls(&body.bootstrap_secret).await?)
 }
 
-pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered {
+pub(in crate::http) async fn list(app: &Arc<HttpApp>, request: &Request) -> Answered {
     lookup::prefix(request.param("prefix"), "acl token")?;
     let only_global = request.params.flag("global").unwrap_or(false);
     blocking::read(app, request, &[Table::Acl], |state, options| {
@@ -54,7 +54,7 @@ pub(in crate::http) async fn list(app: &Arc<App>, request: &Request) -> Answered
     .await
 }
 
-pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, id: &str) -> Answered {
+pub(in crate::http) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Answered {
     not_empty(id, NO_ACCESSOR)?;
     require(request.caller.rights.is_management() || request.caller.accessor_id() == id)?;
     let id = lookup::id(id, "acl token")?.to_string();
@@ -62,7 +62,7 @@ pub(in crate::http) async fn read(app: &Arc<App>, request: &Request, id: &str) -
     super::read(app, request, "token", |state| state.acl().get(Kind::Token, &id)).await
 }
 
-pub(in crate::http) async fn own(app: &Arc<App>, request: &Request) -> Answered {
+pub(in crate::http) async fn own(app: &Arc<HttpApp>, request: &Request) -> Answered {
     let caller = &request.caller;
     let token = match &caller.identity {
         Identity::Unchecked => return unsupported::acl_token_self(app, request).await,
@@ -83,7 +83,7 @@ pub(in crate::http) async fn own(app: &Arc<App>, request: &Request) -> Answered 
 }
 
 /// `id` is empty on the route that has none.
-pub(in crate::http) async fn put(app: &App, request: &Request, id: &str) -> Answered {
+pub(in crate::http) async fn put(app: &HttpApp, request: &Request, id: &str) -> Answered {
     let body: Token = api::json::from_slice(&request.body)?;
     super::same(id, &body.accessor_id, "token accessor")?;
     if !body.accessor_id.is_empty() {
@@ -92,7 +92,7 @@ pub(in crate::http) async fn put(app: &App, request: &Request, id: &str) -> Answ
     written(app, request, app.acls().put_token(body).await?)
 }
 
-pub(in crate::http) async fn delete(app: &App, _: &Request, id: &str) -> Answered {
+pub(in crate::http) async fn delete(app: &HttpApp, _: &Request, id: &str) -> Answered {
     not_empty(id, NO_ACCESSOR)?;
     let id = match lookup::id(id, LOOKUP_FOR_WRITE) {
         Err(ApiError::Server(text)) => return Err(ApiError::BadRequest(text)),
@@ -107,7 +107,7 @@ pub(in crate::http) async fn delete(app: &App, _: &Request, id: &str) -> Answere
     .await
 }
 
-pub(in crate::http) async fn create_one_time(app: &App, request: &Request) -> Answered {
+pub(in crate::http) async fn create_one_time(app: &HttpApp, request: &Request) -> Answered {
     if request.secret().is_empty() {
         return Err(ApiError::Server("acl token lookup failed: missing secret id".to_owned()));
     }
@@ -118,7 +118,7 @@ pub(in crate::http) async fn create_one_time(app: &App, request: &Request) -> An
     Ok(Response::json(&created, request.params.pretty()).with_header("x-nomad-index", created.index))
 }
 
-pub(in crate::http) async fn exchange(app: &App, request: &Request) -> Answered {
+pub(in crate::http) async fn exchange(app: &HttpApp, request: &Request) -> Answered {
     let ExchangeRequest { one_time_secret_id: secret } = api::json::from_slice(&request.body)?;
     if secret.is_empty() {
         return Err(ApiError::Server("one-time token lookup failed: missing secret".to_owned()));

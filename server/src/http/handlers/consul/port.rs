@@ -12,12 +12,12 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 use crate::HttpOptions;
-use crate::app::forward::forward_to_any;
-use crate::app::peers::Peers;
-use crate::error::ApiError;
 use crate::http::pipeline::listener::accept;
 use crate::http::serve::outgoing;
-use crate::message::{Request, Response};
+use app::error::ApiError;
+use app::forward::forward_to_any;
+use app::message::{Request, Response};
+use app::peers::Peers;
 
 /// Prometheus holds one connection for each service, far more than the API's default allows.
 const CONNECTIONS_FACTOR: u8 = 100;

@@ -9,28 +9,28 @@ use model::csi::{Replaced, Secrets, Volume};
 use model::job::warnings::warnings_text;
 
 use super::key_of;
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::csi::Definition;
-use crate::app::jobs::namespace_or_default;
 use crate::csi_view;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::lookup;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::csi::Definition;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 /// Maximum number of volumes or snapshots in one request.
 pub(super) const AT_ONCE_MAX: usize = 1_000;
 
-pub(crate) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn create(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     define(app, request, true).await
 }
 
-pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn register(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     define(app, request, false).await
 }
 
 /// No plugin is called until all volumes are admitted. The first that then fails leaves those before it stored.
-async fn define(app: &Arc<App>, request: &Request, create: bool) -> Result<Response, ApiError> {
+async fn define(app: &Arc<HttpApp>, request: &Request, create: bool) -> Result<Response, ApiError> {
     let VolumesRequest { policy_override, volumes } = api::json::from_slice(&request.body)?;
     match volumes.len() {
         0 => return Err(ApiError::Server("missing volume definition".into())),
@@ -63,16 +63,20 @@ async fn define(app: &Arc<App>, request: &Request, create: bool) -> Result<Respo
     Ok(Response::json(&written, request.params.pretty()).with_header("x-nomad-index", written.index))
 }
 
-pub(crate) async fn deregister(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn deregister(
+    app: &Arc<HttpApp>,
+    request: &Request,
+    id: &str,
+) -> Result<Response, ApiError> {
     let force = request.params.flag("force")?;
     app.csi().deregister(key_of(request, id), force).await.map(Response::written)
 }
 
-pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     app.csi().delete(key_of(request, id), secrets_of(request)?).await.map(Response::written)
 }
 
-pub(crate) async fn detach(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn detach(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let node = match request.param("node") {
         "" => return Err(ApiError::BadRequest("detach requires node ID".into())),
         node => NodeId(lookup::id(node, "node")?),

@@ -8,12 +8,12 @@ use model::csi::call::{ControllerCall, Reply};
 
 use super::change::{AT_ONCE_MAX, secrets_of};
 use super::key_of;
-use crate::app::App;
-use crate::app::csi::unexpected_reply;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::csi::unexpected_reply;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
-pub(crate) async fn external_volumes(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn external_volumes(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (max_entries, starting_token) = page_of(request)?;
     let call = ControllerCall::ListVolumes { max_entries, starting_token };
     let reply =
@@ -26,7 +26,7 @@ pub(crate) async fn external_volumes(app: &Arc<App>, request: &Request) -> Resul
     ))
 }
 
-pub(crate) async fn snapshots(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (plugin, (max_entries, starting_token)) = (required(request, "plugin_id")?, page_of(request)?);
     let call = ControllerCall::ListSnapshots { max_entries, starting_token, secrets: secrets_of(request)? };
     let reply = app.csi().call_controller(plugin, |can| can.list_snapshots, call).await?;
@@ -35,7 +35,7 @@ pub(crate) async fn snapshots(app: &Arc<App>, request: &Request) -> Result<Respo
     Ok(Response::json(&Snapshots { next_token, snapshots, ..Default::default() }, request.params.pretty()))
 }
 
-pub(crate) async fn create_snapshots(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let wanted = api::json::from_slice::<Snapshots>(&request.body)?.snapshots.unwrap_or_default();
     if !(1..=AT_ONCE_MAX).contains(&wanted.len()) {
         return Err(ApiError::BadRequest(format!("a request must have 1 to {AT_ONCE_MAX} snapshots")));
@@ -65,7 +65,7 @@ pub(crate) async fn create_snapshots(app: &Arc<App>, request: &Request) -> Resul
     Ok(Response::json(&Snapshots { snapshots: Some(made), ..Default::default() }, request.params.pretty()))
 }
 
-pub(crate) async fn delete_snapshot(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn delete_snapshot(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (plugin, id) = (required(request, "plugin_id")?, required(request, "snapshot_id")?.to_owned());
     let call = ControllerCall::DeleteSnapshot { id, secrets: secrets_of(request)? };
     app.csi().call_controller(plugin, |can| can.snapshot, call).await?;

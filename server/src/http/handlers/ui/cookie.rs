@@ -4,8 +4,8 @@ use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use ui::Interrupt;
 
 use super::viewer::Viewer;
-use crate::app::App;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::message::{Request, Response};
 
 const DAY_SECONDS: u32 = 86_400;
 /// The viewer's token, sealed.
@@ -44,7 +44,7 @@ impl Cookie {
     }
 
     /// The value of a sealed cookie; `None` if it is missing, altered or from another cluster.
-    pub(super) async fn open(&self, app: &App, request: &Request) -> Option<String> {
+    pub(super) async fn open(&self, app: &HttpApp, request: &Request) -> Option<String> {
         let (key_id, sealed) = self.get(request)?.split_once('.')?;
         app.state().root_keys().find(|key| key.id == key_id)?;
         let sealed = BASE64_URL_SAFE_NO_PAD.decode(sealed).ok()?;
@@ -55,6 +55,6 @@ impl Cookie {
 /// True if the browser reaches the interface over TLS, ours or that of a reverse proxy.
 pub(super) fn uses_https(viewer: &Viewer) -> bool {
     let told = ["origin", "x-forwarded-proto"].into_iter().find_map(|name| viewer.request.headers.get(name));
-    let own = || viewer.app.options.http.transport.has_tls(transport::Port::Http);
+    let own = || viewer.app.http_options.transport.has_tls(transport::Port::Http);
     told.map_or_else(own, |value| value.as_bytes().starts_with(b"https"))
 }

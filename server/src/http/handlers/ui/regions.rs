@@ -9,10 +9,10 @@ use http::{HeaderValue, Method};
 use ui::{Absence, Regions};
 
 use super::viewer::Viewer;
-use crate::app::App;
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
-use crate::message::{Request, Response};
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Request, Response};
 
 /// Has `region` show the page or carry out the form.
 pub(super) async fn page(viewer: &Viewer, region: &str) -> Result<Response, Absence> {
@@ -30,7 +30,7 @@ pub(super) async fn socket(viewer: &Viewer, region: &str) -> Result<ExecStream, 
 }
 
 /// What pages are told about the regions.
-pub(super) fn view(app: &Arc<App>, absence: Option<Absence>) -> Regions {
+pub(super) fn view(app: &Arc<HttpApp>, absence: Option<Absence>) -> Regions {
     let regions = app.regions();
     let authoritative = app.acls_enabled().then(|| app.options.authoritative_region.clone());
     Regions {

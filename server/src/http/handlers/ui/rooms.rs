@@ -14,7 +14,7 @@ use ui::changes::Parts;
 
 use super::sockets::Output;
 use super::visit::Visit;
-use crate::app::App;
+use crate::http::HttpApp;
 use crate::http::pipeline::catch_panic::catch_panic;
 use crate::open_pages::{Rendering, RoomKey};
 
@@ -47,7 +47,7 @@ fn enter(mut visit: Visit) -> watch::Receiver<Arc<Rendering>> {
     let key = (visit.url.with(&[]), visit.viewer.secret.clone());
     // Only what is in the key may shape the page that others will see.
     visit.url = ui::Url::parse(&key.0);
-    let mut rooms = app.answers.pages.rooms.lock();
+    let mut rooms = app.pages.rooms.lock();
     if let Some(room) = rooms.get(&key) {
         return room.subscribe();
     }
@@ -65,7 +65,7 @@ async fn keep(visit: Visit, key: RoomKey, room: Room) {
             () = room.closed() => true,
             _ = catch_panic(app.metrics, &key.0, async { Ok(update(&visit, &room).await) }) => false,
         };
-        let mut rooms = app.answers.pages.rooms.lock();
+        let mut rooms = app.pages.rooms.lock();
         // A viewer may have entered before the lock was taken.
         if !is_empty || room.is_closed() {
             rooms.remove(&key);
@@ -96,9 +96,8 @@ async fn update(visit: &Visit, room: &Room) -> Option<()> {
                 break;
             }
         }
-        let turn = app.answers.pages.turn.lock().await;
-        sleep(Duration::from_nanos(app.answers.pages.worked_ns.swap(0, Ordering::Relaxed) * REST_FACTOR))
-            .await;
+        let turn = app.pages.turn.lock().await;
+        sleep(Duration::from_nanos(app.pages.worked_ns.swap(0, Ordering::Relaxed) * REST_FACTOR)).await;
         drop(turn);
         before = circumstances().await;
         asks_api = metered(app, render(visit, room)).await?;
@@ -118,12 +117,12 @@ async fn render(visit: &Visit, room: &Room) -> Option<bool> {
 }
 
 /// Counts the time that a future computes, but not the time that it waits for an agent.
-async fn metered<T>(app: &App, work: impl Future<Output = T>) -> T {
+async fn metered<T>(app: &HttpApp, work: impl Future<Output = T>) -> T {
     let mut work = std::pin::pin!(work);
     std::future::poll_fn(|context| {
         let began = Instant::now();
         let polled = work.as_mut().poll(context);
-        app.answers.pages.worked_ns.fetch_add(began.elapsed().as_nanos() as u64, Ordering::Relaxed);
+        app.pages.worked_ns.fetch_add(began.elapsed().as_nanos() as u64, Ordering::Relaxed);
         polled
     })
     .await

@@ -13,10 +13,10 @@ use ui::Url;
 use super::viewer::Viewer;
 use super::visit::Visit;
 use super::{logs, regions, rooms, terminal};
-use crate::app::App;
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
-use crate::message::Request;
+use crate::http::HttpApp;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::Request;
 
 pub(in crate::http) const PREFIX: &str = "/ui/socket/";
 /// An empty message at this interval keeps proxies from closing a socket, and lets the browser notice a dead one.
@@ -29,7 +29,7 @@ pub(super) type Output = mpsc::Sender<Bytes>;
 
 /// Opens the socket that the path names. The future is boxed because a terminal opens an exec stream in turn.
 pub(in crate::http) fn open<'a>(
-    app: &'a Arc<App>,
+    app: &'a Arc<HttpApp>,
     request: &'a Request,
 ) -> BoxFuture<'a, Result<ExecStream, ApiError>> {
     Box::pin(async move {

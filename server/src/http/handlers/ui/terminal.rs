@@ -12,8 +12,8 @@ use ui::{Call, encode};
 
 use super::sockets::Output;
 use super::viewer::Viewer;
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
 
 /// The least time between two updates of the screen.
 const FRAME: Duration = Duration::from_millis(20);

@@ -8,14 +8,14 @@ use futures::stream::BoxStream;
 use http::{HeaderMap, HeaderValue};
 use ui::{Answer, Call, Rights, Session};
 
-use crate::app::App;
-use crate::app::access::Denial;
-use crate::app::exec_stream::ExecStream;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::handlers::client;
 use crate::http::pipeline::entry::Entry;
 use crate::http::pipeline::{destination, router};
-use crate::message::{Body, Request, Response};
+use app::access::Denial;
+use app::error::ApiError;
+use app::exec_stream::ExecStream;
+use app::message::{Body, Request, Response};
 
 /// How long a page waits for what it can do without, such as the usage that a silent client would report.
 const OPTIONAL_LIMIT: Duration = Duration::from_secs(1);
@@ -25,7 +25,7 @@ const ANSWER_BYTES: usize = 32 << 20;
 
 #[derive(Clone)]
 pub(super) struct Viewer {
-    pub(super) app: Arc<App>,
+    pub(super) app: Arc<HttpApp>,
     /// The browser's request.
     pub(super) request: Request,
     /// The token's secret; empty without one.
@@ -35,7 +35,7 @@ pub(super) struct Viewer {
 }
 
 impl Viewer {
-    pub(super) async fn of(app: &Arc<App>, request: &Request) -> Viewer {
+    pub(super) async fn of(app: &Arc<HttpApp>, request: &Request) -> Viewer {
         let secret = super::secret(app, request).await;
         let region = destination::asked_for(app, request).map(str::to_owned);
         Viewer { app: app.clone(), request: request.clone(), secret, region }

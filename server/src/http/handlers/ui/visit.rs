@@ -66,7 +66,7 @@ impl Visit {
                     cookie::PREFERENCES.get(&self.viewer.request).unwrap_or_default(),
                 ),
                 answers: &answers,
-                overview: &|| overview.get_or_init(|| app.answers.pages.overview(&state)),
+                overview: &|| overview.get_or_init(|| app.pages.overview(&state)),
                 job_filter: &job_filter,
             });
             let wanted = answers.take_wanted();

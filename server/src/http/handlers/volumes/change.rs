@@ -13,17 +13,17 @@ use state::{State, Table};
 use tokio::time::Instant;
 
 use super::{definition, find, shown, users};
-use crate::app::App;
-use crate::app::access::require;
-use crate::app::jobs::namespace_or_default;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::handlers::client;
-use crate::message::{Request, Response};
+use app::access::require;
+use app::error::ApiError;
+use app::jobs::namespace_or_default;
+use app::message::{Request, Response};
 
 /// How long to wait for the node to re-register.
 const REGISTERED_LIMIT: Duration = Duration::from_secs(15);
 
-pub(crate) async fn create(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn create(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (mut volume, policy_override) = asked(request, Capability::HostVolumeCreate)?;
     if volume.plugin_id.is_empty() {
         MKDIR.clone_into(&mut volume.plugin_id);
@@ -31,7 +31,7 @@ pub(crate) async fn create(app: &Arc<App>, request: &Request) -> Result<Response
     put(app, request, volume, policy_override).await
 }
 
-pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Response, ApiError> {
+pub(crate) async fn register(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let (volume, policy_override) = asked(request, Capability::HostVolumeRegister)?;
     for (value, name) in [(&volume.node_id, "node ID"), (&volume.host_path, "host path")] {
         if value.is_empty() {
@@ -41,7 +41,7 @@ pub(crate) async fn register(app: &Arc<App>, request: &Request) -> Result<Respon
     put(app, request, DynamicVolume { plugin_id: String::new(), ..volume }, policy_override).await
 }
 
-pub(crate) async fn delete(app: &Arc<App>, request: &Request, id: &str) -> Result<Response, ApiError> {
+pub(crate) async fn delete(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {
     let state = app.state();
     let found = find(&state, namespace_or_default(request.namespace()), id)
         .filter(|(_, volume)| request.allows(&volume.namespace));
@@ -78,7 +78,7 @@ fn asked(request: &Request, needed: Capability) -> Result<(DynamicVolume, bool),
 }
 
 async fn put(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     request: &Request,
     volume: DynamicVolume,
     policy_override: bool,
@@ -113,7 +113,7 @@ async fn put(
 }
 
 async fn ask(
-    app: &Arc<App>,
+    app: &Arc<HttpApp>,
     cause: &Request,
     method: Method,
     path: &str,
@@ -131,7 +131,7 @@ async fn ask(
     client::of_node(app, &Request::new(method, &target, headers, body.into(), 0)).await
 }
 
-async fn registered<T>(app: &App, look: impl Fn(&State) -> Option<T>) -> Result<T, ApiError> {
+async fn registered<T>(app: &HttpApp, look: impl Fn(&State) -> Option<T>) -> Result<T, ApiError> {
     let deadline = Instant::now() + REGISTERED_LIMIT;
     while Instant::now() < deadline {
         let state = app.state();

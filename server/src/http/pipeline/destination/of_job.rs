@@ -6,11 +6,11 @@ use model::job::defaults::DEFAULT_REGION;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use crate::app::App;
-use crate::message::Request;
+use crate::http::HttpApp;
+use app::message::Request;
 
 /// The other region that has to answer. A body that cannot be read names none; the handler then says what is wrong.
-pub(super) fn region(app: &App, request: &Request) -> Option<String> {
+pub(super) fn region(app: &HttpApp, request: &Request) -> Option<String> {
     let text = request.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&request.body);
     let body = Named::deserialize(&mut serde_json::Deserializer::from_slice(text)).unwrap_or_default();
     let (job, regions) = (body.job.unwrap_or_default(), app.regions());

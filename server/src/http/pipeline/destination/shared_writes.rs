@@ -2,9 +2,9 @@
 
 use serde::Deserialize;
 
-use crate::app::App;
+use crate::http::HttpApp;
 use crate::http::routes::{Route, Verb};
-use crate::message::Request;
+use app::message::Request;
 
 /// Every write to these paths, and to those below them, is one.
 const ALWAYS: [&str; 10] = [
@@ -30,7 +30,7 @@ struct Asked {
     auth_method_name: String,
 }
 
-pub(super) async fn is_one(app: &App, request: &Request, route: &Route) -> bool {
+pub(super) async fn is_one(app: &HttpApp, request: &Request, route: &Route) -> bool {
     // The handler decodes the body in the same way, so the two agree even on a key that stands twice.
     let asked = || api::json::from_slice::<Asked>(&request.body).unwrap_or_default();
     match route.row.path {
@@ -58,7 +58,7 @@ pub(super) async fn is_one(app: &App, request: &Request, route: &Route) -> bool 
 }
 
 /// A token that this region lacks may be a global one that has not arrived yet.
-async fn is_local_token(app: &App, accessor_id: &str) -> bool {
+async fn is_local_token(app: &HttpApp, accessor_id: &str) -> bool {
     let is_global =
         || app.state().acl().tokens.get(&accessor_id.to_ascii_lowercase()).map(|token| token.global);
     if is_global().is_none() {

@@ -4,13 +4,13 @@ use api::jobs::RegisterRequest;
 use http::StatusCode;
 use runtime::trace::MonitorError;
 
-use crate::app::App;
-use crate::app::access::Denial;
-use crate::app::admission::require_job;
-use crate::error::ApiError;
+use crate::http::HttpApp;
 use crate::http::handlers::{client, events};
 use crate::http::routes::{Route, Verb};
-use crate::message::{Request, Response};
+use app::access::Denial;
+use app::admission::require_job;
+use app::error::ApiError;
+use app::message::{Request, Response};
 
 pub(crate) fn log_refusal(request: &Request, denial: Denial) {
     let (method, path) = (request.method.as_str(), &request.path);
@@ -29,7 +29,7 @@ pub(crate) fn log_refusal(request: &Request, denial: Denial) {
 }
 
 pub(super) fn answer(
-    app: &App,
+    app: &HttpApp,
     request: &Request,
     route: &Route,
     denial: Denial,

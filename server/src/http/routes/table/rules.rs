@@ -3,8 +3,8 @@
 pub(super) use ::acl::Capability::*;
 pub(super) use ::acl::Scope;
 
-use crate::app::access::Rule;
-pub(super) use crate::app::access::Rule::*;
+use app::access::Rule;
+pub(super) use app::access::Rule::*;
 
 pub(super) const READ_JOB: Rule = Namespace(&[ReadJob]);
 pub(super) const NODE_READ: Rule = Cluster(Scope::Node, Read);

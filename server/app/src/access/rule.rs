@@ -1,0 +1,145 @@
+//! What a route requires of its caller. Every row of the route table names one rule.
+//!
+//! A list of capabilities means any one of them. Handlers then show only objects for which [`Request::allows`] holds.
+
+use acl::Capability::{AllocExec, AllocNodeExec, ReadJob};
+use acl::{Capability, Rights, Scope};
+use model::{Allocation, NodeId};
+use state::State;
+
+use super::{Caller, Identity};
+use crate::jobs::namespace_or_default;
+use crate::message::Request;
+
+/// Drivers that give a task a file system of its own. A shell in any other task is a shell on the node.
+const ISOLATING_DRIVERS: [&str; 4] = ["docker", "exec", "java", "podman"];
+
+#[derive(Debug)]
+pub enum Rule {
+    /// The token is not looked at, and the handler sees a caller without rights.
+    Public,
+    /// Any valid caller. The use case decides, because the answer depends on the body or on each object.
+    InHandler,
+    Management,
+    /// A block without a label, such as `node`.
+    Cluster(Scope, Capability),
+    /// In the request's namespace; for `*`, in at least one.
+    Namespace(&'static [Capability]),
+    /// Like `Namespace`, but `*` is open to all and may list nothing.
+    NamespaceOrAll(&'static [Capability]),
+    /// `read-job`, or a workload identity.
+    Services,
+    /// In the namespace of the allocation in the path.
+    Alloc(&'static [Capability]),
+    /// `alloc-exec`, and `alloc-node-exec` too for a task without isolation.
+    Exec,
+    /// `read-job` in the namespace of the evaluation in the path.
+    ReadEval,
+    ReadDeployment,
+    ChangeDeployment(&'static [Capability]),
+    /// On the node pool in the path.
+    Pool(Capability),
+    /// On the variable in the path.
+    Variable(Capability),
+    Both(&'static Rule, &'static Rule),
+    /// Also open to a client agent, for its own node and the predecessors of its allocations.
+    OrAgent(&'static Rule),
+    /// Also open to servers.
+    OrServer(&'static Rule),
+    /// Open to servers and management tokens.
+    Server,
+}
+
+/// Ordered from the least to the most that a caller gets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Verdict {
+    Denied,
+    /// The object is unknown, or in a namespace where the caller has no right at all. The handler finds neither.
+    Hidden,
+    Allowed,
+}
+
+impl Rule {
+    /// What an object's namespace must grant for a handler to show the object.
+    pub(super) fn capabilities(&self) -> &'static [Capability] {
+        match self {
+            Rule::Namespace(any)
+            | Rule::NamespaceOrAll(any)
+            | Rule::Alloc(any)
+            | Rule::ChangeDeployment(any) => any,
+            Rule::Exec => &[AllocExec],
+            Rule::Both(rule, _) | Rule::OrAgent(rule) | Rule::OrServer(rule) => rule.capabilities(),
+            _ => &[ReadJob],
+        }
+    }
+
+    pub(super) fn decide(&self, state: &State, caller: &Caller, request: &Request, subject: &str) -> Verdict {
+        let (rights, namespace) = (&caller.rights, namespace_or_default(request.namespace()));
+        let inner = |rule: &Rule| rule.decide(state, caller, request, subject);
+        let alloc = || subject.parse().ok().and_then(|id| state.alloc(id));
+        let deployment = || Some(&state.deployment(subject.parse().ok()?)?.namespace);
+        let object = |of, may_ask| on_object(rights, of, self.capabilities(), may_ask);
+        let allowed = match (self, &caller.identity) {
+            _ if rights.is_management() => true,
+            (Rule::OrAgent(_), Identity::Agent { node, .. }) => concerns(state, *node, subject),
+            (Rule::Server | Rule::OrServer(_), Identity::Server { .. }) => true,
+            (_, Identity::Agent { .. } | Identity::Server { .. }) | (Rule::Management | Rule::Server, _) => {
+                false
+            }
+            (Rule::Public | Rule::InHandler, _) => true,
+            (Rule::Cluster(scope, capability), _) => rights.cluster(*scope, *capability),
+            (Rule::Namespace(any), _) => rights.namespace(namespace, any),
+            (Rule::NamespaceOrAll(any), _) => namespace == "*" || rights.namespace(namespace, any),
+            (Rule::Services, _) => namespace == "*" || rights.services(namespace),
+            (Rule::Pool(capability), _) => rights.named(Scope::NodePool, subject, *capability),
+            (Rule::Variable(capability), _) => rights.variable(namespace, subject, *capability),
+            (Rule::Both(first, second), _) => return inner(first).min(inner(second)),
+            (Rule::OrAgent(rule) | Rule::OrServer(rule), _) => return inner(rule),
+            (Rule::Exec, _) if !alloc().is_some_and(|alloc| is_isolated(alloc, request.param("task"))) => {
+                return inner(&Rule::Both(&Rule::Alloc(&[AllocExec]), &Rule::Alloc(&[AllocNodeExec])));
+            }
+            (Rule::Alloc(_) | Rule::Exec, _) => return object(alloc().map(|alloc| &alloc.namespace), true),
+            (Rule::ReadEval, _) => {
+                let eval = subject.parse().ok().and_then(|id| state.eval(id));
+                return object(eval.map(|eval| &eval.namespace), rights.namespace(namespace, &[ReadJob]));
+            }
+            (Rule::ReadDeployment, _) => {
+                return object(deployment(), rights.namespace(namespace, &[ReadJob]));
+            }
+            (Rule::ChangeDeployment(_), _) => {
+                return object(deployment(), rights.anything_in(Scope::Namespace, namespace));
+            }
+        };
+        if allowed { Verdict::Allowed } else { Verdict::Denied }
+    }
+}
+
+/// Decides about an object that is found by id. `may_ask` says whether the caller is told "not found" or "denied".
+fn on_object(rights: &Rights, namespace: Option<&String>, any: &[Capability], may_ask: bool) -> Verdict {
+    match namespace.filter(|namespace| rights.anything_in(Scope::Namespace, namespace)) {
+        Some(namespace) if rights.namespace(namespace, any) => Verdict::Allowed,
+        None if may_ask => Verdict::Hidden,
+        _ => Verdict::Denied,
+    }
+}
+
+/// Without a task's name, every task must be isolated.
+fn is_isolated(alloc: &Allocation, name: &str) -> bool {
+    let isolated = |task: &model::Task| ISOLATING_DRIVERS.contains(&task.driver.as_str());
+    alloc.group().is_some_and(|group| {
+        group
+            .tasks
+            .iter()
+            .find(|task| task.name == name)
+            .map_or_else(|| group.tasks.iter().all(isolated), isolated)
+    })
+}
+
+fn concerns(state: &State, node: NodeId, subject: &str) -> bool {
+    match subject.parse().ok().filter(|id| state.alloc(*id).is_some() || subject != node.text()) {
+        Some(id) => {
+            state.allocs_of_node(node).any(|alloc| alloc.previous_allocation == id && !alloc.terminal())
+        }
+        None => subject == node.text(),
+    }
+}

@@ -1,0 +1,261 @@
+//! Admission: every check that a job must pass before it is planned or simulated, or gets a version or a child.
+//!
+//! Checks run in Nomad's order, because the first failure determines the response. Rules that need only the job
+//! itself are in `model::job::validate` and are called from here. Sentinel policies come last; see `policies`.
+
+use acl::{Capability, Scope};
+use api::jobs::RegisterRequest;
+use model::job::JobSubmission;
+use model::job::submission::human_size;
+use model::job::validate::Faults;
+use model::job::warnings::warnings_text;
+use model::{Job, JobType};
+
+use super::Jobs;
+use super::jobs::namespace_or_default;
+use super::regions::no_path;
+use crate::access::{Caller, require};
+use crate::error::ApiError;
+use crate::policies::Preserved;
+
+/// A registration that has passed every check.
+pub(super) struct Registration {
+    pub(super) job: Job,
+    pub(super) submission: Option<Box<JobSubmission>>,
+    pub(super) eval_priority: i64,
+    pub(super) warnings: String,
+}
+
+impl Jobs<'_> {
+    /// Checks a registration. `path_id` is the job id in the URL, or empty; `namespace` comes from the query.
+    pub(super) fn admit_registration(
+        self,
+        caller: &Caller,
+        request: RegisterRequest,
+        path_id: &str,
+        namespace: Option<&str>,
+    ) -> Result<Registration, ApiError> {
+        let job = require_job(request.job)?;
+        let Some(id) = &job.id else {
+            return Err(ApiError::BadRequest("Job ID hasn't been provided".into()));
+        };
+        if !path_id.is_empty() && path_id != id {
+            return Err(ApiError::BadRequest("Job ID does not match name".into()));
+        }
+        check_eval_priority(request.eval_priority)?;
+        if job.dispatched {
+            return Err(ApiError::Server("job can't be submitted with 'Dispatched' set".into()));
+        }
+        let body_namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
+        let mut job = self.canonicalize(job, namespace.or(body_namespace))?;
+        if job.kind == JobType::System && job.task_groups.iter().any(|group| group.scaling.is_some()) {
+            return Err(ApiError::BadRequest(
+                "Task groups with job type system do not support scaling blocks".into(),
+            ));
+        }
+        self.admit_canonical(caller, &mut job)?;
+        caller.may_submit(&job, Capability::RegisterJob, request.policy_override)?;
+        caller.may_mount(&job)?;
+        self.app.access().accepts_jobs_from(caller)?;
+        caller.accessor_id().clone_into(&mut job.nomad_token_id);
+        job.forced_ns = self.forced_time(&job, request.force);
+        let preserved = Preserved { counts: request.preserve_counts, resources: request.preserve_resources };
+        let failed =
+            self.app.policies().judge_registration(caller, &job, preserved, request.policy_override)?;
+        let (submission, too_large) =
+            limit_submission(request.submission, self.app.options.limits.source_max);
+        let mut warnings = [job.warnings(self.oversubscribes()), failed].concat();
+        warnings.extend(too_large);
+        warnings.extend(self.dependency_warnings(&job));
+        if job.multiregion.is_none() {
+            warnings.extend(self.region_warnings(&job));
+        }
+        let eval_priority = if request.eval_priority == 0 { job.priority } else { request.eval_priority };
+        Ok(Registration { job, submission, eval_priority, warnings: warnings_text(&warnings) })
+    }
+
+    /// Checks the job of a plan or a what-if request and returns it as it would be stored.
+    pub(super) fn admit_dry_run(
+        self,
+        caller: &Caller,
+        job: api::job::Job,
+        namespace: Option<&str>,
+    ) -> Result<Job, ApiError> {
+        let mut job = self.canonicalize(job, namespace)?;
+        self.admit_canonical(caller, &mut job)?;
+        // A dry run shows no change that only comes from who asks.
+        job.nomad_token_id =
+            self.app.state().job(&job.key()).map(|old| old.nomad_token_id.clone()).unwrap_or_default();
+        job.forced_ns = self.forced_time(&job, false);
+        Ok(job)
+    }
+
+    /// The `forced_ns` of a new version. Without `force` it is that of the present one, so that nothing is replaced.
+    pub(super) fn forced_time(self, job: &Job, force: bool) -> i64 {
+        let before_ns = self.app.state().job(&job.key()).map_or(0, |old| old.forced_ns);
+        if force { self.app.clock.now_ns().max(before_ns + 1) } else { before_ns }
+    }
+
+    /// What this version would wait for in other jobs if it were registered now.
+    pub(super) fn dependency_warnings(self, job: &Job) -> Vec<String> {
+        let state = self.app.state();
+        let Some(mut hold) = state.dependency_hold(job, None) else { return Vec::new() };
+        // An unchanged job gets no new version, and waits only for what it waited for.
+        if let Some(old) = state.job(&job.key()).filter(|old| old.same_specification(job)) {
+            hold = old.hold.as_deref().cloned().unwrap_or_default();
+        }
+        scheduler::explain::dependencies(&state, job, &hold).into_iter().map(|notice| notice.text).collect()
+    }
+
+    /// Checks a stored job again before a revert, a higher count or a child runs more of it. The rules may have changed
+    /// since it was registered.
+    pub(super) fn admit_stored(self, job: &Job) -> Result<(), ApiError> {
+        refuse([self.namespace_and_pool_faults(job), self.own_faults(job)].concat())
+    }
+
+    /// Returns a job's validation errors and warnings without registering it.
+    pub fn validate_job(
+        self,
+        caller: &Caller,
+        job: Option<api::job::Job>,
+        namespace: Option<&str>,
+    ) -> Result<(Faults, Vec<String>), ApiError> {
+        let job = require_job(job)?;
+        let asked = namespace_or_default(namespace).to_owned();
+        if job.namespace.as_deref() == Some("") {
+            let text = format!("mismatched request namespace in request: \"{asked}\", \"\"");
+            return Err(ApiError::Server(text));
+        }
+        require(caller.rights.namespace(job.namespace.as_deref().unwrap_or(&asked), &[Capability::ReadJob]))?;
+        let region_is_empty = job.region.as_deref() == Some("");
+        let named = job.namespace.is_some();
+        let mut job = match self.app.options.limits.with_priority(job).into_model() {
+            Ok(job) => job,
+            Err(faults) => return Ok((faults, Vec::new())),
+        };
+        if !named {
+            job.namespace = asked;
+        }
+        if region_is_empty {
+            job.region.clear();
+        }
+        if let Some(text) = job.incomplete() {
+            return Err(ApiError::Server(text));
+        }
+        let lines = self.faults(caller, &job);
+        Ok((Faults::from_lines(lines), job.warnings(self.oversubscribes())))
+    }
+
+    /// Fills in defaults, scaled counts, and a multiregion job's values for this region. `namespace` overrides the
+    /// job's own.
+    fn canonicalize(self, job: api::job::Job, namespace: Option<&str>) -> Result<Job, ApiError> {
+        let scaled = self.scaled_counts(Some(&job));
+        let mut job = self.app.options.limits.with_priority(job).in_region(self.app.regions().own());
+        if let Some(namespace) = namespace {
+            job.namespace = Some(namespace.to_owned());
+        }
+        let mut job = job.into_model().map_err(|faults| ApiError::Server(faults.to_string()))?;
+        if !scaled.is_empty() {
+            scaled.keep(self.app.state().job(&job.key()).map(|current| &**current), &mut job);
+        }
+        Ok(job)
+    }
+
+    /// Sets the job's region, validates the job and adds its implied constraints.
+    fn admit_canonical(self, caller: &Caller, job: &mut Job) -> Result<(), ApiError> {
+        let region = &self.app.options.raft.region;
+        // A request for another region comes here only if that region is unknown.
+        let belongs_here = match &job.multiregion {
+            Some(block) => block.names().any(|name| name == region) || !block.faults().is_empty(),
+            None => job.region == *region || job.region == model::job::defaults::DEFAULT_REGION,
+        };
+        if !belongs_here {
+            return Err(no_path());
+        }
+        job.region.clone_from(region);
+        if let Some(text) = job.incomplete() {
+            return Err(ApiError::Server(text));
+        }
+        refuse(self.faults(caller, job))?;
+        self.app.identities().add_vault_identities(job);
+        job.add_implied_constraints();
+        Ok(())
+    }
+
+    fn faults(self, caller: &Caller, job: &Job) -> Vec<String> {
+        // Nomad validates before it checks rights. A caller without any must not learn which namespaces exist.
+        let is_user = caller.rights.anything_in(Scope::Namespace, "*");
+        let mut lines = if is_user { self.namespace_and_pool_faults(job) } else { Vec::new() };
+        lines.extend(self.own_faults(job));
+        // The cycle shows other jobs. `apply` refuses it for every caller.
+        if caller.rights.namespace(&job.namespace, &[Capability::ReadJob]) {
+            lines.extend(self.app.state().dependency_cycle(job));
+        }
+        lines
+    }
+
+    fn own_faults(self, job: &Job) -> Vec<String> {
+        let limits = &self.app.options.limits;
+        let faults = job.validate_up_to(limits.priority_max, limits.count_max).err().unwrap_or_default();
+        faults.lines().iter().cloned().chain(job.needs_consul()).collect()
+    }
+
+    /// True if memory oversubscription is enabled, which affects a job's warnings.
+    pub(crate) fn oversubscribes(self) -> bool {
+        self.app.state().scheduler_configuration().memory_oversubscription
+    }
+
+    /// Checks the job against its namespace and node pool.
+    fn namespace_and_pool_faults(self, job: &Job) -> Vec<String> {
+        let state = self.app.state();
+        let mut faults = Vec::new();
+        match state.namespace(&job.namespace) {
+            Some(namespace) => faults.extend(namespace.forbidden(job)),
+            None if state.has_namespace(&job.namespace) => {}
+            None => {
+                let (job, namespace) = (&job.id, &job.namespace);
+                faults.push(format!("job \"{job}\" is in nonexistent namespace \"{namespace}\""));
+            }
+        }
+        if !job.node_pool.is_empty() && !state.has_node_pool(&job.node_pool) {
+            faults.push(format!("job \"{}\" is in nonexistent node pool \"{}\"", job.id, job.node_pool));
+        }
+        faults
+    }
+}
+
+fn refuse(faults: Vec<String>) -> Result<(), ApiError> {
+    if faults.is_empty() { Ok(()) } else { Err(ApiError::Server(Faults::from_lines(faults).to_string())) }
+}
+
+pub fn require_job(job: Option<api::job::Job>) -> Result<api::job::Job, ApiError> {
+    job.ok_or_else(|| ApiError::BadRequest("Job must be specified".into()))
+}
+
+/// Checks the evaluation priority of a registration or deregistration. 0 selects the job's priority.
+pub fn check_eval_priority(priority: i64) -> Result<(), ApiError> {
+    if !(0..=100).contains(&priority) {
+        return Err(ApiError::BadRequest("Eval priority must be between 1 and 100 inclusively".into()));
+    }
+    Ok(())
+}
+
+/// Returns the job's source, or a warning instead if it exceeds `size_max` bytes.
+fn limit_submission(
+    submission: Option<JobSubmission>,
+    size_max: usize,
+) -> (Option<Box<JobSubmission>>, Option<String>) {
+    let Some(submission) = submission.filter(|submission| !submission.source.is_empty()) else {
+        return (None, None);
+    };
+    let size = submission.source.len() + submission.variables.len();
+    if size <= size_max {
+        return (Some(Box::new(submission)), None);
+    }
+    let warning = format!(
+        "job source size of {} exceeds maximum of {} and will be discarded",
+        human_size(size),
+        human_size(size_max)
+    );
+    (None, Some(warning))
+}

@@ -1,0 +1,105 @@
+//! Creates, registers and expands CSI volumes.
+
+use model::FeatureLevel;
+use model::csi::call::{ControllerCall, Reply};
+use model::csi::{Replaced, Volume};
+use state::{Operation, VolumeChange};
+
+use super::{known_plugin, unexpected_reply};
+use crate::Csi;
+use crate::access::Caller;
+use crate::error::ApiError;
+
+/// A volume that a user has sent. The caller's rights have been checked.
+pub struct Definition {
+    pub volume: Volume,
+    /// The plugin makes the volume, unless it is registered already.
+    pub create: bool,
+    pub replaced: Replaced,
+    pub policy_override: bool,
+}
+
+impl Csi<'_> {
+    /// Checks all that needs no plugin. Returns the warnings of policies.
+    pub async fn admit(self, caller: &Caller, asked: &Definition) -> Result<Vec<String>, ApiError> {
+        let faults = asked.volume.faults();
+        if !faults.is_empty() {
+            return Err(ApiError::Server(format!("validation: {}", faults.join(", "))));
+        }
+        known_plugin(&self.app.state(), &asked.volume.plugin_id)?;
+        self.app.require_level(FeatureLevel::STORAGE, "CSI volumes").await?;
+        let volume = self.merged(asked)?;
+        self.app.policies().judge_csi_volume(caller, &volume, asked.policy_override)
+    }
+
+    /// Has the plugin make, check or expand an admitted volume, and stores it. Returns the index of the write.
+    pub async fn define(self, asked: &Definition) -> Result<u64, ApiError> {
+        let mut volume = self.merged(asked)?;
+        let old = self.app.state().csi_volume(&volume.key()).cloned();
+        let plugin = volume.plugin_id.clone();
+        let attaches = self.app.state().controllers_of(&plugin).next().map(|own| own.abilities.attach);
+        volume.attaches = attaches.or(volume.attaches);
+        if asked.create && old.is_none() {
+            self.create(&mut volume).await?;
+        } else if old.as_ref().is_none_or(|old| !old.is_used_like(&volume))
+            && self.app.state().plugin_needs_controller(&plugin)
+        {
+            self.call_controller(&plugin, |_| true, ControllerCall::Validate { volume: volume.clone() })
+                .await?;
+        }
+        if old.as_ref().is_some_and(|old| volume.capacity_min > old.capacity.max(old.capacity_min)) {
+            self.expand(&mut volume).await?;
+        }
+        let cas = old.map_or(0, |old| old.modify_index);
+        let change = VolumeChange::Put { volume: Box::new(volume), cas, seed: self.app.seed() };
+        Ok(self.app.operate(Operation::ChangeVolume { change }).await?.index)
+    }
+
+    async fn create(self, volume: &mut Volume) -> Result<(), ApiError> {
+        let call = ControllerCall::Create { volume: volume.clone() };
+        let Reply::Created(made) = self.call_controller(&volume.plugin_id, |can| can.create, call).await?
+        else {
+            return Err(unexpected_reply());
+        };
+        (volume.external_id, volume.capacity, volume.topologies) =
+            (made.external_id, made.capacity, made.topologies);
+        volume.context.extend(made.context);
+        Ok(())
+    }
+
+    async fn expand(self, volume: &mut Volume) -> Result<(), ApiError> {
+        let in_use = self.app.state().attachments_of(&volume.key()).next().is_some();
+        let call = ControllerCall::Expand { volume: volume.clone(), in_use };
+        let reply = self.call_controller(&volume.plugin_id, |can| can.expand, call).await?;
+        let Reply::Expanded { capacity, expand_on_nodes } = reply else { return Err(unexpected_reply()) };
+        (volume.capacity, volume.expand_on_nodes) = (capacity, expand_on_nodes);
+        Ok(())
+    }
+
+    /// The volume as it would be stored, before the plugin has had its say.
+    fn merged(self, asked: &Definition) -> Result<Volume, ApiError> {
+        let state = self.app.state();
+        let mut volume = asked.volume.clone();
+        match state.csi_volume(&volume.key()) {
+            Some(old) => volume = old.updated_by(volume, asked.replaced).map_err(ApiError::Server)?,
+            None if asked.create => {
+                // The plugin says which volume it has made.
+                volume.external_id.clear();
+                if volume.name.is_empty() {
+                    volume.name.clone_from(&volume.id);
+                }
+            }
+            None => {
+                // Plugins without a controller often take everything from the context.
+                if volume.external_id.is_empty() {
+                    volume.external_id.clone_from(&volume.id);
+                }
+                let required = volume.requested_topologies.iter().flat_map(|request| &request.required);
+                volume.topologies.extend(required.cloned().collect::<Vec<_>>());
+                volume.topologies.dedup();
+            }
+        }
+        state.check_volume(&volume).map_err(ApiError::Server)?;
+        Ok(volume)
+    }
+}

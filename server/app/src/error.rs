@@ -1,0 +1,130 @@
+//! API errors, and their only mapping to an HTTP status and message.
+
+use api::json::JsonError;
+use api::query::{InvalidBool, InvalidQuery};
+use http::StatusCode;
+use raft::ReadError;
+
+use crate::message::{Body, Response};
+
+/// Why a request failed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ApiError {
+    BadRequest(String),
+    /// A login was refused.
+    Unauthorized(String),
+    Forbidden(String),
+    NotFound(String),
+    /// Unknown path: 404 with an empty body.
+    NoRoute,
+    MethodNotAllowed,
+    /// A documented feature that is not implemented yet. Holds its name.
+    NotImplemented(String),
+    /// A feature that does not apply to Drover. Holds the explanation.
+    Unsupported(&'static str),
+    /// The request was rejected during processing, which Nomad reports as a 500 with a plain message.
+    Server(String),
+    /// An unexpected failure in the server.
+    Internal(String),
+    /// No leader was elected while the request waited.
+    NoLeader,
+    /// This server is not the leader, so the request must go to another. Never reaches a client.
+    NotLeader,
+    /// The write may or may not have happened.
+    OutcomeUnknown(String),
+    /// A queue is full.
+    Busy,
+    /// The body exceeds a size limit. Holds the description of the limit.
+    TooLarge(String),
+    /// The headers exceed this many bytes.
+    HeadersTooLarge(usize),
+    /// The caller asks more than a limit allows.
+    Throttled {
+        text: String,
+        retry_after_seconds: u64,
+    },
+}
+
+impl ApiError {
+    /// Refuses a request for overload. The pause is random, so that the refused callers do not return together.
+    pub(crate) fn try_later(text: String) -> Self {
+        ApiError::Throttled { text, retry_after_seconds: 1 + runtime::Mint::random().below(5) }
+    }
+
+    /// The message that a client would get.
+    pub fn text(&self) -> String {
+        match self.clone().into_response().body {
+            Body::Full(text) => String::from_utf8_lossy(&text).into_owned(),
+            Body::Stream(_) => String::new(),
+        }
+    }
+
+    pub fn into_response(self) -> Response {
+        let (status, text) = match self {
+            ApiError::BadRequest(text) => (StatusCode::BAD_REQUEST, text),
+            ApiError::Unauthorized(text) => (StatusCode::UNAUTHORIZED, text),
+            ApiError::Forbidden(text) => (StatusCode::FORBIDDEN, text),
+            ApiError::NotFound(text) => (StatusCode::NOT_FOUND, text),
+            ApiError::NoRoute => return Response::empty(StatusCode::NOT_FOUND),
+            ApiError::MethodNotAllowed => (StatusCode::METHOD_NOT_ALLOWED, "Invalid method".to_owned()),
+            ApiError::NotImplemented(what) => {
+                (StatusCode::NOT_IMPLEMENTED, format!("{what} is not built yet"))
+            }
+            ApiError::Unsupported(why) => (StatusCode::NOT_IMPLEMENTED, why.to_owned()),
+            ApiError::Server(text) | ApiError::Internal(text) => (StatusCode::INTERNAL_SERVER_ERROR, text),
+            ApiError::NoLeader | ApiError::NotLeader => {
+                (StatusCode::INTERNAL_SERVER_ERROR, "No cluster leader".to_owned())
+            }
+            ApiError::OutcomeUnknown(why) => {
+                (StatusCode::INTERNAL_SERVER_ERROR, format!("outcome unknown: {why}"))
+            }
+            ApiError::Busy => {
+                let text = "too many requests are waiting to be committed".to_owned();
+                return ApiError::try_later(text).into_response();
+            }
+            ApiError::TooLarge(limit) => {
+                (StatusCode::PAYLOAD_TOO_LARGE, format!("http: request body too large: {limit}"))
+            }
+            ApiError::HeadersTooLarge(limit) => (
+                StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE,
+                format!(
+                    "more than {limit} bytes of headers; raise limits.http_max_header_bytes to allow more"
+                ),
+            ),
+            ApiError::Throttled { text, retry_after_seconds } => {
+                return Response::text(StatusCode::TOO_MANY_REQUESTS, text)
+                    .with_header("retry-after", retry_after_seconds);
+            }
+        };
+        Response::text(status, text)
+    }
+}
+
+impl From<ReadError> for ApiError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::NoLeader | ReadError::NoQuorum | ReadError::Timeout | ReadError::Stopped => {
+                ApiError::NoLeader
+            }
+            ReadError::Full => ApiError::Busy,
+        }
+    }
+}
+
+impl From<JsonError> for ApiError {
+    fn from(error: JsonError) -> Self {
+        ApiError::BadRequest(error.to_string())
+    }
+}
+
+impl From<InvalidQuery> for ApiError {
+    fn from(error: InvalidQuery) -> Self {
+        ApiError::BadRequest(error.to_string())
+    }
+}
+
+impl From<InvalidBool> for ApiError {
+    fn from(error: InvalidBool) -> Self {
+        ApiError::Server(error.to_string())
+    }
+}

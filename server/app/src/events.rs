@@ -1,0 +1,177 @@
+//! The buffer of recent events behind `/v1/event/stream`.
+//!
+//! It holds the objects themselves, shared with the state. They are encoded as JSON only for subscribers.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use model::Job;
+use model::id::JobKey;
+use parking_lot::Mutex;
+use raft::Batch;
+use state::Event;
+use tokio::sync::watch;
+
+/// Number of commands whose events are kept for slow subscribers. The newest batch is always kept whole.
+const KEPT_MAX: usize = 1_024;
+/// Fewer commands are kept if they have more events than this, because each event keeps an old object in memory.
+const EVENTS_MAX: usize = 32_768;
+/// An old job or evaluation takes kilobytes for each of its groups. Commands beyond this many further groups are dropped
+/// even from the configured buffer, so that a job with thousands of groups cannot fill the memory with its history.
+const FURTHER_GROUPS_MAX: usize = 16_384;
+
+/// The events of one command.
+pub struct CommandEvents {
+    /// Sequence number, counted from this server's start.
+    pub number: u64,
+    /// Index of the command.
+    pub index: u64,
+    pub events: Vec<Event>,
+    /// The sum of [`further_groups`].
+    further_groups: usize,
+}
+
+impl CommandEvents {
+    /// A job in these events as it was right after the command. `None` if it was purged.
+    pub fn job(&self, name: &JobKey) -> Option<&Job> {
+        self.events.iter().rev().find_map(|event| match event {
+            Event::Job { key, job } if key == name => Some(job.as_deref()),
+            _ => None,
+        })?
+    }
+}
+
+pub struct Events {
+    kept: Mutex<VecDeque<Arc<CommandEvents>>>,
+    newest: watch::Sender<u64>,
+    /// Streams that wait for a lower sequence number are closed.
+    first: AtomicU64,
+    /// Number of past commands replayed to a subscriber that gives no index.
+    buffer: usize,
+}
+
+impl Events {
+    pub fn new(buffer: usize) -> Self {
+        Events { kept: Mutex::default(), newest: watch::Sender::new(0), first: AtomicU64::new(0), buffer }
+    }
+
+    /// Appends the events of a batch of commands.
+    pub fn keep(&self, batch: &Batch) {
+        let (mut rest, mut commands) = (batch.events.as_slice(), 0);
+        while let Some(&(index, _)) = rest.first() {
+            let count = rest.iter().take_while(|(other, _)| *other == index).count();
+            let (mine, later) = rest.split_at(count);
+            rest = later;
+            commands += 1;
+            self.push(index, mine.iter().map(|(_, event)| event.clone()).collect());
+        }
+        let mut kept = self.kept.lock();
+        let mut events = 0;
+        let affordable = kept.iter().rev().take(KEPT_MAX).take_while(|command| {
+            events += command.events.len();
+            events <= EVENTS_MAX
+        });
+        let wanted = affordable.count().max(self.buffer);
+        let mut groups = 0;
+        let small = kept.iter().rev().take(wanted).take_while(|command| {
+            groups += command.further_groups;
+            groups <= FURTHER_GROUPS_MAX
+        });
+        let superfluous = kept.len().saturating_sub(commands.max(small.count()));
+        kept.drain(..superfluous);
+    }
+
+    fn push(&self, index: u64, events: Vec<Event>) {
+        let further_groups = events.iter().map(further_groups).sum();
+        let mut kept = self.kept.lock();
+        let number = *self.newest.borrow() + 1;
+        kept.push_back(Arc::new(CommandEvents { number, index, events, further_groups }));
+        drop(kept);
+        self.newest.send_replace(number);
+    }
+
+    /// Clears the buffer and closes all streams. A snapshot changes the state without emitting any event.
+    pub(crate) fn end(&self) {
+        let mut kept = self.kept.lock();
+        kept.clear();
+        let number = *self.newest.borrow() + 1;
+        self.first.store(number + 1, Ordering::Release);
+        drop(kept);
+        self.newest.send_replace(number);
+    }
+
+    /// The sequence number of the first buffered command at or after `index`. 0 selects the last `buffer` commands.
+    pub fn number_at(&self, index: u64) -> u64 {
+        let kept = self.kept.lock();
+        let before = if index == 0 { kept.len().saturating_sub(self.buffer) } else { 0 };
+        let mut from = kept.iter().skip(before);
+        let found = from.find(|command| command.index >= index).map(|command| command.number);
+        found.unwrap_or(*self.newest.borrow() + 1)
+    }
+
+    /// Waits for the command with this sequence number. `None` closes the stream, also when the command has been
+    /// evicted, so that a subscriber never misses events silently.
+    pub async fn next(&self, number: u64) -> Option<Arc<CommandEvents>> {
+        let mut newest = self.newest.subscribe();
+        loop {
+            if number > 0 && number < self.first.load(Ordering::Acquire) {
+                return None;
+            }
+            {
+                let kept = self.kept.lock();
+                let oldest = kept.front().map_or(number, |oldest| oldest.number);
+                let place = usize::try_from(number.checked_sub(oldest)?).ok()?;
+                if let Some(found) = kept.get(place) {
+                    return Some(found.clone());
+                }
+            }
+            newest.changed().await.ok()?;
+        }
+    }
+}
+
+/// How many groups beyond the first the event's object describes.
+fn further_groups(event: &Event) -> usize {
+    let groups = match event {
+        Event::Job { job: Some(job), .. } => job.task_groups.len(),
+        Event::Eval(eval) => eval.failed_tg_allocs.len() + eval.placed_metrics.len(),
+        Event::Deployment(deployment) => deployment.task_groups.len(),
+        _ => 0,
+    };
+    groups.saturating_sub(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn batch(indexes: std::ops::Range<u64>) -> Batch {
+        let events = indexes.map(|index| (index, Event::Tenure(index))).collect();
+        Batch { events, state: Arc::new(state::State::new()) }
+    }
+
+    #[tokio::test]
+    async fn a_subscriber_gets_every_event_or_its_stream_ends() {
+        let events = Events::new(100);
+        events.keep(&batch(1..301));
+        assert_eq!(events.number_at(0), 201);
+        let first = events.number_at(7);
+        // One batch that is larger than the buffer.
+        events.keep(&batch(301..3_301));
+        assert!(events.next(first).await.is_none());
+        assert_eq!(events.next(301).await.unwrap().index, 301);
+        assert_eq!(events.next(3_300).await.unwrap().index, 3_300);
+    }
+
+    #[test]
+    fn few_versions_of_an_object_with_many_groups_are_kept() {
+        let failed_tg_allocs = (0..2_001).map(|group| (format!("g{group:04}"), Box::default())).collect();
+        let eval = Arc::new(model::Evaluation { failed_tg_allocs, ..model::Evaluation::default() });
+        let events = Events::new(100);
+        for index in 1..=50 {
+            events.keep(&Batch { events: vec![(index, Event::Eval(eval.clone()))], ..batch(0..0) });
+        }
+        assert_eq!(Arc::strong_count(&eval) - 1, FURTHER_GROUPS_MAX / 2_000);
+    }
+}

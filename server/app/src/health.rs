@@ -1,0 +1,163 @@
+//! Server health: each server probes all others once a second. Raft detects failures separately and does not use this.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use controllers::health::{self, CUT_OFF_MS, Fault, Report};
+use proto::v1::{AliveBatch, Condition};
+use raft::Member;
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+use super::App;
+
+/// Interval and timeout of a probe.
+const PROBE: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+pub(crate) struct Health {
+    /// The results of the last round of probes, by server id.
+    round: ArcSwap<BTreeMap<u64, ProbeResult>>,
+    /// Notified after each round in which a server was silent.
+    unanswered: Notify,
+}
+
+#[derive(Clone)]
+pub struct ProbeResult {
+    /// The server's last report; all zero if it has never answered.
+    pub condition: Condition,
+    pub fault: Option<Fault>,
+    /// Whether the server's last answer held a report; `None` if it has never answered.
+    pub(crate) reports: Option<bool>,
+    /// When the server last changed between healthy and unhealthy, ns since 1970.
+    pub since_ns: i64,
+}
+
+/// Probes all servers until this server stops.
+pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
+    let mut before = BTreeMap::new();
+    loop {
+        let servers = app.raft.servers();
+        let answers = futures::future::join_all(servers.iter().map(|server| ask(&app, server))).await;
+        let config = app.state().autopilot_configuration();
+        let (mut reports, mut round) = (BTreeMap::new(), BTreeMap::new());
+        for (server, answer) in servers.iter().zip(answers) {
+            let mut seen = app.seen(server.id);
+            let mut fault = answer.as_ref().err().copied();
+            seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
+            if let Ok(Some(condition)) = answer {
+                let Condition { applied, last_contact_ms, disk_full, .. } = condition;
+                // With long raft timeouts, the normal gap between heartbeats would exceed the threshold.
+                let last_contact_ms =
+                    if last_contact_ms > app.options.raft.election_max_ms { last_contact_ms } else { 0 };
+                let report = Report { applied, last_contact_ms, disk_full };
+                fault = health::fault(server.id, &report, &before, &config);
+                reports.insert(server.id, report);
+                seen.condition = condition;
+            }
+            if fault.is_some() != seen.fault.is_some() {
+                seen.since_ns = app.clock.now_ns();
+                if let Some(fault) = fault.filter(|_| app.leads()) {
+                    tracing::warn!(server = server.name, "a server is not healthy: {fault}");
+                }
+            }
+            round.insert(server.id, ProbeResult { fault, ..seen });
+        }
+        before = reports;
+        let is_unanswered = round.values().any(|seen| seen.fault == Some(Fault::Silent));
+        app.health.round.store(Arc::new(round));
+        if is_unanswered {
+            app.health.unanswered.notify_one();
+        }
+        tokio::select! {
+            () = cancel.cancelled() => return,
+            () = tokio::time::sleep(PROBE) => {}
+        }
+    }
+}
+
+/// Probes one server. `None` if it replies without a health report.
+pub(super) async fn ask(app: &App, server: &Member) -> Result<Option<Condition>, Fault> {
+    if server.id == app.raft.server_id() {
+        return Ok(Some(app.condition()));
+    }
+    let mut client = app.peers.client(&server.rpc_addr).map_err(|_| Fault::Silent)?;
+    let nothing = AliveBatch { server_id: app.raft.server_id(), probe: true, ..AliveBatch::default() };
+    let Ok(Ok(answer)) = tokio::time::timeout(PROBE, client.alive(nothing)).await else {
+        return Err(Fault::Silent);
+    };
+    Ok(answer.into_inner().condition)
+}
+
+impl App {
+    /// This server's own health report.
+    pub fn condition(&self) -> Condition {
+        let stats = self.raft.stats();
+        Condition {
+            term: stats.term,
+            applied: stats.applied_log_index.unwrap_or(0),
+            last_contact_ms: self.last_contact_ms(),
+            disk_full: self.raft.is_disk_full(),
+            serf_port: self.options.serf_port.into(),
+            backup_failure: self.leader.backup_failure.lock().clone(),
+        }
+    }
+
+    /// Why the leader's last scheduled backup failed; empty if it did not. A follower knows from its probes.
+    pub fn backup_failure(&self) -> String {
+        match self.working_leader() {
+            Some(leader) if leader.id != self.raft.server_id() => {
+                self.seen(leader.id).condition.backup_failure
+            }
+            _ => self.leader.backup_failure.lock().clone(),
+        }
+    }
+
+    fn last_contact_ms(&self) -> u64 {
+        u64::try_from(self.raft.last_contact().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// A server's health at the last probe.
+    pub fn seen(&self, server: u64) -> ProbeResult {
+        let fault = (server != self.raft.server_id()).then_some(Fault::Silent);
+        let unprobed =
+            ProbeResult { condition: Condition::default(), fault, reports: None, since_ns: self.started_ns };
+        self.health.round.load().get(&server).cloned().unwrap_or(unprobed)
+    }
+
+    /// True if the server answered the last probe.
+    pub fn reachable(&self, server: u64) -> bool {
+        self.seen(server).fault != Some(Fault::Silent)
+    }
+
+    /// Waits for a round of probes in which a server was silent. Only one task may wait.
+    pub(crate) async fn probe_unanswered(&self) {
+        self.health.unanswered.notified().await;
+    }
+
+    /// The leader, if it has a quorum. Raft keeps reporting a leader that has lost its quorum.
+    pub fn working_leader(&self) -> Option<Member> {
+        let raft::Leadership { leader, term, .. } = self.leadership.borrow().clone();
+        leader.filter(|leader| {
+            if leader.id == self.raft.server_id() {
+                return self.last_contact_ms() <= CUT_OFF_MS;
+            }
+            let reported = self.seen(leader.id).condition;
+            reported.term != term || reported.last_contact_ms <= CUT_OFF_MS
+        })
+    }
+
+    /// Returns whether there is a working leader and all members are healthy, and how many more voters may fail.
+    pub fn cluster_health(&self) -> (bool, usize) {
+        if self.working_leader().is_none() {
+            return (false, 0);
+        }
+        let members = self.raft.members();
+        let healthy = |member: &Member| self.seen(member.id).fault.is_none();
+        let voters = || members.iter().filter(|member| member.voter);
+        let spare = voters().filter(|voter| healthy(voter)).count().saturating_sub(voters().count() / 2 + 1);
+        (members.iter().all(healthy), spare)
+    }
+}

@@ -1,0 +1,88 @@
+//! Workload identities: tokens that name a task and its job, signed with the cluster's active root key.
+
+mod vault;
+
+use std::sync::Arc;
+
+use model::job::{Task, VAULT_IDENTITY, WorkloadIdentity};
+use model::{AllocId, Allocation, NodeId};
+use proto::v1::{Sign, Signed, SignedIdentity};
+use serde_json::{Map, Value, json};
+
+use super::Identities;
+
+impl Identities<'_> {
+    /// Signs every identity of a task on `node`, or the node's own. On failure, the reply carries the error.
+    pub async fn sign_identities(self, node: NodeId, asked: &Sign) -> Signed {
+        let mut signed = Signed { number: asked.number, ..Signed::default() };
+        match self.try_sign(node, asked).await {
+            Ok(identities) => signed.identities = identities,
+            Err(error) => signed.error = error,
+        }
+        signed
+    }
+
+    async fn try_sign(self, node: NodeId, asked: &Sign) -> Result<Vec<SignedIdentity>, String> {
+        // The agent may have received the allocation from a server that is ahead of this one.
+        self.app.raft.read_barrier().await.map_err(|error| error.to_string())?;
+        if asked.alloc_id.is_empty() {
+            return Ok(vec![self.node_identity(node).await?]);
+        }
+        let id: AllocId = asked.alloc_id.parse().map_err(|_| "invalid allocation id".to_owned())?;
+        let state = self.app.state();
+        let alloc = state.alloc(id).filter(|alloc| alloc.node_id == node);
+        let alloc = alloc.ok_or("the node has no such allocation")?;
+        let task = alloc.group().and_then(|group| group.tasks.iter().find(|task| task.name == asked.task));
+        let task = task.ok_or("the allocation has no such task")?;
+        let key = self.app.keys().active_key().await.map_err(|error| format!("{error:?}"))?;
+        let now = self.app.clock.now_ns() / 1_000_000_000;
+        let sign = |identity: &WorkloadIdentity| {
+            let claims = self.claims(alloc, task, identity, now);
+            let expires = claims.get("exp").and_then(Value::as_i64).unwrap_or(0);
+            let token = key.token(&Value::Object(claims)).ok_or("failed to sign token")?;
+            Ok(SignedIdentity { name: identity.name.clone(), token, expires_at: expires })
+        };
+        task.identity
+            .iter()
+            .chain(task.identities.iter())
+            .chain(&self.missing_vault_identity(task))
+            .map(sign)
+            .collect()
+    }
+
+    fn claims(
+        self,
+        alloc: &Arc<Allocation>,
+        task: &Task,
+        identity: &WorkloadIdentity,
+        now: i64,
+    ) -> Map<String, Value> {
+        let (job, region) = (&alloc.job, &self.app.options.raft.region);
+        let audience = match identity.audience.as_slice() {
+            [one] => json!(one),
+            several => json!(several),
+        };
+        let subject = [region, &alloc.namespace, &job.id, &alloc.task_group, &task.name, &identity.name];
+        let subject: Vec<&str> = subject.into_iter().map(String::as_str).collect();
+        let mut claims = Map::new();
+        let mut claim = |name: &str, value: Value| drop(claims.insert(name.to_owned(), value));
+        claim("aud", audience);
+        claim("iat", now.into());
+        claim("nbf", now.into());
+        claim("jti", self.app.mint.id().into());
+        claim("sub", subject.join(":").into());
+        claim("nomad_namespace", alloc.namespace.clone().into());
+        // A child job is identified by its parent's id.
+        let named = if job.parent_id.is_empty() { &job.id } else { &job.parent_id };
+        claim("nomad_job_id", named.clone().into());
+        claim("nomad_allocation_id", alloc.id.to_string().into());
+        claim("nomad_task", task.name.clone().into());
+        if identity.ttl.0 > 0 {
+            claim("exp", (now + identity.ttl.0 / 1_000_000_000).into());
+        }
+        if identity.name == VAULT_IDENTITY {
+            claims.extend(self.vault_claims(alloc, task));
+        }
+        claims
+    }
+}

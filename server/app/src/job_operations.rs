@@ -1,0 +1,247 @@
+//! Operations on an existing job: revert, tag, scale, mark stable and re-evaluate.
+
+use std::sync::Arc;
+
+use api::job_actions::{RevertRequest, ScaleRequest, TagRequest};
+use model::alloc::DesiredTransition;
+use model::id::{JobKey, RolloutId};
+use model::job::ScalingEvent;
+use model::job::validate::count_fault;
+use model::job::warnings::warnings_text;
+use model::{Allocation, ClientStatus, Job, JobType, Trigger};
+use state::{Command, JobOperation, Outcome, Refusal};
+
+use super::Jobs;
+use super::jobs::{JobWriteResult, written};
+use crate::access::Caller;
+use crate::error::ApiError;
+
+/// Maximum number of attempts to revert a job that changes concurrently.
+const REVERT_TRIES: u32 = 8;
+
+impl Jobs<'_> {
+    async fn operate_job(self, operation: JobOperation) -> Result<JobWriteResult, ApiError> {
+        let committed = self.app.propose(Command::OperateJob { operation }).await?;
+        written(committed.index, committed.outcome, String::new())
+    }
+
+    /// Registers an older version of a job as its newest.
+    pub async fn revert_job(
+        self,
+        caller: &Caller,
+        key: &JobKey,
+        request: &RevertRequest,
+    ) -> Result<JobWriteResult, ApiError> {
+        for _ in 0..REVERT_TRIES {
+            let (mut job, current) = self.version_to_revert_to(key, request)?;
+            caller.may_mount(&job)?;
+            self.app.access().accepts_jobs_from(caller)?;
+            self.admit_stored(&job)?;
+            caller.accessor_id().clone_into(&mut job.nomad_token_id);
+            let failed = self.app.policies().judge_revert(caller, &job)?;
+            let eval = self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister);
+            let submission =
+                self.app.state().job_submission(key, job.version).map(|kept| Box::new((**kept).clone()));
+            let warnings = warnings_text(
+                &[job.warnings(self.oversubscribes()), failed, self.dependency_warnings(&job)].concat(),
+            );
+            let command = Command::RegisterJob {
+                job: Box::new(job),
+                eval: Box::new(eval),
+                enforce_index: Some(current),
+                preserve_counts: false,
+                submission,
+            };
+            let committed = self.app.propose_despite_backlog(command).await?;
+            if !matches!(committed.outcome, Outcome::Refused(Refusal::JobChanged { .. })) {
+                return written(committed.index, committed.outcome, warnings);
+            }
+        }
+        Err(ApiError::Server(format!("job \"{}\" kept changing while it was reverted", key.id())))
+    }
+
+    /// Returns the target version and the current version's `job_modify_index`.
+    fn version_to_revert_to(self, key: &JobKey, request: &RevertRequest) -> Result<(Job, u64), ApiError> {
+        let state = self.app.state();
+        let refuse = |text: String| Err(ApiError::Server(text));
+        let Some(current) = state.job(key) else {
+            return refuse(format!("job \"{}\" not found", key.id()));
+        };
+        let mut version = request.job_version;
+        if !request.tagged_version.is_empty() {
+            let tagged = |job: &&std::sync::Arc<Job>| {
+                job.version_tag.as_ref().is_some_and(|tag| tag.name == request.tagged_version)
+            };
+            match state.job_versions(key).iter().find(tagged) {
+                Some(job) => version = job.version,
+                None => {
+                    let unknown = Refusal::UnknownTag {
+                        name: request.tagged_version.clone(),
+                        job: key.id().to_owned(),
+                    };
+                    return refuse(unknown.to_string());
+                }
+            }
+        }
+        if version == current.version {
+            return refuse("can't revert to current version".to_owned());
+        }
+        let Some(job) = state.job_version(key, current.create_index, version) else {
+            return refuse(unknown_version(key, version));
+        };
+        if let Some(wanted) = request.enforce_prior_version.filter(|wanted| *wanted != current.version) {
+            return refuse(format!(
+                "Current job has version {}; enforcing version {wanted}",
+                current.version
+            ));
+        }
+        Ok((
+            Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() },
+            current.job_modify_index,
+        ))
+    }
+
+    pub async fn mark_stable(
+        self,
+        job: JobKey,
+        version: u64,
+        stable: bool,
+    ) -> Result<JobWriteResult, ApiError> {
+        self.operate_job(JobOperation::SetStability { job, version, stable }).await
+    }
+
+    /// Tags a job version. The default is the latest version, as Nomad documents.
+    pub async fn tag_job(
+        self,
+        job: JobKey,
+        name: &str,
+        request: TagRequest,
+    ) -> Result<JobWriteResult, ApiError> {
+        let version = request.version.filter(|_| !request.latest);
+        let (name, description) = (name.to_owned(), request.description);
+        self.operate_job(JobOperation::Tag { job, name, version, description }).await
+    }
+
+    pub async fn untag_job(self, job: JobKey, name: &str) -> Result<JobWriteResult, ApiError> {
+        self.operate_job(JobOperation::Untag { job, name: name.to_owned() }).await
+    }
+
+    /// Creates an evaluation for a job. `force` reschedules failed allocations regardless of their reschedule policy.
+    pub async fn evaluate_job(self, key: &JobKey, force: bool) -> Result<JobWriteResult, ApiError> {
+        let state = self.app.state();
+        let refuse = |text: &str| ApiError::Server(text.to_owned());
+        let job = state.job(key).ok_or_else(|| refuse("job not found"))?;
+        if job.periodic.is_some() {
+            return Err(refuse("can't evaluate periodic job"));
+        }
+        if job.awaits_dispatch() {
+            return Err(refuse("can't evaluate parameterized job"));
+        }
+        if force {
+            let transition =
+                DesiredTransition { force_reschedule: Some(true), ..DesiredTransition::default() };
+            let failed = |alloc: &&Arc<Allocation>| {
+                alloc.client_status == ClientStatus::Failed && alloc.next_allocation.is_nil()
+            };
+            let transitions: Vec<_> =
+                state.allocs_of_job(key).filter(failed).map(|alloc| (alloc.id, transition)).collect();
+            if !transitions.is_empty() {
+                self.app.propose(Command::TransitionAllocs { transitions, evals: Vec::new() }).await?;
+            }
+        }
+        let eval = Box::new(self.new_eval(key, job.kind.clone(), job.priority, Trigger::JobRegister));
+        let committed = self.app.propose(Command::EvaluateJob { eval }).await?;
+        written(committed.index, committed.outcome, String::new())
+    }
+
+    /// Changes a group's count, or only records a scaling event if the request has no count.
+    pub async fn scale_job(
+        self,
+        caller: &Caller,
+        key: JobKey,
+        request: ScaleRequest,
+    ) -> Result<JobWriteResult, ApiError> {
+        let state = self.app.state();
+        let group = request.target.get("Group").cloned().unwrap_or_default();
+        let Some(job) = state.job(&key) else {
+            return Err(ApiError::NotFound(format!("job \"{}\" not found", key.id())));
+        };
+        check_scaling(job, &group, &request).map_err(ApiError::BadRequest)?;
+        let others = job.task_groups.iter().filter(|other| other.name != group).map(|other| other.count);
+        if let Some(fault) = request
+            .count
+            .and_then(|count| count_fault(others.chain([count]), self.app.options.limits.count_max))
+        {
+            return Err(ApiError::Server(fault));
+        }
+        // A job that is no longer allowed can still be made smaller, as it can be stopped.
+        if request.count > job.group(&group).map(|group| group.count) {
+            self.admit_stored(job)?;
+        }
+        let busy = state.deployments_of_job(&key).any(|deployment| deployment.status.active());
+        if request.count.is_some() && busy {
+            return Err(ApiError::BadRequest("job scaling blocked due to active deployment".to_owned()));
+        }
+        let warnings = self.app.policies().judge_scaling(caller, job, &group, &request)?;
+        let warnings = warnings_text(&[warnings, self.dependency_warnings(job)].concat());
+        // A new count makes a version that is deployed at once, without the other regions.
+        let is_held = state.deployments_of_job(&key).any(|own| own.is_of(job) && own.awaits_turn);
+        if request.count.is_some() && is_held {
+            return Err(ApiError::BadRequest(format!(
+                "version {} has failed before this region's turn, and scaling would deploy it; revert the job or run it again",
+                job.version
+            )));
+        }
+        let enforced = request.enforce_index.0 || request.job_modify_index != 0;
+        let event = ScalingEvent {
+            error: request.error.0,
+            message: request.message,
+            meta: request.meta,
+            ..ScalingEvent::default()
+        };
+        let eval = Box::new(self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobScaling));
+        let enforce_index = enforced.then_some(request.job_modify_index);
+        let count = request.count;
+        let operation = JobOperation::Scale { job: key, group, count, event, enforce_index, eval };
+        Ok(JobWriteResult { warnings, ..self.operate_job(operation).await? })
+    }
+}
+
+/// Nomad's error message for a missing job version.
+fn unknown_version(key: &JobKey, version: u64) -> String {
+    let (job, namespace) = (key.id().to_owned(), key.namespace().to_owned());
+    Refusal::UnknownVersion { job, namespace, version }.to_string()
+}
+
+/// Checks the parts of a scaling request that do not depend on the job.
+pub fn check_scaling_request(request: &ScaleRequest) -> Result<(), String> {
+    if request.target.get("Group").is_none_or(String::is_empty) {
+        return Err("missing task group name for scaling action".to_owned());
+    }
+    match request.count {
+        Some(count) if count < 0 => Err("scaling action count can't be negative".to_owned()),
+        Some(_) if request.error.0 => {
+            Err("scaling action should not contain count if error is true".to_owned())
+        }
+        _ => Ok(()),
+    }
+}
+
+fn check_scaling(job: &Job, group: &str, request: &ScaleRequest) -> Result<(), String> {
+    if job.kind == JobType::System && request.count.is_some_and(|count| count > 1) {
+        return Err("jobs of type \"system\" can only be scaled between 0 and 1".to_owned());
+    }
+    let Some(found) = job.group(group) else {
+        return Err(format!("task group \"{group}\" specified for scaling does not exist in job"));
+    };
+    let (Some(count), Some(policy)) = (request.count, &found.scaling) else {
+        return Ok(());
+    };
+    if let Some(max) = policy.max.filter(|max| count > *max) {
+        return Err(format!("group count was greater than scaling policy maximum: {count} > {max}"));
+    }
+    match policy.min.filter(|min| count < *min) {
+        Some(min) => Err(format!("group count was less than scaling policy minimum: {count} < {min}")),
+        None => Ok(()),
+    }
+}

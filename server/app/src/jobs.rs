@@ -1,0 +1,162 @@
+//! Registering and stopping jobs.
+
+use api::jobs::RegisterRequest;
+use model::id::{DEFAULT_NAMESPACE, EvalId, JobKey};
+use model::injected_faults::{self, Bug};
+use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
+use state::{Command, Outcome, Refusal};
+
+use super::Jobs;
+use super::admission::Registration;
+use crate::access::Caller;
+use crate::error::ApiError;
+
+/// Maximum number of attempts to register a job that keeps resources or counts while it changes concurrently.
+const PRESERVE_TRIES: u32 = 8;
+
+/// The result of a write to a job.
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
+pub struct JobWriteResult {
+    /// Index of the command.
+    pub index: u64,
+    /// The evaluation that was created, or nil.
+    pub eval_id: EvalId,
+    pub job_modify_index: u64,
+    pub warnings: String,
+}
+
+impl JobWriteResult {
+    /// Adds a paragraph to the warnings.
+    pub fn warn(&mut self, text: &str) {
+        self.warnings = format!("{}\n\n{text}", self.warnings.trim_end()).trim_start().to_owned();
+    }
+}
+
+impl Jobs<'_> {
+    /// Checks a job (see `admission`) and registers it. `path_id` and `namespace` come from the URL.
+    pub async fn register_job(
+        self,
+        caller: &Caller,
+        request: RegisterRequest,
+        path_id: &str,
+        namespace: Option<&str>,
+    ) -> Result<JobWriteResult, ApiError> {
+        let RegisterRequest { preserve_counts, preserve_resources, .. } = request;
+        let mut enforce_index = request.enforce_index.0.then_some(request.job_modify_index);
+        let scaled = self.scaled_counts(request.job.as_ref());
+        let Registration { job, submission, eval_priority, warnings } =
+            self.admit_registration(caller, request, path_id, namespace)?;
+        self.app.require_level_for(&job).await?;
+        let eval = self.new_eval(&job.key(), job.kind.clone(), eval_priority, Trigger::JobRegister);
+        if injected_faults::is_active(Bug::EnforceIndexEarly) {
+            let now = self.app.state().job(&job.key()).map_or(0, |job| job.job_modify_index);
+            enforce_index = enforce_index.filter(|wanted| *wanted != now);
+        }
+        let command = move |job, enforce_index| Command::RegisterJob {
+            job: Box::new(job),
+            eval: Box::new(eval),
+            enforce_index,
+            preserve_counts,
+            submission,
+        };
+        if !preserve_resources && scaled.is_empty() {
+            let committed = self.app.propose(command(job, enforce_index)).await?;
+            return written(committed.index, committed.outcome, warnings);
+        }
+        // Enforcing the index ensures that resources and counts come from the version being replaced.
+        for _ in 0..PRESERVE_TRIES {
+            let current = self.app.state().job(&job.key()).cloned();
+            let index = enforce_index.unwrap_or(current.as_ref().map_or(0, |job| job.job_modify_index));
+            let mut job = with_resources_of(current.as_deref().filter(|_| preserve_resources), job.clone());
+            scaled.keep(current.as_deref(), &mut job);
+            let committed = self.app.propose(command.clone()(job, Some(index))).await?;
+            match committed.outcome {
+                Outcome::Refused(
+                    Refusal::JobChanged { .. } | Refusal::JobExists | Refusal::JobMissing { .. },
+                ) if enforce_index.is_none() => {}
+                outcome => return written(committed.index, outcome, warnings),
+            }
+        }
+        Err(ApiError::Server(format!(
+            "job \"{}\" kept changing while its resources or counts were preserved",
+            job.id
+        )))
+    }
+
+    /// Stops or purges a job. An unknown job is not an error.
+    pub async fn deregister_job(
+        self,
+        key: JobKey,
+        purge: bool,
+        eval_priority: i64,
+    ) -> Result<JobWriteResult, ApiError> {
+        let priority = match eval_priority {
+            0 => {
+                self.app.state().job(&key).map_or(model::job::defaults::DEFAULT_PRIORITY, |job| job.priority)
+            }
+            priority => priority,
+        };
+        let launcher = self.app.state().job(&key).is_some_and(|job| job.launches_children());
+        let kind = self.app.state().job(&key).map_or(JobType::Service, |job| job.kind.clone());
+        let eval = self.new_eval(&key, kind, priority, Trigger::JobDeregister);
+        let command = Command::DeregisterJob { job: key, purge, eval: Box::new(eval) };
+        let committed = self.app.propose(command).await?;
+        if committed.outcome == Outcome::Refused(Refusal::UnknownJob) {
+            return Ok(JobWriteResult {
+                index: 0,
+                eval_id: EvalId::NIL,
+                job_modify_index: 0,
+                warnings: String::new(),
+            });
+        }
+        let written = written(committed.index, committed.outcome, String::new())?;
+        // A periodic or parameterized job has no allocations, so the caller has no evaluation to monitor.
+        Ok(JobWriteResult { eval_id: if launcher { EvalId::NIL } else { written.eval_id }, ..written })
+    }
+
+    pub(super) fn new_eval(
+        self,
+        key: &JobKey,
+        kind: JobType,
+        priority: i64,
+        triggered_by: Trigger,
+    ) -> Evaluation {
+        Evaluation {
+            id: EvalId(self.app.mint.uuid()),
+            namespace: key.namespace().to_owned(),
+            priority,
+            kind,
+            triggered_by,
+            job_id: key.id().to_owned(),
+            status: EvalStatus::Pending,
+            ..Evaluation::default()
+        }
+    }
+}
+
+/// Copies each task's resources from the task of the same name in the current version.
+pub(super) fn with_resources_of(current: Option<&Job>, mut job: Job) -> Job {
+    for group in &mut job.task_groups {
+        let Some(old) = current.and_then(|current| current.group(&group.name)) else { continue };
+        for task in &mut group.tasks {
+            if let Some(old) = old.tasks.iter().find(|old| old.name == task.name) {
+                task.resources = old.resources.clone();
+            }
+        }
+    }
+    job
+}
+
+pub(super) fn written(index: u64, outcome: Outcome, warnings: String) -> Result<JobWriteResult, ApiError> {
+    match outcome {
+        Outcome::Job { job_modify_index, eval_id, .. } => {
+            Ok(JobWriteResult { index, eval_id, job_modify_index, warnings })
+        }
+        Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+        other => Err(ApiError::Internal(format!("unexpected outcome of a job write: {other:?}"))),
+    }
+}
+
+pub fn namespace_or_default(namespace: Option<&str>) -> &str {
+    namespace.filter(|namespace| !namespace.is_empty()).unwrap_or(DEFAULT_NAMESPACE)
+}

@@ -1,0 +1,150 @@
+//! Root keys: the leader generates them, every server stores them, and they are used once a majority has them.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use proto::v1::{RootKeyMaterial, RootKeyRequest};
+use state::{Command, Table};
+use tokio_util::sync::CancellationToken;
+
+use super::{App, Keys};
+use crate::error::ApiError;
+use crate::keystore::Secrets;
+
+/// Timeout for fetching a key from, or storing it on, another server.
+const PEER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Interval between attempts to fetch missing keys.
+const REPLICATE_EVERY: Duration = Duration::from_secs(5);
+/// How long a request waits for the first key of a new cluster.
+const FIRST_KEY_LIMIT: Duration = Duration::from_secs(30);
+const POLL: Duration = Duration::from_millis(50);
+
+/// Fetches missing keys until the server stops.
+pub(crate) async fn replicate(app: Arc<App>, cancel: CancellationToken) {
+    loop {
+        app.keys().fetch_missing_keys().await;
+        let seen = app.state().table_index(Table::RootKeys);
+        let deadline = tokio::time::Instant::now() + REPLICATE_EVERY;
+        tokio::select! {
+            () = cancel.cancelled() => return,
+            () = app.tables.changed(&[Table::RootKeys], seen, deadline) => {}
+        }
+    }
+}
+
+impl Keys<'_> {
+    /// The key for new signatures and encryption. Waits for it in a new cluster.
+    pub async fn active_key(self) -> Result<Arc<Secrets>, ApiError> {
+        let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
+        loop {
+            let active = self.app.state().root_keys().find(|key| key.active).map(|key| key.id.clone());
+            if let Some(id) = active
+                && let Some(secrets) = self.key(&id).await
+            {
+                return Ok(secrets);
+            }
+            if tokio::time::Instant::now() >= deadline {
+                return Err(ApiError::Server("keyring has not been initialized yet".to_owned()));
+            }
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    /// Waits up to [`FIRST_KEY_LIMIT`] for the first key of a new cluster.
+    pub async fn await_root_key(self) {
+        let deadline = tokio::time::Instant::now() + FIRST_KEY_LIMIT;
+        let none = || self.app.state().root_keys().next().is_none();
+        while none() && tokio::time::Instant::now() < deadline {
+            tokio::time::sleep(POLL).await;
+        }
+    }
+
+    /// Returns a key from the local keystore, or fetches it from another server.
+    pub async fn key(self, id: &str) -> Option<Arc<Secrets>> {
+        if let Some(secrets) = self.app.keystore.get(id) {
+            return Some(secrets);
+        }
+        let mut answers: FuturesUnordered<_> = self
+            .other_servers()
+            .into_iter()
+            .map(|address| async move {
+                let mut client = self.app.peers.client(&address).ok()?;
+                let request = client.fetch_root_key(RootKeyRequest { key_id: id.to_owned() });
+                let reply = tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()?;
+                Some(reply.into_inner().file).filter(|file| !file.is_empty())
+            })
+            .collect();
+        while let Some(answer) = answers.next().await {
+            let Some(file) = answer else { continue };
+            match self.app.keystore.receive(file.to_vec()).await {
+                Ok(_) => return self.app.keystore.get(id),
+                Err(error) => self.log_store_failure(&error),
+            }
+        }
+        None
+    }
+
+    /// Fetches every key of the cluster that this server lacks.
+    pub async fn fetch_missing_keys(self) {
+        let ids: Vec<String> = self.app.state().root_keys().map(|key| key.id.clone()).collect();
+        for id in ids {
+            if self.app.keystore.get(&id).is_none() {
+                self.key(&id).await;
+            }
+        }
+    }
+
+    /// Generates a key, stores it on a majority of servers and activates it. Fails on a follower.
+    pub async fn rotate_key(self) -> Result<(u64, String), ApiError> {
+        let (keystore, mint) = (Arc::clone(&self.app.keystore), self.app.mint.clone());
+        let made = tokio::task::spawn_blocking(move || keystore.make(&mint)).await;
+        let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;
+        let secrets = made
+            .map_err(|error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display())))?;
+        self.share_key(&secrets).await?;
+        let key = secrets.public();
+        let id = key.id.clone();
+        let committed = self.app.propose(Command::PutRootKey { key }).await?;
+        Ok((committed.index, id))
+    }
+
+    /// Sends a key to the other servers. Fails unless a majority then has it.
+    pub(super) async fn share_key(self, secrets: &Secrets) -> Result<(), ApiError> {
+        let voters = self.app.raft.members().iter().filter(|member| member.voter).count();
+        let mut holders = 1;
+        let mut stored: FuturesUnordered<_> = self
+            .other_servers()
+            .into_iter()
+            .map(|address| {
+                let file = secrets.file().to_vec();
+                async move {
+                    let mut client = self.app.peers.client(&address).ok()?;
+                    let request = client.store_root_key(RootKeyMaterial { file: file.into() });
+                    tokio::time::timeout(PEER_TIMEOUT, request).await.ok()?.ok()
+                }
+            })
+            .collect();
+        while let Some(answer) = stored.next().await {
+            holders += usize::from(answer.is_some());
+        }
+        if holders <= voters / 2 {
+            return Err(ApiError::Server(format!(
+                "only {holders} of {voters} servers hold the new root key"
+            )));
+        }
+        Ok(())
+    }
+
+    fn other_servers(self) -> Vec<String> {
+        let others =
+            self.app.raft.members().into_iter().filter(|member| member.id != self.app.raft.server_id());
+        others.map(|member| member.rpc_addr).collect()
+    }
+
+    fn log_store_failure(self, error: &io::Error) {
+        tracing::warn!(dir = %self.app.keystore.dir().display(), %error, "failed to store root key");
+    }
+}

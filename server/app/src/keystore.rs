@@ -1,0 +1,257 @@
+//! The secret parts of root keys: one file per key, mode 0600, on every server.
+//!
+//! They never appear in a command or row, and a backup holds them only sealed. Servers exchange them directly
+//! (`app/keys.rs`). A root key signs (RSA, 2048 bits) and encrypts variables (AES-256-GCM).
+
+pub mod snapshot_key;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use aes_gcm::aead::{Aead, Payload};
+use aes_gcm::{Aes256Gcm, KeyInit, Nonce};
+use base64::Engine;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use jsonwebtoken::{Algorithm, EncodingKey};
+use model::RootKey;
+use parking_lot::Mutex;
+use rsa::pkcs1::EncodeRsaPrivateKey;
+use rsa::pkcs8::{DecodePrivateKey, EncodePrivateKey};
+use rsa::traits::PublicKeyParts;
+use rsa::{RsaPrivateKey, rand_core};
+use runtime::Mint;
+use serde::{Deserialize, Serialize};
+use workdir::durable_file;
+
+const RSA_BITS: usize = 2_048;
+/// Size of a nonce, bytes.
+const NONCE: usize = 12;
+
+/// The directory of root keys.
+pub struct Keystore {
+    dir: PathBuf,
+    loaded: Mutex<BTreeMap<String, Arc<Secrets>>>,
+    /// Held while a received key is written: two writes of one key share a temporary file.
+    writing: Arc<tokio::sync::Mutex<()>>,
+}
+
+/// A key's file.
+#[derive(Serialize, Deserialize)]
+struct KeyFile {
+    id: String,
+    /// AES-256 key, base64.
+    data_key: String,
+    /// RSA private key, PKCS #8, base64.
+    signing_key: String,
+}
+
+/// The secret parts of a root key.
+pub struct Secrets {
+    id: String,
+    data_key: [u8; 32],
+    signing_key: RsaPrivateKey,
+    file: Vec<u8>,
+}
+
+impl Keystore {
+    /// `dir` is created when the first key is written.
+    pub fn new(dir: PathBuf) -> Self {
+        Keystore { dir, loaded: Mutex::default(), writing: Arc::default() }
+    }
+
+    /// The directory, for error messages.
+    pub(crate) fn dir(&self) -> &Path {
+        &self.dir
+    }
+
+    /// A key that this server holds.
+    pub fn get(&self, key_id: &str) -> Option<Arc<Secrets>> {
+        let mut loaded = self.loaded.lock();
+        if let Some(secrets) = loaded.get(key_id) {
+            return Some(secrets.clone());
+        }
+        let file = std::fs::read(self.path(key_id)?).ok()?;
+        let secrets = Arc::new(Secrets::read(file).ok().filter(|secrets| secrets.id == key_id)?);
+        loaded.insert(key_id.to_owned(), secrets.clone());
+        Some(secrets)
+    }
+
+    /// Generates a key and writes its file. Takes about a second of CPU time.
+    pub(crate) fn make(&self, mint: &Mint) -> io::Result<Arc<Secrets>> {
+        let signing_key = RsaPrivateKey::new(&mut MintRng(mint), RSA_BITS).map_err(io::Error::other)?;
+        let mut data_key = [0u8; 32];
+        mint.fill(&mut data_key);
+        let document = signing_key.to_pkcs8_der().map_err(io::Error::other)?;
+        let content = KeyFile {
+            id: mint.id(),
+            data_key: STANDARD.encode(data_key),
+            signing_key: STANDARD.encode(document.as_bytes()),
+        };
+        let file = serde_json::to_vec(&content).map_err(io::Error::other)?;
+        self.keep(Secrets { id: content.id, data_key, signing_key, file })
+    }
+
+    /// Stores a key from another server. The write runs on a blocking thread, so a hung disk does not stall requests.
+    pub async fn receive(self: &Arc<Self>, file: Vec<u8>) -> io::Result<Arc<Secrets>> {
+        let (keystore, writing) = (Arc::clone(self), Arc::clone(&self.writing).lock_owned().await);
+        let write = move || {
+            let _writing = writing;
+            keystore.store(file)
+        };
+        tokio::task::spawn_blocking(write).await?
+    }
+
+    fn store(&self, file: Vec<u8>) -> io::Result<Arc<Secrets>> {
+        let secrets = Secrets::read(file)?;
+        match self.get(&secrets.id) {
+            Some(held) => Ok(held),
+            None => self.keep(secrets),
+        }
+    }
+
+    fn keep(&self, secrets: Secrets) -> io::Result<Arc<Secrets>> {
+        std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.dir)?;
+        let path = self.path(&secrets.id);
+        let path = path.ok_or_else(|| io::Error::other("invalid root key id"))?;
+        durable_file::write(&path, &secrets.file, 0o600)?;
+        // The directory may be new itself.
+        durable_file::sync_parent(&self.dir)?;
+        let secrets = Arc::new(secrets);
+        let mut loaded = self.loaded.lock();
+        loaded.insert(secrets.id.clone(), secrets.clone());
+        Ok(secrets)
+    }
+
+    /// The path of a key's file. The id comes from a peer, so it is checked against path traversal.
+    fn path(&self, key_id: &str) -> Option<PathBuf> {
+        let plain = !key_id.is_empty() && key_id.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
+        plain.then(|| self.dir.join(format!("{key_id}.json")))
+    }
+}
+
+impl Secrets {
+    fn read(file: Vec<u8>) -> io::Result<Self> {
+        let content: KeyFile = serde_json::from_slice(&file).map_err(io::Error::other)?;
+        let data_key = STANDARD.decode(&content.data_key).map_err(io::Error::other)?;
+        let data_key =
+            data_key.try_into().map_err(|_| io::Error::other("the data key must be 32 bytes long"))?;
+        let document = STANDARD.decode(&content.signing_key).map_err(io::Error::other)?;
+        let signing_key = RsaPrivateKey::from_pkcs8_der(&document).map_err(io::Error::other)?;
+        Ok(Secrets { id: content.id, data_key, signing_key, file })
+    }
+
+    /// The contents of the key file, for sending to another server.
+    pub fn file(&self) -> &[u8] {
+        &self.file
+    }
+
+    /// The public part, which is replicated through raft.
+    pub fn public(&self) -> RootKey {
+        RootKey {
+            id: self.id.clone(),
+            modulus: self.signing_key.n().to_bytes_be(),
+            exponent: self.signing_key.e().to_bytes_be(),
+            ..RootKey::default()
+        }
+    }
+
+    /// Signs `claims` as a JSON web token (RS256).
+    pub fn token(&self, claims: &serde_json::Value) -> Option<String> {
+        let header = serde_json::json!({ "alg": "RS256", "kid": self.id, "typ": "JWT" });
+        let encode = |part: &serde_json::Value| URL_SAFE_NO_PAD.encode(part.to_string());
+        let signed = format!("{}.{}", encode(&header), encode(claims));
+        Some(format!("{signed}.{}", self.sign(signed.as_bytes())?))
+    }
+
+    /// The RS256 signature of a message, in base64url.
+    pub(crate) fn sign(&self, message: &[u8]) -> Option<String> {
+        let key = EncodingKey::from_rsa_der(self.signing_key.to_pkcs1_der().ok()?.as_bytes());
+        jsonwebtoken::crypto::sign(message, &key, Algorithm::RS256).ok()
+    }
+
+    /// Encrypts `plain`, returning nonce and ciphertext. Decryption needs the same `context`.
+    pub fn seal(&self, mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+        seal(&self.data_key, mint, plain, context)
+    }
+
+    /// Decrypts the output of [`Secrets::seal`]. `None` if the key or context differs.
+    pub fn open(&self, sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+        open(&self.data_key, sealed, context)
+    }
+}
+
+fn seal(key: &[u8; 32], mint: &Mint, plain: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+    let mut nonce = [0u8; NONCE];
+    mint.fill(&mut nonce);
+    let cipher = Aes256Gcm::new(key.into());
+    let sealed = cipher.encrypt(&Nonce::from(nonce), Payload { msg: plain, aad: context }).ok()?;
+    Some([nonce.as_slice(), &sealed].concat())
+}
+
+fn open(key: &[u8; 32], sealed: &[u8], context: &[u8]) -> Option<Vec<u8>> {
+    let (nonce, sealed) = sealed.split_first_chunk::<NONCE>()?;
+    Aes256Gcm::new(key.into()).decrypt(&Nonce::from(*nonce), Payload { msg: sealed, aad: context }).ok()
+}
+
+/// Adapts the mint to the random number interface of the RSA crate.
+struct MintRng<'a>(&'a Mint);
+
+impl rand_core::RngCore for MintRng<'_> {
+    fn next_u32(&mut self) -> u32 {
+        rand_core::impls::next_u32_via_fill(self)
+    }
+
+    fn next_u64(&mut self) -> u64 {
+        rand_core::impls::next_u64_via_fill(self)
+    }
+
+    fn fill_bytes(&mut self, bytes: &mut [u8]) {
+        self.0.fill(bytes);
+    }
+
+    fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), rand_core::Error> {
+        self.0.fill(bytes);
+        Ok(())
+    }
+}
+
+impl rand_core::CryptoRng for MintRng<'_> {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_encrypts_reloads_and_transfers_to_another_keystore() {
+        let (here, there) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let mint = Mint::random();
+        let made = Keystore::new(here.path().to_owned()).make(&mint).unwrap();
+        let sealed = made.seal(&mint, b"secret", b"default\0a/b").unwrap();
+        assert!(!sealed.windows(6).any(|window| window == b"secret"));
+        let read = Keystore::new(here.path().to_owned()).get(&made.id).unwrap();
+        assert_eq!(read.open(&sealed, b"default\0a/b").as_deref(), Some(&b"secret"[..]));
+        assert_eq!(read.open(&sealed, b"default\0other"), None);
+        // Receiving a key again replaces a file that a full disk truncated.
+        let path = there.path().join(format!("{}.json", made.id));
+        std::fs::write(&path, "").unwrap();
+        let cut_off = Keystore::new(there.path().to_owned());
+        assert!(cut_off.get(&made.id).is_none());
+        cut_off.store(made.file().to_vec()).unwrap();
+        assert!(Keystore::new(there.path().to_owned()).get(&made.id).is_some());
+        std::fs::remove_file(path).unwrap();
+        let store = Keystore::new(there.path().to_owned());
+        store.store(made.file().to_vec()).unwrap();
+        assert_eq!(store.get(&made.id).unwrap().public(), made.public());
+        assert!(store.get("../x").is_none());
+        let token = made.token(&serde_json::json!({ "sub": "x" })).unwrap();
+        let (signed, signature) = token.rsplit_once('.').unwrap();
+        let signature = rsa::pkcs1v15::Signature::try_from(&*URL_SAFE_NO_PAD.decode(signature).unwrap());
+        let verifier =
+            rsa::pkcs1v15::VerifyingKey::<rsa::sha2::Sha256>::new(made.signing_key.to_public_key());
+        rsa::signature::Verifier::verify(&verifier, signed.as_bytes(), &signature.unwrap()).unwrap();
+        assert_eq!((made.public().modulus.len(), made.public().exponent), (256, vec![1, 0, 1]));
+    }
+}

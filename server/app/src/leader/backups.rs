@@ -1,0 +1,139 @@
+//! Writes backups by the clock while this server leads. See `docs/backups.md`.
+//!
+//! The names of the files tell when the next one is due, so neither a restart nor a new leader starts the clock again.
+
+mod directory;
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use config::SnapshotSchedule;
+use tokio::time::Instant;
+
+use crate::App;
+use directory::Directory;
+
+/// The longest wait before a failed backup is tried again.
+const RETRY: Duration = Duration::from_secs(60);
+/// A step that takes longer, as on a network file system that hangs, is reported as a failure while it goes on.
+const PATIENCE: Duration = Duration::from_secs(600);
+
+#[derive(Debug, thiserror::Error)]
+enum BackupError {
+    #[error("{0}")]
+    Key(String),
+    #[error("cannot save the state in the data directory: {0}")]
+    Save(io::Error),
+    #[error("cannot write to {}: {}", .0.display(), .1)]
+    Write(PathBuf, io::Error),
+    #[error("cannot delete old backups in {}: {}", .0.display(), .1)]
+    Delete(PathBuf, io::Error),
+    #[error("it has not ended within {} minutes", PATIENCE.as_secs() / 60)]
+    Slow,
+}
+
+/// Publishes how the backups are doing, until this server no longer leads.
+struct Report<'a>(&'a App);
+
+/// Runs until it is dropped with its tenure.
+pub(super) async fn run(app: Arc<App>) {
+    let Some(schedule) = &app.options.snapshot_schedule else { return };
+    if app.options.snapshot_key_file.is_none() {
+        tracing::warn!(
+            "scheduled backups hold no root keys; set server.snapshot_key_file to back up variables"
+        );
+    }
+    let directory = Directory::new(schedule.path.as_ref(), &app.raft.cluster_id().unwrap_or_default());
+    let report = Report(&app);
+    report.set(None);
+    let (listed, now_ns) = (directory.clone(), app.clock.now_ns());
+    let newest = report.watch(tokio::task::spawn_blocking(move || listed.newest_until(now_ns))).await;
+    if let Ok(Some(at_ns)) = newest {
+        report.succeeded(at_ns);
+        let age = Duration::from_nanos(app.clock.now_ns().saturating_sub(at_ns).max(0).unsigned_abs());
+        tokio::time::sleep(schedule.interval.saturating_sub(age)).await;
+    }
+    loop {
+        let (began, began_ns) = (Instant::now(), app.clock.now_ns());
+        let pause = match report.watch(back_up(&app, schedule, &directory, began_ns)).await {
+            Ok(file) => {
+                tracing::info!(file = %file.display(), "wrote a scheduled backup");
+                report.succeeded(began_ns);
+                schedule.interval
+            }
+            Err(error) => {
+                report.failed(&error);
+                // Only the deletion has failed then, and an early attempt would add one more file.
+                if matches!(error, BackupError::Delete(..)) {
+                    schedule.interval
+                } else {
+                    schedule.interval.min(RETRY)
+                }
+            }
+        };
+        tokio::time::sleep(pause.saturating_sub(began.elapsed())).await;
+    }
+}
+
+async fn back_up(
+    app: &Arc<App>,
+    schedule: &SnapshotSchedule,
+    directory: &Directory,
+    at_ns: i64,
+) -> Result<PathBuf, BackupError> {
+    let keys = Vec::from_iter(app.keys().snapshot_key().map_err(|error| BackupError::Key(error.text()))?);
+    if !keys.is_empty() {
+        app.keys().fetch_missing_keys().await;
+    }
+    let holder = app.clone();
+    let saved = app.raft.save_snapshot(move |state| holder.keys().seal_root_keys(state, &keys)).await;
+    let mut saved = saved.map_err(BackupError::Save)?;
+    let (directory, retain, path) =
+        (directory.clone(), schedule.retain as usize, PathBuf::from(&schedule.path));
+    let written = tokio::task::spawn_blocking(move || {
+        let file = directory
+            .write(&mut saved.file, at_ns)
+            .map_err(|error| BackupError::Write(path.clone(), error))?;
+        directory.delete_old(&file, retain).map_err(|error| BackupError::Delete(path, error))?;
+        Ok(file)
+    });
+    written.await.map_err(|error| BackupError::Save(io::Error::other(error)))?
+}
+
+impl Report<'_> {
+    async fn watch<T>(&self, step: impl Future<Output = T>) -> T {
+        let mut step = std::pin::pin!(step);
+        match tokio::time::timeout(PATIENCE, &mut step).await {
+            Ok(done) => done,
+            Err(_) => {
+                self.failed(&BackupError::Slow);
+                step.await
+            }
+        }
+    }
+
+    fn succeeded(&self, at_ns: i64) {
+        self.0.metrics.gauge("nomad.snapshot_schedule.last_success", &[]).set((at_ns / 1_000_000_000) as f64);
+        self.set(None);
+    }
+
+    fn failed(&self, error: &BackupError) {
+        tracing::error!("a scheduled backup failed: {error}");
+        self.set(Some(error));
+    }
+
+    fn set(&self, failure: Option<&BackupError>) {
+        let metrics = self.0.metrics;
+        metrics.counter("nomad.snapshot_schedule.failures", &[]).add(failure.is_some().into());
+        metrics.gauge("nomad.snapshot_schedule.failing", &[]).set(failure.is_some().into());
+        *self.0.leader.backup_failure.lock() = failure.map(ToString::to_string).unwrap_or_default();
+    }
+}
+
+impl Drop for Report<'_> {
+    fn drop(&mut self) {
+        self.set(None);
+    }
+}

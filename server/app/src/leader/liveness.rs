@@ -1,0 +1,231 @@
+//! Collects node heartbeats from all servers for the leader. It tracks which server holds each session, and for how
+//! long that server could not have passed on a heartbeat.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::NodeId;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+
+/// Servers report twice within this time. The rest of a longer gap does not count as the silence of their nodes.
+const REPORT_GAP_MS: u64 = 500;
+/// A server that does not report for this long has lost its sessions, because its agents give up a second earlier.
+const SERVER_SILENCE_MS: u64 = 5_000;
+
+/// The reports since the start of the tenure.
+pub struct Liveness {
+    /// This server's id.
+    me: u64,
+    inner: Mutex<Inner>,
+    /// Notified by each report that leaves something to check.
+    reported: Notify,
+}
+
+#[derive(Default)]
+struct Inner {
+    heard: BTreeSet<NodeId>,
+    ended: BTreeMap<NodeId, Ended>,
+    holders: BTreeMap<NodeId, Holder>,
+    servers: BTreeMap<u64, Listener>,
+    /// How much of this server's deafness the nodes without a session have been excused for, ms.
+    excused_ms: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Holder {
+    server: u64,
+    /// That server's deafness when the node was last heard or excused, ms.
+    deaf_ms: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Listener {
+    reported_ms: u64,
+    /// The sum of the late parts of its gaps up to that report.
+    deaf_ms: u64,
+}
+
+impl Listener {
+    fn deaf_until(self, now_ms: u64) -> u64 {
+        self.deaf_ms + now_ms.saturating_sub(self.reported_ms + REPORT_GAP_MS)
+    }
+}
+
+/// The end of a node's connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Ended {
+    pub(crate) at_ms: u64,
+    /// For how long before that the node could not have been heard.
+    pub(crate) deaf_ms: u64,
+}
+
+/// The changes since the last [`Liveness::take`]. No node is in both collections.
+pub struct LivenessChanges {
+    pub heard: BTreeSet<NodeId>,
+    pub ended: BTreeMap<NodeId, Ended>,
+    /// For how long this server could not have heard a node that opens a session, ms.
+    pub(crate) deaf_ms: u64,
+}
+
+impl Liveness {
+    pub fn new(me: u64) -> Self {
+        Liveness { me, inner: Mutex::default(), reported: Notify::new() }
+    }
+
+    /// Records a server's report: nodes that sent a heartbeat, and nodes whose connection ended.
+    pub fn note(
+        &self,
+        server: u64,
+        heard: impl Iterator<Item = NodeId>,
+        ended: impl Iterator<Item = NodeId>,
+        now_ms: u64,
+    ) {
+        let mut inner = self.inner.lock();
+        let deaf_ms = inner.deafness(server, now_ms);
+        inner.servers.insert(server, Listener { reported_ms: now_ms, deaf_ms });
+        for node in ended {
+            // Ignore the old connection of a node that has moved to another server.
+            if inner.holders.get(&node).is_none_or(|holder| holder.server == server) {
+                inner.end(node, now_ms);
+            }
+        }
+        for node in heard {
+            inner.holders.insert(node, Holder { server, deaf_ms });
+            inner.heard.insert(node);
+            inner.ended.remove(&node);
+        }
+        if !inner.is_empty() {
+            self.reported.notify_one();
+        }
+    }
+
+    /// Notes that this server stops reporting because there is no node. The gap will excuse no later node.
+    pub(crate) fn pause_own_reports(&self) {
+        let mut inner = self.inner.lock();
+        inner.servers.remove(&self.me);
+        inner.excused_ms = 0;
+    }
+
+    /// True if no session is known and no change waits to be taken.
+    pub fn is_empty(&self) -> bool {
+        self.inner.lock().is_empty()
+    }
+
+    /// Waits for a report after which [`Liveness::is_empty`] was false. Only one task may wait.
+    pub(crate) async fn reported(&self) {
+        self.reported.notified().await;
+    }
+
+    /// Returns and clears the recorded changes.
+    pub fn take(&self, now_ms: u64) -> LivenessChanges {
+        let mut inner = self.inner.lock();
+        let gone = |(server, own): &(&u64, &Listener)| {
+            **server != self.me && own.reported_ms + SERVER_SILENCE_MS <= now_ms
+        };
+        while let Some((&server, _)) = inner.servers.iter().find(gone) {
+            let held = inner.holders.iter().filter(|(_, holder)| holder.server == server);
+            for node in held.map(|(node, _)| *node).collect::<Vec<_>>() {
+                inner.end(node, now_ms);
+            }
+            inner.servers.remove(&server);
+        }
+        let all_ms = inner.deafness(self.me, now_ms).max(inner.excused_ms);
+        let deaf_ms = all_ms - std::mem::replace(&mut inner.excused_ms, all_ms);
+        let (heard, ended) = (std::mem::take(&mut inner.heard), std::mem::take(&mut inner.ended));
+        LivenessChanges { heard, ended, deaf_ms }
+    }
+
+    /// For how long the server with the node's session could not have heard it, ms. No time is returned twice.
+    pub(crate) fn excuse(&self, node: NodeId, now_ms: u64) -> u64 {
+        self.inner.lock().excuse(node, now_ms)
+    }
+
+    /// The server that holds a node's session, as far as the leader knows.
+    pub(crate) fn holder(&self, node: NodeId) -> Option<u64> {
+        self.inner.lock().holders.get(&node).map(|holder| holder.server)
+    }
+
+    /// Resets everything at the start of a tenure.
+    pub fn clear(&self) {
+        *self.inner.lock() = Inner::default();
+    }
+}
+
+impl Inner {
+    fn is_empty(&self) -> bool {
+        self.holders.is_empty() && self.ended.is_empty()
+    }
+
+    fn deafness(&self, server: u64, now_ms: u64) -> u64 {
+        self.servers.get(&server).map_or(0, |own| own.deaf_until(now_ms))
+    }
+
+    fn excuse(&mut self, node: NodeId, now_ms: u64) -> u64 {
+        let Some(&before) = self.holders.get(&node) else { return 0 };
+        let deaf_ms = self.deafness(before.server, now_ms).max(before.deaf_ms);
+        self.holders.insert(node, Holder { deaf_ms, ..before });
+        deaf_ms - before.deaf_ms
+    }
+
+    fn end(&mut self, node: NodeId, at_ms: u64) {
+        let deaf_ms = self.excuse(node, at_ms);
+        self.holders.remove(&node);
+        self.heard.remove(&node);
+        self.ended.insert(node, Ended { at_ms, deaf_ms });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn node(number: u64) -> NodeId {
+        NodeId(uuid::Uuid::from_u64_pair(0, number))
+    }
+
+    #[test]
+    fn the_end_of_a_connection_counts_unless_the_node_has_moved() {
+        let liveness = Liveness::new(0);
+        liveness.note(1, [node(1), node(2)].into_iter(), [].into_iter(), 0);
+        liveness.note(2, [node(2)].into_iter(), [].into_iter(), 100);
+        liveness.note(1, [].into_iter(), [node(1), node(2)].into_iter(), 200);
+        let signs = liveness.take(200);
+        assert_eq!(
+            (signs.heard, signs.ended),
+            ([node(2)].into(), [(node(1), Ended { at_ms: 200, deaf_ms: 0 })].into())
+        );
+        assert_eq!((liveness.holder(node(1)), liveness.holder(node(2))), (None, Some(2)));
+    }
+
+    #[test]
+    fn a_silent_server_ends_the_connections_that_it_held() {
+        let liveness = Liveness::new(0);
+        liveness.note(1, [node(1)].into_iter(), [].into_iter(), 0);
+        liveness.note(2, [node(2)].into_iter(), [].into_iter(), 500);
+        assert!(liveness.take(4_999).ended.is_empty());
+        assert_eq!(liveness.take(5_000).ended, [(node(1), Ended { at_ms: 5_000, deaf_ms: 4_500 })].into());
+        assert!(liveness.take(5_400).ended.is_empty());
+    }
+
+    #[test]
+    fn a_pause_of_the_own_reports_excuses_no_node_but_a_later_gap_does() {
+        let liveness = Liveness::new(0);
+        liveness.note(0, [].into_iter(), [].into_iter(), 0);
+        assert_eq!(liveness.take(2_500).deaf_ms, 2_000);
+        liveness.pause_own_reports();
+        assert_eq!(liveness.take(60_000).deaf_ms, 0);
+        liveness.note(0, [].into_iter(), [].into_iter(), 60_000);
+        assert_eq!(liveness.take(61_500).deaf_ms, 1_000);
+    }
+
+    #[test]
+    fn a_node_is_excused_once_for_each_late_report_of_its_server() {
+        let liveness = Liveness::new(0);
+        liveness.note(1, [node(1)].into_iter(), [].into_iter(), 0);
+        liveness.note(1, [].into_iter(), [].into_iter(), 250);
+        assert_eq!(liveness.excuse(node(1), 700), 0);
+        assert_eq!(liveness.excuse(node(1), 2_750), 2_000);
+        liveness.note(1, [].into_iter(), [].into_iter(), 3_750);
+        assert_eq!(liveness.excuse(node(1), 4_000), 1_000);
+    }
+}

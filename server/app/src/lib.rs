@@ -1,0 +1,262 @@
+//! A server's use cases, which validate requests, generate ids, propose commands and read state.
+//!
+//! `leader/` runs the controllers while this server leads. No route, handler or page is known here: the crate `server`
+//! has those.
+
+pub mod access;
+pub mod acl;
+pub mod admission;
+pub(crate) mod allocs;
+mod autoscaling;
+mod backlog;
+mod backup_keys;
+pub mod csi;
+pub mod dispatch;
+pub mod error;
+pub mod events;
+pub mod exec_stream;
+mod feature_level;
+mod first_release;
+pub mod forward;
+pub(crate) mod health;
+mod identities;
+mod introduction;
+pub mod job_operations;
+pub mod job_summary;
+pub mod jobs;
+mod jwt;
+pub(crate) mod keys;
+pub mod keystore;
+pub(crate) mod leader;
+pub mod limits;
+mod login;
+pub mod message;
+pub mod metrics;
+pub(crate) mod multiregion;
+pub mod nodes;
+pub mod operations;
+pub mod options;
+mod parts;
+pub mod peers;
+pub(crate) mod plan;
+pub(crate) mod policies;
+mod rebalance;
+pub(crate) mod regions;
+mod restore;
+pub mod route_to_agent;
+pub mod sessions;
+mod tasks;
+pub mod upload;
+pub mod variables;
+pub(crate) mod watch;
+mod whatif;
+pub mod workers;
+
+use std::sync::Arc;
+
+use raft::{Committed, Leadership, ProposeError, Raft};
+use runtime::{Clock, Metrics, Mint};
+use state::{Command, Envelope, Outcome, State, Urgency};
+use tokio::sync::watch::{Receiver, Sender};
+
+pub use self::parts::{Access, Acls, Csi, Identities, Jobs, Keys, Logins, Policies, Regions, Variables};
+use crate::error::ApiError;
+use crate::events::Events;
+use crate::keystore::Keystore;
+use crate::leader::liveness::Liveness;
+use crate::leader::locks::Locks;
+pub use crate::limits::{Limits, SearchLimits};
+use crate::options::Options;
+use crate::sessions::Sessions;
+use crate::watch::TableWatch;
+
+/// The shared state of a server, available to every request.
+pub struct App {
+    pub options: Options,
+    pub raft: Raft,
+    pub leadership: Receiver<Leadership>,
+    pub clock: Clock,
+    /// When this server started, ns since 1970.
+    pub started_ns: i64,
+    pub mint: Mint,
+    pub metrics: &'static Metrics,
+    pub tables: TableWatch,
+    pub sessions: Sessions,
+    pub peers: peers::Peers,
+    health: health::Health,
+    federation: regions::Federation,
+    callers: access::Cache,
+    freshness: access::Freshness,
+    parsed_policies: policies::Cache,
+    pub keystore: Arc<Keystore>,
+    pub events: Events,
+    pub leader: LeaderState,
+    /// Held while a snapshot is being restored.
+    pub(crate) restoring: tokio::sync::Mutex<()>,
+}
+
+/// What requests share with the tasks in `leader`. Every server has it, and only the leader's is in use.
+pub struct LeaderState {
+    pub locks: Locks,
+    pub workers: Sender<workers::Workers>,
+    pub liveness: Liveness,
+    pub(crate) backlog: backlog::Backlog,
+    /// The last raft term in which this server, as the leader, has tried to raise the feature level.
+    pub(crate) level_tried_in: Sender<u64>,
+    /// Held by a worker from reading the state until its plan is applied; exclusively after a conflict.
+    pub(crate) planning: tokio::sync::RwLock<()>,
+    pub replication: parking_lot::Mutex<api::replication::ReplicationStatus>,
+    /// Why the last scheduled backup failed; empty if it did not.
+    pub backup_failure: parking_lot::Mutex<String>,
+}
+
+/// Why a command failed or has an unknown outcome.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum CommandError {
+    /// This server is not the leader. The command was not applied.
+    #[error("not the leader")]
+    NotLeader,
+    /// The proposal queue is full. The command was not applied.
+    #[error("too many requests are waiting to be committed")]
+    Busy,
+    /// The scheduler is too far behind for a new job. The command was not applied.
+    #[error("too many evaluations are waiting for the scheduler; the limit is server.eval_backlog_limit")]
+    Backlog,
+    /// The command may have been applied.
+    #[error("outcome unknown: {0}")]
+    Unknown(String),
+    /// The command was not applied, and a retry will not help.
+    #[error("{0}")]
+    Refused(String),
+    /// A node was not registered, because its id is known with another secret.
+    #[error("{}", state::Refusal::WrongNodeSecret)]
+    WrongNodeSecret,
+}
+
+impl From<CommandError> for ApiError {
+    fn from(error: CommandError) -> Self {
+        match error {
+            CommandError::NotLeader => ApiError::NotLeader,
+            CommandError::Busy => ApiError::Busy,
+            CommandError::Backlog => ApiError::try_later(error.to_string()),
+            CommandError::Unknown(why) => ApiError::OutcomeUnknown(why),
+            CommandError::Refused(text) => ApiError::Server(text),
+            CommandError::WrongNodeSecret => ApiError::Server(error.to_string()),
+        }
+    }
+}
+
+impl App {
+    pub fn new(options: Options, raft: Raft) -> Arc<App> {
+        let state = raft.state();
+        Arc::new(App {
+            leadership: raft.leadership(),
+            clock: Clock::system(),
+            started_ns: Clock::system().now_ns(),
+            mint: Mint::random(),
+            metrics: Metrics::global(),
+            tables: TableWatch::new(&state),
+            sessions: Sessions::default(),
+            peers: peers::Peers::new(options.raft.transport.clone()),
+            health: health::Health::default(),
+            federation: regions::Federation::default(),
+            callers: access::Cache::default(),
+            freshness: access::Freshness::default(),
+            parsed_policies: policies::Cache::default(),
+            events: Events::new(options.limits.event_buffer.unwrap_or(0)),
+            keystore: Arc::new(Keystore::new(options.keystore_dir.clone())),
+            leader: LeaderState {
+                locks: Locks::default(),
+                workers: Sender::new(workers::Workers::new(options.workers)),
+                liveness: Liveness::new(raft.server_id()),
+                backlog: backlog::Backlog::new(options.limits.eval_backlog_max),
+                level_tried_in: Sender::new(0),
+                planning: tokio::sync::RwLock::default(),
+                replication: parking_lot::Mutex::default(),
+                backup_failure: parking_lot::Mutex::default(),
+            },
+            restoring: tokio::sync::Mutex::default(),
+            options,
+            raft,
+        })
+    }
+
+    /// The newest state that this server has applied.
+    pub fn state(&self) -> Arc<State> {
+        self.raft.state()
+    }
+
+    /// Waits until this server has applied a change of a table after `index`.
+    pub async fn written_after(&self, index: u64) {
+        self.tables.beyond(&state::Table::ALL, index).await;
+    }
+
+    /// True if this server knows which server leads.
+    pub fn knows_leader(&self) -> bool {
+        self.leadership.borrow().leader.is_some()
+    }
+
+    /// How many servers of its cluster this one knows, itself included.
+    pub fn known_servers(&self) -> usize {
+        self.raft.servers().len()
+    }
+
+    /// Introduces this server to another of its region, so that they form or share a cluster.
+    ///
+    /// # Errors
+    /// Why they cannot be of one cluster, or why the other does not answer.
+    pub async fn introduce_to(&self, address: &str) -> Result<(), String> {
+        self.raft.join(address).await
+    }
+
+    /// True while this server leads and has caught up.
+    pub fn leads(&self) -> bool {
+        self.leadership.borrow().is_leader
+    }
+
+    pub fn acls_enabled(&self) -> bool {
+        self.options.acl.enabled
+    }
+
+    /// Monotonic milliseconds from an arbitrary origin. Used for timeouts and never stored.
+    pub fn now_ms(&self) -> u64 {
+        u64::try_from(self.clock.ticks().as_ns() / 1_000_000).unwrap_or(0)
+    }
+
+    /// Stamps a command with the time and trace context, and commits it. Fails on a follower.
+    pub async fn propose(&self, command: Command) -> Result<Committed, CommandError> {
+        let _admitted = match command.urgency() {
+            Urgency::NewWork => {
+                Some(self.leader.backlog.admit(|| self.state().index()).await.ok_or(CommandError::Backlog)?)
+            }
+            _ => None,
+        };
+        self.propose_despite_backlog(command).await
+    }
+
+    /// Like [`App::propose`], but does not wait for the scheduler, because the command may be what ends an overload.
+    pub(crate) async fn propose_despite_backlog(&self, command: Command) -> Result<Committed, CommandError> {
+        if !self.state().has_level(self.options.raft.feature_level) {
+            // Boxed, because this rare path would otherwise enlarge the future of every write.
+            Box::pin(self.check_servers_read(&command)).await?;
+        }
+        let envelope =
+            Envelope { trace: runtime::trace::current_traceparent(), now_ns: self.clock.now_ns(), command };
+        let committed = self.raft.propose(envelope).await.map_err(|error| match error {
+            ProposeError::NotLeader => CommandError::NotLeader,
+            ProposeError::Full => CommandError::Busy,
+            ProposeError::Unknown(why) => CommandError::Unknown(why),
+            nothing_happened => CommandError::Refused(nothing_happened.to_string()),
+        })?;
+        if committed.outcome == Outcome::Internal {
+            tracing::error!(index = committed.index, "command skipped: applying it panicked");
+            return Err(CommandError::Refused("internal error: the command changed nothing".to_owned()));
+        }
+        Ok(committed)
+    }
+
+    /// A random seed from which `apply` derives ids when their number is not known in advance.
+    pub fn seed(&self) -> state::Seed {
+        state::Seed(self.mint.uuid())
+    }
+}

@@ -1,0 +1,203 @@
+//! HTTP requests and responses, independent of axum and tonic.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, OnceLock};
+
+use api::query::Params;
+use bytes::Bytes;
+use futures::stream::BoxStream;
+use http::header::CONTENT_TYPE;
+use http::{HeaderMap, HeaderValue, Method, StatusCode};
+use serde::Serialize;
+
+use crate::access::{Caller, Identity};
+use crate::multiregion::CopyOrder;
+use crate::upload::Upload;
+
+/// A request, received directly or forwarded.
+#[derive(Debug, Clone)]
+pub struct Request {
+    pub method: Method,
+    /// Path as it was sent, percent-encoded.
+    pub path: String,
+    pub query: String,
+    pub params: Params,
+    pub headers: HeaderMap,
+    pub body: Bytes,
+    /// Replaces `body` when that is too large for memory.
+    pub upload: Option<Upload>,
+    /// Number of servers that have forwarded the request.
+    pub hops: u32,
+    /// Set if the request has come from another region.
+    pub crossing: Option<Box<Crossing>>,
+    /// `None` for a request that this agent makes for itself.
+    pub origin: Option<Origin>,
+    /// Has no rights until the router has checked the token.
+    pub caller: Caller,
+    /// The capabilities in the rule of the request's route.
+    pub needs: &'static [acl::Capability],
+}
+
+/// What a request carries from one region to another.
+#[derive(Debug, Clone, Default)]
+pub struct Crossing {
+    /// The region that it is meant for.
+    pub region: String,
+    /// How often it has changed regions, this time included.
+    pub count: u32,
+    /// Set if it is about this region's copy of a multiregion job alone.
+    pub order: Option<CopyOrder>,
+}
+
+/// Where a request came from.
+#[derive(Debug, Clone, Copy)]
+pub enum Origin {
+    /// A connection to this agent's HTTP port.
+    Direct { remote: SocketAddr, local: SocketAddr },
+    /// The client agent, or the server of another region, at this address forwarded it.
+    ClientAgent(IpAddr),
+}
+
+impl Origin {
+    pub fn ip(self) -> IpAddr {
+        match self {
+            Origin::Direct { remote, .. } => remote.ip(),
+            Origin::ClientAgent(ip) => ip,
+        }
+    }
+}
+
+pub enum Body {
+    Full(Bytes),
+    Stream(BoxStream<'static, io::Result<Bytes>>),
+}
+
+pub struct Response {
+    pub status: StatusCode,
+    pub headers: HeaderMap,
+    pub body: Body,
+    /// Set if other responses have the same body, which must then not be replaced.
+    pub shared_gzip: Option<SharedGzip>,
+}
+
+/// The compressed form of a body, made by the first response that needs it; `None` if that failed.
+pub type SharedGzip = Arc<OnceLock<Option<Bytes>>>;
+
+impl Request {
+    pub fn new(method: Method, target: &str, headers: HeaderMap, body: Bytes, hops: u32) -> Self {
+        let (path, query) = target.split_once('?').unwrap_or((target, ""));
+        let params = Params::parse(query);
+        let (path, query) = (path.to_owned(), query.to_owned());
+        Request {
+            method,
+            path,
+            query,
+            params,
+            headers,
+            body,
+            upload: None,
+            hops,
+            crossing: None,
+            origin: None,
+            caller: Caller::default(),
+            needs: &[],
+        }
+    }
+
+    /// How often the request has gone from one region to another.
+    pub fn crossings(&self) -> u32 {
+        self.crossing.as_ref().map_or(0, |crossing| crossing.count)
+    }
+
+    pub fn copy_order(&self) -> Option<CopyOrder> {
+        self.crossing.as_ref()?.order
+    }
+
+    /// Path and query as they were sent.
+    pub fn target(&self) -> String {
+        if self.query.is_empty() { self.path.clone() } else { format!("{}?{}", self.path, self.query) }
+    }
+
+    /// A parameter of the query; empty when it is missing.
+    pub fn param(&self, name: &str) -> &str {
+        self.params.get(name).unwrap_or_default()
+    }
+
+    /// The token's secret from `X-Nomad-Token`, or else from `Authorization: Bearer`; empty if there is none.
+    pub fn secret(&self) -> &str {
+        // A token that is not text must be refused, and not taken for none.
+        fn text(value: &HeaderValue) -> &str {
+            value.to_str().unwrap_or("?").trim()
+        }
+        let bearer = || {
+            let (scheme, secret) = text(self.headers.get(http::header::AUTHORIZATION)?).split_once(' ')?;
+            scheme.eq_ignore_ascii_case("bearer").then_some(secret.trim())
+        };
+        self.headers
+            .get("x-nomad-token")
+            .map(text)
+            .filter(|secret| !secret.is_empty())
+            .or_else(bearer)
+            .unwrap_or_default()
+    }
+
+    /// True if this request may show or change an object of the namespace.
+    pub fn allows(&self, namespace: &str) -> bool {
+        // A rule admits an agent or a server only to the one object in the path.
+        self.caller.rights.namespace(namespace, self.needs)
+            || matches!(self.caller.identity, Identity::Agent { .. } | Identity::Server { .. })
+    }
+
+    /// True if an object of `namespace` belongs in a list of `asked`, which may be `*`.
+    pub fn lists(&self, asked: &str, namespace: &str) -> bool {
+        (asked == "*" || asked == namespace) && self.allows(namespace)
+    }
+
+    /// The namespace that the query names.
+    pub fn namespace(&self) -> Option<&str> {
+        self.params.get("namespace").filter(|namespace| !namespace.is_empty())
+    }
+}
+
+impl Response {
+    pub fn empty(status: StatusCode) -> Self {
+        Response { status, headers: HeaderMap::new(), body: Body::Full(Bytes::new()), shared_gzip: None }
+    }
+
+    /// An empty response that carries only the index of a write.
+    pub fn written(index: u64) -> Self {
+        Response::empty(StatusCode::OK).with_header("x-nomad-index", index)
+    }
+
+    /// A plain-text response, as used for errors.
+    pub fn text(status: StatusCode, text: impl Into<String>) -> Self {
+        Response::typed(status, "text/plain; charset=utf-8", Bytes::from(text.into()))
+    }
+
+    pub fn typed(status: StatusCode, content_type: &str, body: Bytes) -> Self {
+        let mut response = Response::empty(status);
+        if let Some(value) = HeaderValue::from_str(content_type).ok().filter(|value| !value.is_empty()) {
+            response.headers.insert(CONTENT_TYPE, value);
+        }
+        response.body = Body::Full(body);
+        response
+    }
+
+    /// A JSON response: compact, or indented by four spaces if `pretty` is set.
+    pub fn json<T: Serialize>(value: &T, pretty: bool) -> Self {
+        match api::json::to_vec(value, pretty) {
+            Ok(bytes) => Response::typed(StatusCode::OK, "application/json", bytes.into()),
+            Err(error) => {
+                Response::text(StatusCode::INTERNAL_SERVER_ERROR, format!("encoding the answer: {error}"))
+            }
+        }
+    }
+
+    pub fn with_header(mut self, name: &'static str, value: impl ToString) -> Self {
+        if let Ok(value) = HeaderValue::from_str(&value.to_string()) {
+            self.headers.insert(name, value);
+        }
+        self
+    }
+}

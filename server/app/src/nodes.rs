@@ -1,0 +1,95 @@
+//! Node registration, from whichever server holds the node's session.
+
+use model::Node;
+use proto::v1::{RegisterNodeRequest, WriteReply};
+use sha2::{Digest, Sha256};
+use state::{Command, Outcome, Refusal};
+
+use super::{App, CommandError};
+
+/// Maximum number of attempts while there is no leader.
+const ATTEMPTS: usize = 50;
+const RETRY: std::time::Duration = std::time::Duration::from_millis(100);
+
+/// The form in which a node's secret is stored and compared.
+pub fn secret_hash(secret: &str) -> String {
+    hex::encode(Sha256::digest(secret.as_bytes()))
+}
+
+impl App {
+    /// Registers a node through the leader, unless that would change nothing. Agents that only reconnect make no
+    /// writes, so they neither wait for a busy log nor add to it.
+    pub async fn register_node(&self, node: Node) -> Result<(), CommandError> {
+        if self.state().has_registered(&node) {
+            self.raft.read_barrier().await.map_err(|error| CommandError::Refused(error.to_string()))?;
+            if self.state().has_registered(&node) {
+                return Ok(());
+            }
+        }
+        let message = RegisterNodeRequest { node: model::codec::encode(&node).into() };
+        for _ in 0..ATTEMPTS {
+            if self.leads() {
+                match self.register_node_here(node.clone()).await {
+                    Err(CommandError::NotLeader) => {}
+                    decided => return decided.map(drop),
+                }
+            } else if let Some(mut leader) = self.leader_client() {
+                match leader.register_node(message.clone()).await {
+                    Ok(reply) => match from_reply(reply.into_inner()) {
+                        Err(CommandError::NotLeader) => {}
+                        decided => return decided.map(drop),
+                    },
+                    // Registration is idempotent, so an unknown outcome is retried.
+                    Err(status) => {
+                        tracing::debug!(node = %node.id, %status, "failed to forward node registration to the leader")
+                    }
+                }
+            }
+            tokio::time::sleep(RETRY).await;
+        }
+        Err(CommandError::Unknown("no cluster leader".to_owned()))
+    }
+
+    /// Registers a node on this server, which must be the leader.
+    pub async fn register_node_here(&self, node: Node) -> Result<u64, CommandError> {
+        let command = Command::RegisterNode { node: Box::new(node), seed: self.seed() };
+        let committed = self.propose(command).await?;
+        match committed.outcome {
+            Outcome::Refused(Refusal::WrongNodeSecret) => Err(CommandError::WrongNodeSecret),
+            Outcome::Refused(refusal) => Err(CommandError::Refused(refusal.to_string())),
+            _ => Ok(committed.index),
+        }
+    }
+
+    /// A gRPC client for the leader. `None` if no leader is known or this server leads.
+    pub(crate) fn leader_client(
+        &self,
+    ) -> Option<proto::v1::server_client::ServerClient<tonic::transport::Channel>> {
+        let leader = self.leadership.borrow().leader.clone()?;
+        if leader.id == self.raft.server_id() {
+            return None;
+        }
+        self.peers.client(&leader.rpc_addr).ok()
+    }
+}
+
+/// Reads what [`reply`] wrote on the leader. A reply has only the text of its error, in every release.
+pub fn from_reply(reply: WriteReply) -> Result<u64, CommandError> {
+    match (reply.not_leader, reply.error.is_empty()) {
+        (true, _) => Err(CommandError::NotLeader),
+        (false, true) => Ok(reply.index),
+        (false, false) if reply.error == CommandError::WrongNodeSecret.to_string() => {
+            Err(CommandError::WrongNodeSecret)
+        }
+        (false, false) => Err(CommandError::Refused(reply.error)),
+    }
+}
+
+/// Converts the result of a forwarded write to a reply.
+pub fn reply(result: Result<u64, CommandError>) -> WriteReply {
+    match result {
+        Ok(index) => WriteReply { index, ..WriteReply::default() },
+        Err(CommandError::NotLeader) => WriteReply { not_leader: true, ..WriteReply::default() },
+        Err(error) => WriteReply { error: error.to_string(), ..WriteReply::default() },
+    }
+}

@@ -1,0 +1,30 @@
+//! Commits a [`state::Operation`].
+
+use state::{Answer, Command, Operation, Outcome};
+
+use super::App;
+use crate::error::ApiError;
+
+pub struct Operated {
+    /// Index of the command.
+    pub index: u64,
+    /// The value that `apply` returned.
+    pub answer: Answer,
+}
+
+impl App {
+    /// Commits an operation. A refusal becomes an error with Nomad's message.
+    pub async fn operate(&self, operation: Operation) -> Result<Operated, ApiError> {
+        let committed = self.propose(Command::Operate { operation }).await?;
+        operated(committed.index, committed.outcome)
+    }
+}
+
+/// Converts the outcome of an operation to a result.
+pub fn operated(index: u64, outcome: Outcome) -> Result<Operated, ApiError> {
+    match outcome {
+        Outcome::Operated(answer) => Ok(Operated { index, answer }),
+        Outcome::Refused(refusal) => Err(ApiError::Server(refusal.to_string())),
+        other => Err(ApiError::Internal(format!("unexpected outcome of an operation: {other:?}"))),
+    }
+}

@@ -1,0 +1,106 @@
+//! The parts of [`App`]. Each is a handle with the use cases of one subject, as in `app.keys().rotate_key()`, and its
+//! methods are in the module of its name.
+
+use super::App;
+
+/// Who a caller is, and what it may do.
+#[derive(Clone, Copy)]
+pub struct Access<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Changes to tokens, policies, roles, auth methods and binding rules.
+#[derive(Clone, Copy)]
+pub struct Acls<'a> {
+    pub(super) app: &'a App,
+}
+
+/// CSI volumes, and the calls to their plugins.
+#[derive(Clone, Copy)]
+pub struct Csi<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The signed identities of tasks and nodes.
+#[derive(Clone, Copy)]
+pub struct Identities<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Checking, planning, registering and changing jobs.
+#[derive(Clone, Copy)]
+pub struct Jobs<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The root keys, and their way between servers.
+#[derive(Clone, Copy)]
+pub struct Keys<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Sentinel policies: writing them, and judging jobs and volumes by them.
+#[derive(Clone, Copy)]
+pub struct Policies<'a> {
+    pub(super) app: &'a App,
+}
+
+/// Signing in through an auth method.
+#[derive(Clone, Copy)]
+pub struct Logins<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The other regions, and the calls to them.
+#[derive(Clone, Copy)]
+pub struct Regions<'a> {
+    pub(super) app: &'a App,
+}
+
+/// The encryption of variables.
+#[derive(Clone, Copy)]
+pub struct Variables<'a> {
+    pub(super) app: &'a App,
+}
+
+impl App {
+    pub fn access(&self) -> Access<'_> {
+        Access { app: self }
+    }
+
+    pub fn acls(&self) -> Acls<'_> {
+        Acls { app: self }
+    }
+
+    pub fn csi(&self) -> Csi<'_> {
+        Csi { app: self }
+    }
+
+    pub fn identities(&self) -> Identities<'_> {
+        Identities { app: self }
+    }
+
+    pub fn jobs(&self) -> Jobs<'_> {
+        Jobs { app: self }
+    }
+
+    pub fn keys(&self) -> Keys<'_> {
+        Keys { app: self }
+    }
+
+    pub fn policies(&self) -> Policies<'_> {
+        Policies { app: self }
+    }
+
+    pub fn logins(&self) -> Logins<'_> {
+        Logins { app: self }
+    }
+
+    pub fn regions(&self) -> Regions<'_> {
+        Regions { app: self }
+    }
+
+    pub fn variables(&self) -> Variables<'_> {
+        Variables { app: self }
+    }
+}

@@ -1,0 +1,120 @@
+//! `job plan`: runs the real scheduler on a private copy of the state.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use acl::Capability;
+use api::evaluations::Annotations;
+use api::plan::{PlanRequest, PlanResponse, annotate};
+use model::id::JobKey;
+use model::job::warnings::warnings_text;
+use model::{Allocation, Job, Trigger};
+use scheduler::{Context, Decision, process};
+use state::State;
+
+use super::Jobs;
+use super::admission::require_job;
+use crate::access::Caller;
+use crate::error::ApiError;
+
+/// Fills in the timestamps that a real registration would have recorded.
+fn stamp(decision: &mut Decision, now_ns: i64, elapsed: Duration) {
+    let elapsed_ns = i64::try_from(elapsed.as_nanos()).unwrap_or(i64::MAX);
+    let blocked = decision.blocked.iter_mut().flat_map(|blocked| {
+        (blocked.create_time_ns, blocked.modify_time_ns) = (now_ns, now_ns);
+        blocked.failed_tg_allocs.iter_mut()
+    });
+    for (_, metric) in decision.eval.failed_tg_allocs.iter_mut().chain(blocked) {
+        metric.allocation_time_ns = elapsed_ns;
+    }
+}
+
+/// The allocations that the plan would preempt.
+fn preempted<'a>(state: &'a State, decision: &'a Decision) -> impl Iterator<Item = &'a Arc<Allocation>> {
+    let ids = decision.plan.placements.iter().flat_map(|placement| &placement.preempted);
+    ids.filter_map(|id| state.alloc(*id))
+}
+
+/// A group's placement failure, with the drivers that the nodes lack. `job explain` cannot name them for a job that is
+/// not registered.
+fn failure(state: &State, job: &Job, group: &str, metric: &model::AllocMetric) -> api::evaluations::Metric {
+    let mut shown = api::evaluations::Metric::from(metric);
+    if let Some(group) = job.group(group).filter(|_| shown.lacks_drivers()) {
+        shown.missing_drivers = scheduler::explain::missing_drivers(state, job, group);
+    }
+    shown
+}
+
+/// The first launch time of a periodic job, in the job's time zone.
+fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
+    let schedule = job.periodic.as_ref().filter(|_| job.has_active_schedule())?.schedule()?;
+    schedule.next(now_ns).map(|at_ns| schedule.local_text(at_ns))
+}
+
+impl Jobs<'_> {
+    /// Computes what would change if the job were registered now.
+    pub fn plan_job(
+        self,
+        caller: &Caller,
+        request: PlanRequest,
+        namespace: Option<&str>,
+    ) -> Result<PlanResponse, ApiError> {
+        let mut job = self.admit_dry_run(caller, require_job(request.job)?, namespace)?;
+        job.forced_ns = self.forced_time(&job, request.force);
+        caller.may_submit(&job, Capability::PlanJob, request.policy_override)?;
+        let failed = self.app.policies().judge_plan(caller, &job, request.policy_override)?;
+        let snapshot = self.app.state();
+        let key: JobKey = job.key();
+        let existing = snapshot.job(&key).cloned();
+        let warnings = warnings_text(
+            &[
+                job.warnings(self.oversubscribes()),
+                failed,
+                self.dependency_warnings(&job),
+                self.region_warnings(&job),
+            ]
+            .concat(),
+        );
+        let next_launch = next_launch(&job, self.app.clock.now_ns());
+        let shown = api::job::Job::from(&job);
+        let old = existing.as_ref().map(|job| api::job::Job::from(&**job));
+        let eval = self.new_eval(&key, job.kind.clone(), job.priority, Trigger::JobRegister);
+        let now_ns = self.app.clock.now_ns();
+        // Cloning is O(1), and writes to the clone reach neither the log nor the disk.
+        let mut state = (*snapshot).clone();
+        let simulated = state.simulate_registration(&job, &eval, now_ns);
+        simulated.map_err(|refusal| ApiError::Server(refusal.to_string()))?;
+        let began = Instant::now();
+        // A periodic or parameterized job stores no evaluation, but is planned like any other.
+        let eval = state.eval(eval.id).map_or(eval, |eval| (**eval).clone());
+        let mut decision = process(&state, &eval, &Context { now_ns, seed: self.app.seed() });
+        stamp(&mut decision, now_ns, began.elapsed());
+        let updates = decision.eval.plan_annotations.clone().unwrap_or_default();
+        let mut diff = request.diff.then(|| api::diff::job(old.as_ref(), &shown));
+        if let Some(diff) = &mut diff {
+            annotate(diff, &updates);
+        }
+        let failed = Some(&decision.eval.failed_tg_allocs).filter(|failed| !failed.is_empty());
+        let index = existing.map_or(0, |job| job.job_modify_index);
+        let preempted: Vec<_> = preempted(&state, &decision)
+            .filter(|alloc| caller.rights.namespace(&alloc.namespace, &[Capability::ReadJob]))
+            .map(|alloc| (&**alloc).into())
+            .collect();
+        let preempted_allocs = Some(preempted).filter(|allocs| !allocs.is_empty());
+        Ok(PlanResponse {
+            annotations: Some(Annotations { preempted_allocs, ..(&updates).into() }),
+            created_evals: decision.blocked.as_ref().map(|blocked| vec![blocked.into()]),
+            diff,
+            failed_tg_allocs: failed.map(|failed| {
+                failed
+                    .iter()
+                    .map(|(group, metric)| (group.clone(), failure(&state, &job, group, metric)))
+                    .collect()
+            }),
+            index,
+            job_modify_index: index,
+            next_periodic_launch: next_launch,
+            warnings,
+        })
+    }
+}

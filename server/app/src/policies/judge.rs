@@ -1,0 +1,165 @@
+//! The last step of admission. Each `judge_` method returns the warnings of the policies that failed without refusing,
+//! or the first refusal.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use acl::Capability;
+use api::job_actions::ScaleRequest;
+use model::Job;
+use model::job::validate::Faults;
+use model::node::DynamicVolume;
+use model::sentinel::{EnforcementLevel, Scope};
+use state::State;
+
+use super::cache::Parsed;
+use super::submission::{Shown, Submission};
+use crate::Policies;
+use crate::access::{Caller, require};
+use crate::error::ApiError;
+use crate::jobs::with_resources_of;
+
+type Warnings = Result<Vec<String>, ApiError>;
+
+/// What a registration keeps of the job's current version.
+#[derive(Clone, Copy)]
+pub(crate) struct Preserved {
+    pub(crate) counts: bool,
+    pub resources: bool,
+}
+
+/// The policies that are in force for one request.
+struct InForce {
+    policies: Vec<Arc<Parsed>>,
+    state: Arc<State>,
+    now_ns: i64,
+}
+
+impl Policies<'_> {
+    /// Judges the job as it would be stored. The caller's right to override has been checked.
+    pub(crate) fn judge_registration(
+        self,
+        caller: &Caller,
+        job: &Job,
+        preserved: Preserved,
+        overrides: bool,
+    ) -> Warnings {
+        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
+        let current = in_force.state.job(&job.key()).filter(|_| preserved.counts || preserved.resources);
+        let Some(current) = current else {
+            return in_force.judge(caller, Submission::Job(job), "register", overrides);
+        };
+        let mut job = with_resources_of(Some(&**current).filter(|_| preserved.resources), job.clone());
+        for group in job.task_groups.iter_mut().filter(|_| preserved.counts) {
+            group.count = current.group(&group.name).map_or(group.count, |old| old.count);
+        }
+        in_force.judge(caller, Submission::StoredJob(&job), "register", overrides)
+    }
+
+    /// The caller's right to override has been checked.
+    pub(crate) fn judge_plan(self, caller: &Caller, job: &Job, overrides: bool) -> Warnings {
+        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
+        // A policy must see the job as a registration by this caller would show it.
+        let mut job = Cow::Borrowed(job);
+        if job.nomad_token_id != caller.accessor_id() {
+            caller.accessor_id().clone_into(&mut job.to_mut().nomad_token_id);
+        }
+        in_force.judge(caller, Submission::Job(&job), "plan", overrides)
+    }
+
+    /// A revert has no way to override.
+    pub(crate) fn judge_revert(self, caller: &Caller, job: &Job) -> Warnings {
+        let Some(in_force) = self.in_force(Scope::SubmitJob) else { return Ok(Vec::new()) };
+        in_force.judge(caller, Submission::StoredJob(job), "revert", false)
+    }
+
+    /// Judges the job with the group's new count. A request that only records an event changes nothing to judge.
+    pub(crate) fn judge_scaling(
+        self,
+        caller: &Caller,
+        job: &Job,
+        group: &str,
+        request: &ScaleRequest,
+    ) -> Warnings {
+        // Without policies `PolicyOverride` needs no right here, because earlier releases and Nomad ignore it.
+        let Some((count, in_force)) = request.count.zip(self.in_force(Scope::SubmitJob)) else {
+            return Ok(Vec::new());
+        };
+        require(
+            !request.policy_override
+                || caller.rights.namespace(&job.namespace, &[Capability::SentinelOverride]),
+        )?;
+        let mut job = job.clone();
+        for scaled in job.task_groups.iter_mut().filter(|one| one.name == group) {
+            scaled.count = count;
+        }
+        in_force.judge(caller, Submission::StoredJob(&job), "scale", request.policy_override)
+    }
+
+    /// Judges a host volume whose node has been chosen. The caller's right to override has been checked.
+    pub fn judge_volume(self, caller: &Caller, volume: &DynamicVolume, overrides: bool) -> Warnings {
+        let Some(in_force) = self.in_force(Scope::SubmitHostVolume) else { return Ok(Vec::new()) };
+        in_force.judge(caller, Submission::Volume(volume), "write volume", overrides)
+    }
+
+    /// Judges a CSI volume before its plugin is called. The caller's right to override has been checked.
+    pub(crate) fn judge_csi_volume(
+        self,
+        caller: &Caller,
+        volume: &model::csi::Volume,
+        overrides: bool,
+    ) -> Warnings {
+        let Some(in_force) = self.in_force(Scope::SubmitCsiVolume) else { return Ok(Vec::new()) };
+        in_force.judge(caller, Submission::CsiVolume(volume), "write volume", overrides)
+    }
+
+    /// With ACLs off no request can read or delete a policy, so none is in force.
+    fn in_force(self, scope: Scope) -> Option<InForce> {
+        let state = self.app.acls_enabled().then(|| self.app.state())?;
+        let policies = self.app.parsed_policies.of_scope(&state, scope);
+        (!policies.is_empty()).then(|| InForce { policies, state, now_ns: self.app.clock.now_ns() })
+    }
+}
+
+impl InForce {
+    /// `action` names the request in the log.
+    fn judge(&self, caller: &Caller, submission: Submission<'_>, action: &str, overrides: bool) -> Warnings {
+        let programs = || self.policies.iter().filter_map(|policy| policy.program.as_ref().ok());
+        let mut shown =
+            submission.show(&self.state, caller, &|name| programs().any(|one| one.mentions(name)))?;
+        let mut warnings = Vec::new();
+        // The strictest come first, so no override is logged for a request that a policy then refuses.
+        for policy in &self.policies {
+            let Some(report) = policy.failure(&mut shown, self.now_ns) else { continue };
+            match policy.stored.enforcement_level {
+                EnforcementLevel::Advisory => {}
+                EnforcementLevel::SoftMandatory if overrides => tracing::warn!(
+                    policy = policy.stored.name,
+                    action,
+                    namespace = submission.namespace(),
+                    id = submission.id(),
+                    accessor_id = caller.accessor_id(),
+                    caller = caller.name(),
+                    "a failed Sentinel policy was overridden"
+                ),
+                _ => return Err(ApiError::Server(Faults::from_lines(vec![report]).to_string())),
+            }
+            warnings.push(report);
+        }
+        Ok(warnings)
+    }
+}
+
+impl Parsed {
+    /// The text for the submitter, unless the policy passes.
+    pub(super) fn failure(&self, shown: &mut Shown, now_ns: i64) -> Option<String> {
+        let name = &self.stored.name;
+        match &self.program {
+            Ok(program) => {
+                let failure = program.evaluate(&mut shown.subject, now_ns).err()?;
+                Some(failure.report(name, shown.may_explain(program)))
+            }
+            Err(error) => Some(format!("{name} : Result: false\n\nError message: {name}:{error}")),
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! What policies see of a job or a volume and of its submitter. `docs/policies.md` lists the names for users.
+
+use acl::{Capability, Scope};
+use model::Job;
+use model::node::DynamicVolume;
+use sentinel::{ConvertError, Subject};
+use serde::Serialize;
+use state::State;
+
+use crate::access::Caller;
+use crate::acl::tokens::without_secret;
+use crate::error::ApiError;
+
+/// What a request would store.
+#[derive(Clone, Copy)]
+pub(super) enum Submission<'a> {
+    /// A job that is in the request.
+    Job(&'a Job),
+    /// A job that the request makes from a stored one.
+    StoredJob(&'a Job),
+    Volume(&'a DynamicVolume),
+    CsiVolume(&'a model::csi::Volume),
+}
+
+/// A submission in the form that policies judge.
+pub(super) struct Shown {
+    pub(super) subject: Subject,
+    /// The names of the values that the caller has no right to read.
+    confidential: Vec<&'static str>,
+}
+
+/// Adds the values that some policy names. Converting the others would cost more than evaluating the policies.
+struct Builder<'a> {
+    shown: Shown,
+    is_wanted: &'a dyn Fn(&str) -> bool,
+}
+
+impl<'a> Submission<'a> {
+    pub(super) fn namespace(self) -> &'a str {
+        match self {
+            Submission::Job(job) | Submission::StoredJob(job) => &job.namespace,
+            Submission::Volume(volume) => &volume.namespace,
+            Submission::CsiVolume(volume) => &volume.namespace,
+        }
+    }
+
+    /// The id, or the name of a volume that has no id yet.
+    pub(super) fn id(self) -> &'a str {
+        match self {
+            Submission::Job(job) | Submission::StoredJob(job) => &job.id,
+            Submission::Volume(volume) if volume.id.is_empty() => &volume.name,
+            Submission::Volume(volume) => &volume.id,
+            Submission::CsiVolume(volume) => &volume.id,
+        }
+    }
+
+    /// Converts the values whose names `is_wanted` accepts.
+    pub(super) fn show(
+        self,
+        state: &State,
+        caller: &Caller,
+        is_wanted: &dyn Fn(&str) -> bool,
+    ) -> Result<Shown, ApiError> {
+        let mut builder =
+            Builder { shown: Shown { subject: Subject::default(), confidential: Vec::new() }, is_wanted };
+        let added = match self {
+            Submission::Job(job) => builder.job(state, caller, job, true),
+            Submission::StoredJob(job) => builder.job(state, caller, job, false),
+            Submission::Volume(volume) => builder.volume(state, caller, volume),
+            Submission::CsiVolume(volume) => builder.csi_volume(state, caller, volume),
+        };
+        match added.and_then(|()| builder.submitter(state, caller, self.namespace())) {
+            Ok(()) => Ok(builder.shown),
+            Err(error) => {
+                Err(ApiError::Internal(format!("cannot show {:?} to policies: {error}", self.id())))
+            }
+        }
+    }
+}
+
+impl Shown {
+    /// Whether the caller may see the values for which this policy failed.
+    pub(super) fn may_explain(&self, policy: &sentinel::Policy) -> bool {
+        !self.confidential.iter().any(|name| policy.mentions(name))
+    }
+}
+
+impl Builder<'_> {
+    fn job(
+        &mut self,
+        state: &State,
+        caller: &Caller,
+        job: &Job,
+        is_callers: bool,
+    ) -> Result<(), ConvertError> {
+        let may_read = caller.rights.namespace(&job.namespace, &[Capability::ReadJob]);
+        let existing = state.job(&job.key());
+        self.add("job", may_read || is_callers, || api::job::Job::from(job))?;
+        self.add("job_exists", true, || existing.is_some())?;
+        self.add("existing_job", may_read || existing.is_none(), || {
+            existing.map(|job| api::job::Job::from(&**job))
+        })
+    }
+
+    fn volume(&mut self, state: &State, caller: &Caller, volume: &DynamicVolume) -> Result<(), ConvertError> {
+        let existing = state.dynamic_volumes().map(|(_, known)| known).find(|known| known.id == volume.id);
+        let node = volume.node_id.parse().ok().and_then(|id| state.node(id));
+        let pool = node.and_then(|node| state.node_pool(&node.node_pool));
+        let may_read_pool =
+            pool.is_none_or(|pool| caller.rights.named(Scope::NodePool, &pool.name, Capability::Read));
+        // The right to create volumes includes the right to read them.
+        self.add("volume", true, || volume)?;
+        self.add("volume_exists", true, || existing.is_some())?;
+        self.add("existing_volume", true, || existing)?;
+        self.add("node", caller.rights.cluster(Scope::Node, Capability::Read), || {
+            node.map(|node| api::nodes::Node::from(&**node))
+        })?;
+        self.add("node_pool", may_read_pool, || {
+            let mut pool = api::node_pools::NodePool::from(&**pool?);
+            pool.meta.get_or_insert_default();
+            Some(pool)
+        })
+    }
+
+    /// Secrets and mount flags are left out, as in the API.
+    fn csi_volume(
+        &mut self,
+        state: &State,
+        caller: &Caller,
+        volume: &model::csi::Volume,
+    ) -> Result<(), ConvertError> {
+        let existing = state.csi_volume(&volume.key());
+        let may_read =
+            existing.is_none() || caller.rights.namespace(&volume.namespace, &[Capability::CsiReadVolume]);
+        self.add("volume", may_read, || api::csi::Volume::from(volume))?;
+        self.add("volume_exists", true, || existing.is_some())?;
+        self.add("existing_volume", may_read, || existing.map(|known| api::csi::Volume::from(&**known)))
+    }
+
+    fn submitter(&mut self, state: &State, caller: &Caller, namespace: &str) -> Result<(), ConvertError> {
+        self.add("nomad_acl_token", true, || caller.token().map(|token| without_secret(state, token)))?;
+        self.add("namespace", true, || {
+            // The default namespace has no row before the first leader has created it.
+            let mut shown = match state.namespace(namespace) {
+                Some(stored) => api::namespaces::Namespace::from(&**stored),
+                None => api::namespaces::Namespace { name: namespace.to_owned(), ..Default::default() },
+            };
+            shown.meta.get_or_insert_default();
+            shown
+        })
+    }
+
+    fn add<T: Serialize>(
+        &mut self,
+        name: &'static str,
+        may_read: bool,
+        value: impl FnOnce() -> T,
+    ) -> Result<(), ConvertError> {
+        if !(self.is_wanted)(name) {
+            return Ok(());
+        }
+        if !may_read {
+            self.shown.confidential.push(name);
+        }
+        self.shown.subject.add(name, &value())
+    }
+}

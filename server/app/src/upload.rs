@@ -1,0 +1,134 @@
+//! Request bodies too large for memory. They are spooled to an unnamed file, which disappears with its last handle.
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::{Stream, StreamExt};
+use http::Method;
+use tokio::io::AsyncWriteExt;
+
+use crate::error::ApiError;
+
+/// The only path that accepts an upload.
+pub(crate) const SNAPSHOT: &str = "/v1/operator/snapshot";
+/// Maximum size of an upload.
+const UPLOAD_BYTES: u64 = 4 << 30;
+/// Timeout for a whole upload.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
+/// Timeout for each part of an upload.
+const PART_TIMEOUT: Duration = Duration::from_secs(60);
+/// Chunk size for forwarding an upload, in bytes.
+const PART: usize = 1 << 20;
+
+/// A body in a file.
+#[derive(Debug, Clone)]
+pub struct Upload {
+    file: Arc<File>,
+    size: u64,
+}
+
+/// True for a request whose body goes into a file.
+pub fn wanted(method: &Method, path: &str) -> bool {
+    (method == Method::PUT || method == Method::POST) && path == SNAPSHOT
+}
+
+impl Upload {
+    /// Spools a body to a temporary file in `dir`, enforcing the upload limits.
+    pub async fn receive<E>(
+        body: impl Stream<Item = Result<Bytes, E>>,
+        dir: &Path,
+    ) -> Result<Upload, ApiError> {
+        let kept = tokio::time::timeout(UPLOAD_TIMEOUT, spool(body, dir, UPLOAD_BYTES)).await;
+        kept.unwrap_or_else(|_elapsed| Err(timed_out()))
+    }
+
+    /// Size in bytes.
+    pub fn size(&self) -> u64 {
+        self.size
+    }
+
+    /// The shared file. Readers must use positional reads.
+    pub fn file(&self) -> Arc<File> {
+        self.file.clone()
+    }
+
+    /// Streams the contents in chunks.
+    pub fn parts(&self) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
+        let upload = self.clone();
+        futures::stream::try_unfold(0, move |at| {
+            let (file, size) = (upload.file.clone(), upload.size);
+            async move {
+                let length = usize::try_from(size - at).unwrap_or(usize::MAX).min(PART);
+                if length == 0 {
+                    return Ok(None);
+                }
+                let read = tokio::task::spawn_blocking(move || {
+                    let mut part = vec![0; length];
+                    file.read_exact_at(&mut part, at).map(|()| part)
+                });
+                let part = read.await.map_err(io::Error::other)??;
+                Ok(Some((Bytes::from(part), at + length as u64)))
+            }
+        })
+    }
+}
+
+async fn spool<E>(
+    body: impl Stream<Item = Result<Bytes, E>>,
+    dir: &Path,
+    limit: u64,
+) -> Result<Upload, ApiError> {
+    let failed = |error: io::Error| ApiError::Internal(format!("failed to store request body: {error}"));
+    let file = tempfile::tempfile_in(dir).map_err(failed)?;
+    let mut writer = tokio::fs::File::from_std(file.try_clone().map_err(failed)?);
+    let mut body = std::pin::pin!(body);
+    let mut size = 0;
+    loop {
+        let next = tokio::time::timeout(PART_TIMEOUT, body.next()).await.map_err(|_elapsed| timed_out())?;
+        let Some(part) = next else { break };
+        let part =
+            part.map_err(|_broken| ApiError::BadRequest("the request body was cut short".to_owned()))?;
+        size += part.len() as u64;
+        if size > limit {
+            return Err(ApiError::TooLarge(format!(
+                "a backup may have {limit} bytes, which no setting raises"
+            )));
+        }
+        writer.write_all(&part).await.map_err(failed)?;
+    }
+    writer.flush().await.map_err(failed)?;
+    Ok(Upload { file: Arc::new(file), size })
+}
+
+fn timed_out() -> ApiError {
+    ApiError::BadRequest(format!(
+        "the request body did not arrive in time: a backup may take {UPLOAD_TIMEOUT:?} and pause for {PART_TIMEOUT:?}"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::TryStreamExt;
+
+    #[tokio::test]
+    async fn an_upload_is_stored_whole_and_can_be_read_repeatedly() {
+        let part = |byte: u8| Ok::<_, io::Error>(Bytes::from(vec![byte; 700_000]));
+        let body = || futures::stream::iter([part(1), part(2), part(3)]);
+        let upload = Upload::receive(body(), &std::env::temp_dir()).await.unwrap();
+        for _ in 0..2 {
+            let parts: Vec<Bytes> = upload.parts().try_collect().await.unwrap();
+            assert_eq!(parts.concat(), [vec![1; 700_000], vec![2; 700_000], vec![3; 700_000]].concat());
+            assert!(parts.iter().all(|part| part.len() <= PART));
+        }
+        let refused = spool(body(), &std::env::temp_dir(), 1_000_000).await.unwrap_err();
+        assert!(matches!(refused, ApiError::TooLarge(_)));
+        let broken = futures::stream::iter([part(1), Err(io::Error::other("reset"))]);
+        assert!(matches!(spool(broken, &std::env::temp_dir(), 1 << 20).await, Err(ApiError::BadRequest(_))));
+    }
+}
