@@ -12,7 +12,7 @@ use eventually::blocking::eventually;
 use tempfile::TempDir;
 
 use crate::agent_process::{AgentProcess, tail};
-use crate::cluster::free_ports;
+use crate::reserve::free_ports;
 
 /// The process and its directory, both cleaned up on drop.
 pub struct Agent {

@@ -5,8 +5,8 @@
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
-use crate::cluster::free_ports;
 use crate::eventually::eventually;
+use crate::reserve::free_ports;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use require::require_some;
 use serde_json::{Value, json};

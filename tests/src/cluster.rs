@@ -16,7 +16,7 @@ use tempfile::TempDir;
 
 use crate::agent_process::{AgentProcess, tail};
 use crate::fault::process::{self, Signal};
-pub use machine::free_ports;
+use crate::reserve::free_ports;
 use machine::kill_below;
 use setup::server_block;
 pub use setup::{Host, Setup, Times};

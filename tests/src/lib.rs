@@ -14,6 +14,7 @@ pub mod invariant;
 pub mod job;
 pub mod program;
 pub mod region;
+pub mod reserve;
 pub mod swarm;
 pub mod workload;
 

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use anyhow::ensure;
-use tests::cluster::{Cluster, free_ports};
+use tests::cluster::Cluster;
 use tests::eventually::eventually;
+use tests::reserve::free_ports;
 
 /// With its defaults, Nomad asks other machines for updates and cloud metadata, and looks for a Consul.
 const NOMAD_ON_ITS_OWN: &str = r#"

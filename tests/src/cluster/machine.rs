@@ -1,19 +1,11 @@
-//! Host resources of a test cluster: ports, and processes that outlive their agent.
+//! Ends the processes that outlive their agent.
 
 use std::fs;
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::ensure;
-
 use super::STOP_TIMEOUT;
-
-/// The port range of the suites.
-const FIRST_PORT: u32 = 10_000;
-const PORTS: u32 = 20_000;
 
 /// Kills every process that works below a directory: supervisors and tasks that outlive their agent.
 pub(super) fn kill_below(dir: &Path) {
@@ -39,20 +31,4 @@ pub(super) fn kill_below(dir: &Path) {
         }
         std::thread::sleep(Duration::from_millis(20));
     }
-}
-
-/// Distinct ports that were free a moment ago. They are below the kernel's ephemeral range and never repeat within a
-/// process, so parallel tests do not collide.
-///
-/// # Errors
-/// If no ports are free.
-pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    let start = std::process::id().wrapping_mul(97);
-    let candidates = (0..PORTS).map(|_| start.wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed)) % PORTS);
-    let ports = candidates.filter_map(|offset| u16::try_from(FIRST_PORT + offset).ok());
-    let free: Vec<_> =
-        ports.filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).take(count).collect();
-    ensure!(free.len() == count, "no {count} free ports on this machine");
-    Ok(free)
 }

@@ -2,7 +2,7 @@
 
 use std::net::TcpListener;
 
-use crate::agent::{Agent, Done, drover, eventually, job};
+use crate::commands::agent::{Agent, Done, drover, eventually, job};
 
 /// The address of a closed port.
 fn dead() -> String {

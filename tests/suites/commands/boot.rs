@@ -1,6 +1,6 @@
 //! Starting and ending agents.
 
-use crate::agent::{Agent, Done, FREE_PORTS, drover, eventually, job};
+use crate::commands::agent::{Agent, Done, FREE_PORTS, drover, eventually, job};
 use nix::sys::signal::Signal;
 
 #[test]

@@ -1,6 +1,6 @@
 //! Configuration keys take effect, and `config validate` reports their errors.
 
-use crate::agent::{Agent, Done, drover, eventually, job};
+use crate::commands::agent::{Agent, Done, drover, eventually, job};
 use nix::sys::signal::Signal;
 
 #[test]

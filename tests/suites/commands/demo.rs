@@ -3,7 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use crate::agent::{Done, drover};
+use crate::commands::agent::{Done, drover};
 
 #[test]
 fn the_demo_exits_and_cleans_up() {

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::agent::{Agent, eventually, job};
-use crate::hosts::can;
+use crate::commands::agent::{Agent, eventually, job};
+use crate::commands::hosts::can;
 
 /// Prints what the task sees of the devices, and ends on a signal.
 const REPORT: &str = "echo $FAKE $(ls /dev | grep fake) $(head -c 3 /dev/fake* | wc -c) $(cat /opt/fake/driver) \
@@ -55,7 +55,7 @@ struct Home(tempfile::TempDir);
 
 impl Drop for Home {
     fn drop(&mut self) {
-        let mut ending = crate::agent::drover(self.0.path());
+        let mut ending = crate::commands::agent::drover(self.0.path());
         ending.args(["agent", "-client", "-servers=127.0.0.1", "-end-tasks", "-data-dir"]);
         assert!(
             ending.arg(self.0.path().join("data")).status().unwrap().success() || std::thread::panicking()

@@ -7,14 +7,12 @@ mod recorded_dns;
 mod servers;
 mod vault;
 
-use std::net::{TcpListener, UdpSocket};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 
 use require::require_some;
 use serde_json::Value;
 
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 /// A program that ends with the test.
 struct Peer(Child);
@@ -39,16 +37,8 @@ impl Drop for Peer {
     }
 }
 
-/// A port below those that the kernel and the scheduler hand out, so that no other test takes it meanwhile.
 fn free_port() -> u16 {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let first = 15_000 + (std::process::id() % 40) as u16 * 100;
-    let mut ports = std::iter::repeat_with(|| first + NEXT.fetch_add(1, Ordering::Relaxed));
-    ports
-        .find(|port| {
-            TcpListener::bind(("127.0.0.1", *port)).is_ok() && UdpSocket::bind(("127.0.0.1", *port)).is_ok()
-        })
-        .unwrap()
+    tests::reserve::free_ports(1).unwrap()[0]
 }
 
 #[derive(Debug, Default)]

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::agent::{Done, drover};
+use crate::commands::agent::{Done, drover};
 
 const ANSWERS: &str = include_str!("golden/answers.json");
 

@@ -9,7 +9,7 @@ mod text;
 
 use serde_json::Value;
 
-use crate::agent::Agent;
+use crate::commands::agent::Agent;
 
 /// Sends a PUT and returns the status and the body.
 fn put(agent: &Agent, path: &str, body: &Value) -> (u16, String) {
@@ -33,7 +33,7 @@ fn refused(agent: &Agent, path: &str, body: &Value, why: &str) {
 
 /// The request that registers a job with one `raw_exec` task.
 fn job(id: &str, kind: &str, script: &str) -> Value {
-    let mut job: Value = serde_json::from_str(&crate::agent::job("", kind, script, "")).unwrap();
+    let mut job: Value = serde_json::from_str(&crate::commands::agent::job("", kind, script, "")).unwrap();
     (job["Job"]["ID"], job["Job"]["Name"]) = (id.into(), id.into());
     job
 }

@@ -6,7 +6,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use require::require;
 
-use crate::agent::{Agent, Done, drover_under, eventually, job};
+use crate::commands::agent::{Agent, Done, drover_under, eventually, job};
 
 /// Whether a shell command succeeds. If not, records a skip.
 #[track_caller]

@@ -9,7 +9,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 use tests::agent::ask_with;
 
-use crate::agent::{Agent, Done, drover, eventually, job};
+use crate::commands::agent::{Agent, Done, drover, eventually, job};
 
 const OLD_TOKEN: &str = "11111111-1111-4111-8111-111111111111";
 const NEW_TOKEN: &str = "22222222-2222-4222-8222-222222222222";

@@ -1,6 +1,6 @@
 //! Commands that access running allocations, and shell completion of IDs.
 
-use crate::agent::{Agent, drover, eventually, job};
+use crate::commands::agent::{Agent, drover, eventually, job};
 use serde_json::Value;
 
 /// Starts a job and returns its allocation's ID.

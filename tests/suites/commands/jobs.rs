@@ -1,6 +1,6 @@
 //! The job lifecycle through the command line.
 
-use crate::agent::{Agent, eventually, job};
+use crate::commands::agent::{Agent, eventually, job};
 use serde_json::Value;
 
 const QUICK_UPDATE: &str = r#""Update": {"MinHealthyTime": 100000000, "HealthyDeadline": 10000000000, "ProgressDeadline": 20000000000},"#;

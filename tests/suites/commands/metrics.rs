@@ -1,6 +1,6 @@
 //! `/v1/metrics` reports live values with Nomad's names and labels.
 
-use crate::agent::{Agent, eventually, job};
+use crate::commands::agent::{Agent, eventually, job};
 
 fn scrape(agent: &Agent) -> String {
     agent.run(&["operator", "metrics", "-format", "prometheus"]).ok()

@@ -1,6 +1,6 @@
 //! What users type by mistake or from habit: a node's name for its ID, and a job for an allocation.
 
-use crate::agent::{Agent, eventually, job};
+use crate::commands::agent::{Agent, eventually, job};
 
 #[test]
 fn a_node_is_found_by_its_name() {

@@ -1,6 +1,6 @@
 //! Operator commands for everything except jobs.
 
-use crate::agent::{Agent, drover, eventually, job};
+use crate::commands::agent::{Agent, drover, eventually, job};
 use serde_json::Value;
 use std::io::Write;
 use std::process::Stdio;

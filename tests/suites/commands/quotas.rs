@@ -1,6 +1,6 @@
 //! Quotas through the command line, with the manual's example.
 
-use crate::agent::{Agent, eventually, job};
+use crate::commands::agent::{Agent, eventually, job};
 
 fn example() -> &'static str {
     include_str!("../../../docs/quotas.md").split("```").nth(1).unwrap().trim_start_matches("hcl")

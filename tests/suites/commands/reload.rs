@@ -2,7 +2,7 @@
 
 use nix::sys::signal::Signal;
 
-use crate::agent::{Agent, FREE_PORTS, eventually};
+use crate::commands::agent::{Agent, FREE_PORTS, eventually};
 
 #[test]
 fn a_client_agent_takes_new_servers_metadata_and_volumes() {
@@ -39,7 +39,7 @@ fn a_client_agent_takes_new_servers_metadata_and_volumes() {
 
 #[test]
 fn a_client_agent_finds_new_cni_networks_and_forgets_removed_ones() {
-    if !crate::hosts::can("[ $(id -u) = 0 ]") {
+    if !crate::commands::hosts::can("[ $(id -u) = 0 ]") {
         return;
     }
     let dir = tempfile::tempdir().unwrap();

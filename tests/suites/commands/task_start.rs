@@ -4,8 +4,8 @@ use std::os::unix::fs::PermissionsExt;
 
 use serde_json::{Value, json};
 
-use crate::agent::{Agent, eventually, job};
-use crate::hosts::can;
+use crate::commands::agent::{Agent, eventually, job};
+use crate::commands::hosts::can;
 
 /// Prints the same for every task that is started in the same state.
 const STATE: &str = "echo $(grep -E 'Sig(Blk|Ign)' /proc/self/status) $(ls /proc/self/fd) $(readlink /proc/$$/fd/0) \

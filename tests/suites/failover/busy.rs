@@ -36,7 +36,8 @@ async fn a_query_of_one_nodes_allocations_is_woken_only_by_those() {
 #[tokio::test]
 async fn a_job_is_reverted_while_new_ones_wait_for_the_scheduler() {
     let setup = Setup { server_lines: "  eval_backlog_limit = 8\n".into(), ..Setup::default() };
-    let cluster = Cluster::start_with(crate::bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
+    let cluster =
+        Cluster::start_with(crate::failover::bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
     for version in ["0", "1"] {
         let job = tests::job::raw_exec("web", "service", 1, "/bin/true", &[version]);
         cluster.put(0, "/v1/jobs", &job).await.unwrap();

@@ -11,7 +11,8 @@ const AGENTS: usize = 20;
 
 pub(super) async fn start(times: Times) -> (Cluster, Swarm) {
     let setup = Setup { times, ..Setup::default() };
-    let cluster = Cluster::start_with(crate::bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
+    let cluster =
+        Cluster::start_with(crate::failover::bin(), &std::env::temp_dir(), 1, 0, &setup).await.unwrap();
     let swarm = Swarm::begin(Options { servers: cluster.reached_at(), agents: AGENTS, ..Options::default() });
     cluster.await_ready_nodes(AGENTS).await.unwrap();
     (cluster, swarm)

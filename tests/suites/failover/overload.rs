@@ -35,7 +35,8 @@ impl Site {
         let (times, multiplier) = if usual_timers { (Times::USUAL, 1) } else { (Times::default(), 10) };
         let server_lines = format!("  eval_backlog_limit = 32\n  raft_multiplier = {multiplier}\n");
         let setup = Setup { server_lines, times, ..Setup::default() };
-        let cluster = Cluster::start_with(crate::bin(), &std::env::temp_dir(), 3, 0, &setup).await.unwrap();
+        let cluster =
+            Cluster::start_with(crate::failover::bin(), &std::env::temp_dir(), 3, 0, &setup).await.unwrap();
         let (servers, room) = (cluster.reached_at(), 10_000_000);
         let swarm = Swarm::begin(Options {
             servers,

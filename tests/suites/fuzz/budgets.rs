@@ -4,8 +4,8 @@ use std::process::Command;
 
 use template::{Source, Template};
 
-use crate::harness::{Target, fuzz};
-use crate::text;
+use crate::fuzz::harness::{Target, fuzz};
+use crate::fuzz::text;
 
 /// Set in the process that has the cap.
 const CAPPED: &str = "DROVER_FUZZ_CAPPED";

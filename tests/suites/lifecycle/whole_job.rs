@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 
 use require::require_some;
 use serde_json::{Value, json};
-use tests::cluster::{Cluster, Setup, Times, free_ports};
+use tests::cluster::{Cluster, Setup, Times};
 use tests::eventually::eventually;
 use tests::image;
+use tests::reserve::free_ports;
 
 use super::{allocs, bin};
 

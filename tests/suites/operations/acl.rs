@@ -5,7 +5,6 @@
 mod files;
 mod login;
 mod matrix;
-mod provider;
 mod recovery;
 mod streams;
 mod tasks;

@@ -1,7 +1,7 @@
 //! Canaries, their promotion, and the old allocations beside them.
 
-use crate::job_file::{NEVER, NO_RESTART, SOON, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{NEVER, NO_RESTART, SOON, service, update};
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn a_canary_that_has_died_is_not_promoted() {

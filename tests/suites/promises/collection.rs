@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::job_file::{CHECK, NEVER, NO_RESTART, of_type, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{CHECK, NEVER, NO_RESTART, of_type, service, update};
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn a_failed_update_stays_stopped_after_a_collection() {

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::job_file::{NEVER, NO_RESTART, block, of_type, only_on, service, update};
-use crate::seen::text;
-use crate::site::Site;
+use crate::promises::job_file::{NEVER, NO_RESTART, block, of_type, only_on, service, update};
+use crate::promises::seen::text;
+use crate::promises::site::Site;
 
 /// Creates a token with these keys in its rule for the default namespace, and returns its secret.
 async fn token(site: &Site, name: &str, keys: &str) -> String {

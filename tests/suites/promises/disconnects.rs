@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::job_file::{JobFile, NEVER, SOON, block, likes, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{JobFile, NEVER, SOON, block, likes, service, update};
+use crate::promises::site::Site;
 
 /// A service `web` with these keys in its `disconnect` block.
 fn web(keys: &str) -> JobFile {

@@ -2,8 +2,8 @@
 
 use tests::eventually::eventually;
 
-use crate::job_file::{CHECK, block, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{CHECK, block, service, update};
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn a_drain_waits_until_the_checks_of_a_replacement_pass() {

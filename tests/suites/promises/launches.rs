@@ -3,9 +3,9 @@
 use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::job_file::{block, of_type, update};
-use crate::seen::text;
-use crate::site::Site;
+use crate::promises::job_file::{block, of_type, update};
+use crate::promises::seen::text;
+use crate::promises::site::Site;
 
 /// Waits until a job has `count` children, or more, with this status.
 async fn await_children(site: &Site, job: &str, count: usize, status: &str) {

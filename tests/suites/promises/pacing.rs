@@ -8,8 +8,8 @@ mod rolling;
 
 use tests::eventually::eventually;
 
-use crate::job_file::{JobFile, NEVER, NO_RESTART, of_type};
-use crate::site::Site;
+use crate::promises::job_file::{JobFile, NEVER, NO_RESTART, of_type};
+use crate::promises::site::Site;
 
 /// A batch job that gets one attempt.
 fn once(id: &'static str, script: impl Into<String>) -> JobFile {

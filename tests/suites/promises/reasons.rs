@@ -3,9 +3,9 @@
 use serde_json::Value;
 use tests::eventually::eventually;
 
-use crate::job_file::{NEVER, NO_RESTART, block, only_on, service, update};
-use crate::seen::text;
-use crate::site::Site;
+use crate::promises::job_file::{NEVER, NO_RESTART, block, only_on, service, update};
+use crate::promises::seen::text;
+use crate::promises::site::Site;
 
 const HOUR_NS: i64 = 3_600_000_000_000;
 

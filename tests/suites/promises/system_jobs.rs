@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::job_file::{block, of_type, only_on, update};
-use crate::site::Site;
+use crate::promises::job_file::{block, of_type, only_on, update};
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn a_system_job_leaves_the_nodes_that_a_new_constraint_excludes() {

@@ -1,8 +1,8 @@
 //! Rolling updates of services.
 
-use crate::job_file::{NO_RESTART, block, service, update};
-use crate::seen::Alloc;
-use crate::site::Site;
+use crate::promises::job_file::{NO_RESTART, block, service, update};
+use crate::promises::seen::Alloc;
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn a_crashing_update_costs_no_more_than_max_parallel() {

@@ -3,8 +3,9 @@
 use serde_json::{Value, json};
 use tests::cluster::Cluster;
 
+use super::site;
 use super::visitor::{Seen, Visitor};
-use super::{provider, site};
+use crate::provider;
 
 /// Policies, each of which is tried on every page.
 const POLICIES: [(&str, &str); 5] = [

@@ -7,8 +7,9 @@ use tests::cluster::Cluster;
 use tests::eventually::eventually;
 use tests::region::join;
 
+use super::site;
 use super::visitor::{Seen, Visitor};
-use super::{provider, site};
+use crate::provider;
 
 #[tokio::test]
 async fn the_chosen_region_holds_until_the_visitor_leaves_it() {

@@ -1,13 +1,11 @@
 //! A task on the bridge finds a service through its `resolv.conf`.
 
-use std::sync::Mutex;
-
 use super::free_port;
-use crate::agent::Agent;
-use crate::hosts::can;
+use crate::commands::agent::Agent;
+use crate::commands::hosts::can;
 
 /// Only one agent of a machine can have this port of the bridge.
-pub(super) static PORT_53: Mutex<()> = Mutex::new(());
+pub(super) const PORT_53: &str = "port 53 of the bridge";
 
 const JOB: &str = r#"job "asks" {
   group "g" {
@@ -38,7 +36,7 @@ fn a_task_resolves_a_service_through_its_alias() {
     if !can("[ $(id -u) = 0 ] && docker info") {
         return;
     }
-    let _bridge = PORT_53.lock();
+    let _bridge = tests::reserve::alone(PORT_53);
     let agent = Agent::with_node(&["-dev"], &format!("discovery {{ dns_port = {} }}", free_port()));
     agent.file("job.hcl", JOB);
     agent.run(&["job", "run", "-detach", "job.hcl"]).ok();

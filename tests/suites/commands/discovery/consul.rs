@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::recorded::{network, service};
 use super::{Peer, api_port, check, free_port, get, request, run_job, script_check, template, wait_for_file};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 #[test]
 fn own_entries_are_registered_repaired_and_removed() {

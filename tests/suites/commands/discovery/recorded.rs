@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::{api_port, check, free_port, get, recorded_dns, request, run_job, script_check};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 /// Requests whose answers describe Consul itself, with the fields that are compared all the same.
 const OF_CONSUL: [(&str, &[&str]); 4] = [
@@ -118,7 +118,7 @@ fn compare(port: u16, step: &Value, own_id: &str, index: u64) {
 fn reads_and_dns_questions_get_consuls_answers() {
     let (port, dns) = (free_port(), free_port());
     let config = format!("name = \"node-1\"\ndiscovery {{\n consul_port = {port}\n dns_port = {dns}\n}}\n");
-    let _bridge = super::bridge::PORT_53.lock();
+    let _bridge = tests::reserve::alone(super::bridge::PORT_53);
     let agent = Agent::with_node(&["-dev"], &config);
     fill(&agent);
     let index = eventually("a result of every check", || {
@@ -171,7 +171,7 @@ fn a_reader_sees_what_its_token_may_read() {
     };
     put("namespace", json!({"Name": "other"}));
     for namespace in ["default", "other"] {
-        let job = crate::agent::job(
+        let job = crate::commands::agent::job(
             "j",
             "service",
             "exec sleep 600",

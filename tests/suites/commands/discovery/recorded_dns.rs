@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::recorded::{network, service, steps};
 use super::{run_job, script_check};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 fn dig(port: u16, question: &str) -> Option<String> {
     let line = format!("@127.0.0.1 -p {port} +ignore {question}");

@@ -4,7 +4,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use super::{Peer, free_port, get, request};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 fn start(config: &str) -> (Agent, TempDir) {
     let data = tempfile::tempdir().unwrap();

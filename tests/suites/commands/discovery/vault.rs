@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use super::{Peer, free_port, get, run_job, template, wait_for_event, wait_for_file};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 const READS: &str = "{{ with secret `secret/data/default/app/config` }}{{ .Data.data.user }}{{ end }}";
 

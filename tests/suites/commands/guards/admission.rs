@@ -5,7 +5,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde_json::{Value, json};
 
 use super::{accepted, job, refused};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 const DISABLED: &str = "used task driver \"raw_exec\" is not allowed";
 

@@ -5,7 +5,7 @@ use std::io::{Read, Write};
 use serde_json::{Value, json};
 
 use super::{accepted, job, put, refused};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 fn with_group(group: Value) -> Value {
     json!({ "Job": { "ID": "big", "TaskGroups": [group] } })

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::agent::{Agent, Done, FREE_PORTS, drover};
+use crate::commands::agent::{Agent, Done, FREE_PORTS, drover};
 
 const ALLOC: &str = "7e2807bf-adfc-08eb-550e-9d1673637412";
 

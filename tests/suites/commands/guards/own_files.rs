@@ -1,7 +1,7 @@
 //! An isolated task gets the machine's directories without the agent's own files in them.
 
-use crate::agent::Agent;
-use crate::hosts::can;
+use crate::commands::agent::Agent;
+use crate::commands::hosts::can;
 
 const JOB: &str = r#"job "reads" {
   type = "batch"

@@ -7,7 +7,7 @@ use std::os::unix::net::UnixStream;
 use serde_json::json;
 
 use super::{accepted, job};
-use crate::agent::{Agent, eventually};
+use crate::commands::agent::{Agent, eventually};
 
 /// Starts a job, and returns its task's identity and `secrets` directory.
 fn start(agent: &Agent, id: &str) -> (String, std::fs::File) {

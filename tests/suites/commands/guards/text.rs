@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{accepted, job};
-use crate::agent::{Agent, Done, eventually};
+use crate::commands::agent::{Agent, Done, eventually};
 
 /// It ends a line, begins another, and sets the terminal's title. A job's id may hold no space.
 const HOSTILE: &str = "a\nFORGED\u{1b}]0;title\u{7}\u{9b}\rb";

@@ -9,7 +9,7 @@ use nix::unistd::Pid;
 use serde_json::{Value, json};
 
 use super::{Pair, batch, service, with};
-use crate::agent::eventually;
+use crate::commands::agent::eventually;
 
 const FAILS_IF_NEW: &str = "[ $SIDE = new ] && exit 3;";
 

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use serde_json::{Value, json};
 
 use super::{Pair, Side, assert_lines, batch, service, with};
-use crate::agent::eventually;
+use crate::commands::agent::eventually;
 
 const TEAM: &str = "?namespace=team";
 

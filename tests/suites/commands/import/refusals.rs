@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 use serde_json::{Value, json};
 
 use super::{NEW_TOKEN, OLD_TOKEN, Side, assert_lines, service, with};
-use crate::agent::{Done, drover};
+use crate::commands::agent::{Done, drover};
 
 /// Answers each path in `answers` with its JSON, and any other with 404.
 struct Mock {

@@ -12,10 +12,10 @@ use serde_json::Value;
 use tests::eventually::TIMEOUT;
 
 use super::repository;
-use crate::agent::Agent;
-use crate::described::Described;
+use crate::contract::agent::Agent;
+use crate::contract::described::Described;
+use crate::contract::tap::Exchange;
 use crate::provider;
-use crate::tap::Exchange;
 
 const PAUSE: Duration = Duration::from_millis(200);
 /// How long the tap may take to record a request before that is sent again. Only requests with a time limit are.

@@ -5,7 +5,8 @@ use std::process::Stdio;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
-use super::{CLIENT, World, provider};
+use super::{CLIENT, World};
+use crate::provider;
 
 pub(super) async fn by_jwt_and_oidc(world: &World) {
     let issuer = provider::start(provider::Habits::Usual);
@@ -72,8 +73,8 @@ pub(super) async fn by_jwt_and_oidc(world: &World) {
 
 /// Runs `login` and visits the address that it prints. Returns the token's secret.
 async fn in_a_browser(world: &World) -> String {
-    let callback = format!("127.0.0.1:{}", tests::cluster::free_ports(1).unwrap()[0]);
-    let mut command = tokio::process::Command::new(crate::bin());
+    let callback = format!("127.0.0.1:{}", tests::reserve::free_ports(1).unwrap()[0]);
+    let mut command = tokio::process::Command::new(crate::operations::bin());
     command.args(["login", "-oidc-callback-addr", &callback, "-t", "{{.SecretID}}"]);
     // With this PATH, the command finds no browser of the developer's.
     command.env("PATH", world.cluster.dir()).env("NOMAD_ADDR", world.cluster.address(CLIENT));

@@ -59,8 +59,13 @@ pub(super) async fn keys_backups_and_canaries(world: &World) {
     assert_eq!(files_with(dir, &pattern(&world.canaries.borrow())), [""; 0]);
 
     // This backup has no root keys.
-    let mut fresh = crate::servers(1).await;
-    crate::succeeds_eventually(&fresh, 0, &["operator", "snapshot", "restore", file.to_str().unwrap()]).await;
+    let mut fresh = crate::operations::servers(1).await;
+    crate::operations::succeeds_eventually(
+        &fresh,
+        0,
+        &["operator", "snapshot", "restore", file.to_str().unwrap()],
+    )
+    .await;
     fresh.restart_with(0, ACL).await.unwrap();
     let fresh = World {
         cluster: fresh,

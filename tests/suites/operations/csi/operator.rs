@@ -7,7 +7,7 @@ use tests::csi;
 use tests::eventually::eventually;
 
 use super::site::{ONE_WRITER, SIGN, Site};
-use crate::attempt;
+use crate::operations::attempt;
 
 const INTERNAL: &str = "fail 13";
 const NOT_FOUND: &str = "fail 5";

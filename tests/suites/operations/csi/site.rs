@@ -10,7 +10,7 @@ use tests::csi::{self, Storage};
 use tests::eventually::eventually;
 use tests::fault::process::{self, Signal};
 
-use crate::{bin, tasks};
+use crate::operations::{bin, tasks};
 
 pub(super) const ONE_WRITER: &str = "single-node-writer";
 /// Leaves a file with the allocation's id in the volume, and adds a line to it at each start.

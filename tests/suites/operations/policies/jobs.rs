@@ -45,7 +45,7 @@ pub(super) async fn the_three_levels(world: &World) {
     assert!(!world.cluster.log(0).contains(overridden));
 
     submit(world, &trusted, &overriding, 200, warning).await;
-    crate::logged(&world.cluster, 0, overridden).await;
+    crate::operations::logged(&world.cluster, 0, overridden).await;
     let log = world.cluster.log(0);
     let line = log.lines().find(|line| line.contains(overridden)).unwrap();
     assert!(line.contains("levels") && line.contains("trusted") && !log.contains(&trusted), "{line}");

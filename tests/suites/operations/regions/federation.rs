@@ -7,7 +7,7 @@ use tests::fault::process::{self, Signal};
 use tests::job::{raw_exec, unplaceable};
 
 use super::{ask, becomes, join, region};
-use crate::{bin, succeeds, succeeds_eventually};
+use crate::operations::{bin, succeeds, succeeds_eventually};
 
 async fn member(cluster: &Cluster, name: &str, status: Option<&str>) {
     eventually(&format!("{name} is {status:?}"), async || {
@@ -104,8 +104,10 @@ async fn a_region_must_prove_its_name() {
     let keys = tempfile::tempdir().unwrap();
     for words in ["ca create", "cert create -server -region east", "cert create -server -region west"] {
         let mut command = std::process::Command::new(bin());
-        crate::text_of(&command.arg("tls").args(words.split(' ')).current_dir(keys.path()).output().unwrap())
-            .unwrap();
+        crate::operations::text_of(
+            &command.arg("tls").args(words.split(' ')).current_dir(keys.path()).output().unwrap(),
+        )
+        .unwrap();
     }
     let tls = |region: &str| {
         let (dir, stem) = (keys.path().display(), format!("{region}-server-nomad"));

@@ -10,7 +10,7 @@ use tests::job::{raw_exec, unplaceable};
 use tests::region::{Region, links_between};
 
 use super::{ask, becomes, join, region};
-use crate::{attempt, bin, succeeds, succeeds_eventually};
+use crate::operations::{attempt, bin, succeeds, succeeds_eventually};
 
 /// A service whose task starts in a region once `gates` has a file of that name, and fails unless that says `go`.
 fn gated(gates: &Path, release: &str, strategy: Value) -> Value {

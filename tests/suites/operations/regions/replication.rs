@@ -6,7 +6,7 @@ use tests::eventually::eventually;
 use tests::job::unplaceable;
 
 use super::{ask, region};
-use crate::logged;
+use crate::operations::logged;
 
 const ACLS: &str = "acl { enabled = true }";
 

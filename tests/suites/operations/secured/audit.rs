@@ -81,7 +81,7 @@ async fn a_full_disk_stops_requests_only_if_delivery_is_enforced(mut cluster: Cl
     let fill = || fs::remove_file(&path).and_then(|()| symlink("/dev/full", &path)).unwrap();
     fill();
     process::send(cluster.pid(0).unwrap(), Signal::Reload).unwrap();
-    crate::logged(&cluster, 0, "configuration reloaded").await;
+    crate::operations::logged(&cluster, 0, "configuration reloaded").await;
     let (status, text) = send(&cluster, 0, ROOT, "PUT /v1/namespace", json!({ "Name": "unlogged" })).await;
     assert!(status == 500 && text.contains("audit log cannot be written"), "{text}");
     fs::remove_file(&path).unwrap();

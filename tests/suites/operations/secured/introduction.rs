@@ -10,7 +10,7 @@ use tests::cluster::Cluster;
 use tests::eventually::eventually;
 
 use super::{ROOT, drover, restart, send, server};
-use crate::logged;
+use crate::operations::logged;
 
 const OTHER_ID: &str = "07e40000-0000-4000-8000-000000000002";
 

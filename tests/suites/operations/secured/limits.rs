@@ -61,8 +61,8 @@ async fn each_refusal_names_its_limit() {
     unfinished("/v1/jobs", "raise limits.http_body_timeout").await;
     unfinished("/v1/operator/snapshot", "Permission denied").await;
     let _idle = join_all((0..80).map(|_| TcpStream::connect(&address))).await;
-    crate::logged(&cluster, 0, "raise limits.http_max_conns_per_client").await;
+    crate::operations::logged(&cluster, 0, "raise limits.http_max_conns_per_client").await;
     let _idle = join_all((0..8).map(|_| TcpStream::connect(cluster.rpc_listens(0)))).await;
-    crate::logged(&cluster, 0, "raise limits.rpc_max_conns_per_client").await;
-    crate::logged(&cluster, 0, "raise limits.rpc_handshake_timeout").await;
+    crate::operations::logged(&cluster, 0, "raise limits.rpc_max_conns_per_client").await;
+    crate::operations::logged(&cluster, 0, "raise limits.rpc_handshake_timeout").await;
 }

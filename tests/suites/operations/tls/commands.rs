@@ -12,7 +12,7 @@ use super::{ALL_ON, Authority, CA, bin, https, logged, output};
 #[tokio::test]
 async fn flags_work_and_errors_say_what_is_wrong() {
     let (ours, foreign, cluster) =
-        (Authority::made_by(bin()), Authority::made_by(bin()), crate::servers(1).await);
+        (Authority::made_by(bin()), Authority::made_by(bin()), crate::operations::servers(1).await);
     assert_eq!(
         fs::metadata(ours.file("nomad-agent-ca-key.pem")).unwrap().permissions().mode() & 0o777,
         0o600
@@ -73,7 +73,7 @@ async fn nomads_certificates_and_commands_work() {
     if !require("nomad", Command::new(nomad).arg("-h").output().is_ok()) {
         return;
     }
-    let cluster = crate::servers(1).await;
+    let cluster = crate::operations::servers(1).await;
     for (maker, other) in [(nomad, bin()), (bin(), nomad)] {
         let authority = Authority::made_by(maker);
         for name in ["global-cli-nomad.pem", "global-cli-nomad-key.pem"] {

@@ -91,7 +91,7 @@ fn valid_in(authority: &Authority, year: i32) -> String {
 #[tokio::test]
 async fn each_method_admits_only_its_roles() {
     let (ours, foreign, cluster) =
-        (Authority::made_by(bin()), Authority::made_by(bin()), crate::servers(1).await);
+        (Authority::made_by(bin()), Authority::made_by(bin()), crate::operations::servers(1).await);
     output(&mut ours.command(bin(), "tls cert create -server -region eu")).unwrap();
     let (address, methods) = (cluster.rpc_listens(0).to_string(), methods());
     assert!(methods.len() >= 14, "{methods:?}");

@@ -9,7 +9,7 @@ use tests::cluster::Cluster;
 use tests::eventually::eventually;
 
 use super::{ALL_ON, Authority, CA, bin, logged};
-use crate::load::{Load, stored};
+use crate::operations::load::{Load, stored};
 
 const CLIENT: usize = 3;
 const RPC: &str = "rpc = true\nverify_server_hostname = true";

@@ -8,7 +8,7 @@ use tests::eventually::eventually;
 use tests::job::raw_exec;
 
 use super::CLIENTS;
-use crate::tasks::until;
+use crate::operations::tasks::until;
 
 /// The allocations of the job that is updated one by one, which takes about as long as the upgrade.
 const ROLLING: u64 = 8;

@@ -1,8 +1,8 @@
 //! `job run -attach`.
 
 use super::once;
-use crate::job_file::{NEVER, block, of_type, only_on, service};
-use crate::site::Site;
+use crate::promises::job_file::{NEVER, block, of_type, only_on, service};
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn attach_prints_what_the_task_prints_and_ends_as_it_ends() {

@@ -1,9 +1,9 @@
 //! `job run -force`, and the queue of a parameterized job.
 
 use super::once;
-use crate::job_file::{block, service, update};
-use crate::seen::text;
-use crate::site::Site;
+use crate::promises::job_file::{block, service, update};
+use crate::promises::seen::text;
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn force_replaces_the_allocations_of_an_unchanged_service() {

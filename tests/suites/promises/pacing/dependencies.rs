@@ -3,8 +3,8 @@
 use tests::eventually::eventually;
 
 use super::once;
-use crate::job_file::{CHECK, block, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{CHECK, block, service, update};
+use crate::promises::site::Site;
 
 #[tokio::test]
 async fn a_service_waits_for_a_batch_job_that_does_not_exist_yet() {

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::job_file::{NEVER, NO_RESTART, block, likes, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{NEVER, NO_RESTART, block, likes, service, update};
+use crate::promises::site::Site;
 
 const QUICK: &str = r#"health_check = "task_states", min_healthy_time = "200ms""#;
 

@@ -3,8 +3,8 @@
 use serde_json::json;
 use tests::eventually::eventually;
 
-use crate::job_file::{CHECK, JobFile, NEVER, NO_RESTART, block, service, update};
-use crate::site::Site;
+use crate::promises::job_file::{CHECK, JobFile, NEVER, NO_RESTART, block, service, update};
+use crate::promises::site::Site;
 
 /// A service whose tasks note the value with which they start, and then run `script`.
 fn reader(site: &Site, script: &str) -> JobFile {

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 use tests::eventually::eventually;
 
 use super::Site;
-use crate::job_file::{JobFile, service};
-use crate::seen::{Alloc, Seen, text};
+use crate::promises::job_file::{JobFile, service};
+use crate::promises::seen::{Alloc, Seen, text};
 
 impl Site {
     pub(crate) async fn run(&self, job: &JobFile) {

@@ -5,7 +5,7 @@ use tests::eventually::eventually;
 use tests::fault::process::{self, Signal};
 
 use super::Site;
-use crate::seen::text;
+use crate::promises::seen::text;
 
 const HOUR_NS: i64 = 3_600_000_000_000;
 

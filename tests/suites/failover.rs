@@ -1,5 +1,4 @@
 //! Killed, wiped and partitioned servers: acknowledged writes survive and the cluster recovers.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod acknowledged;
 mod busy;

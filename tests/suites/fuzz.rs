@@ -1,5 +1,4 @@
 //! Briefly fuzzes every decoder of external input; see `harness.rs`.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod budgets;
 mod harness;

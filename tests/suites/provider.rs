@@ -11,7 +11,7 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-pub(super) const CLIENT_SECRET: &str = "canary-of-the-provider";
+pub(crate) const CLIENT_SECRET: &str = "canary-of-the-provider";
 /// The first test key of RFC 8032.
 const PRIVATE_KEY: &str =
     "302e020100300506032b6570042204209d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60";
@@ -19,7 +19,7 @@ const PUBLIC_KEY: &str = "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo";
 
 /// The choices that the standard leaves to a provider.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Habits {
+pub(crate) enum Habits {
     /// The secret comes in the header, and the user info is JSON.
     Usual,
     /// The secret comes in the form, although discovery does not say so, and the user info is signed.
@@ -27,7 +27,7 @@ pub(super) enum Habits {
 }
 
 /// Serves until the test ends. Returns the issuer's address.
-pub(super) fn start(habits: Habits) -> String {
+pub(crate) fn start(habits: Habits) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let issuer = format!("http://{}", listener.local_addr().unwrap());
     let (own, mut logins) = (issuer.clone(), BTreeMap::new());
@@ -38,7 +38,7 @@ pub(super) fn start(habits: Habits) -> String {
 }
 
 /// Signs claims that are valid for an hour, beginning so many seconds from now.
-pub(super) fn sign(mut claims: Value, from_now: i64) -> String {
+pub(crate) fn sign(mut claims: Value, from_now: i64) -> String {
     let start = runtime::Clock::system().now_ns() / 1_000_000_000 + from_now;
     (claims["iat"], claims["exp"]) = (start.into(), (start + 3_600).into());
     jsonwebtoken::encode(

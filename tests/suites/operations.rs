@@ -1,6 +1,5 @@
 //! Operations on a live cluster: adding, removing, replacing, restarting and upgrading servers, backup and restore. No
 //! acknowledged write may be lost.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod acl;
 mod autopilot;

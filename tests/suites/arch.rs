@@ -1,5 +1,4 @@
 //! Checks the rules of `ARCHITECTURE.md` and `CONTRIBUTING.md`, and that the manual is current.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod configuration;
 mod dependencies;

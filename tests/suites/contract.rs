@@ -2,13 +2,10 @@
 //!
 //! `open.txt` lists the steps that do not match yet, with what they need and why. An unlisted mismatch fails the suite,
 //! and so does a listed step that matches, unless it is marked `timing`.
-#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
 
 mod acl;
 mod agent;
 mod described;
-#[path = "../operations/acl/provider.rs"]
-mod provider;
 mod reference;
 mod tap;
 mod walk;
@@ -21,7 +18,7 @@ use agent::Agent;
 use described::Described;
 use require::{repeated, require};
 
-const OPEN: &str = include_str!("open.txt");
+const OPEN: &str = include_str!("contract/open.txt");
 /// Maximum length of `open.txt`. Lower it when a step is fixed.
 const OPEN_MAX: usize = 11;
 

@@ -3,7 +3,6 @@
 //!
 //! `open.txt` lists known mismatches with reasons. An unlisted mismatch fails the suite. So does a listed step that
 //! matches, unless its reason starts with `timing`.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod addresses;
 mod agent;
@@ -32,7 +31,7 @@ use std::process::Command;
 use require::{repeated, require};
 use tests::agent::Agent;
 
-const OPEN: &str = include_str!("open.txt");
+const OPEN: &str = include_str!("commands/open.txt");
 /// Maximum length of `open.txt`. Lower it whenever the list shrinks.
 const OPEN_MAX: usize = 23;
 

@@ -5,7 +5,6 @@
 //! (see `mask.rs`). A trailing comment says how to run a command (see `script.rs`).
 //!
 //! `DROVER_GOLDEN=write` keeps the commands and regenerates their output.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod demo;
 mod difference;
@@ -15,7 +14,7 @@ mod terminal;
 
 use std::path::{Path, PathBuf};
 
-const REWRITE: &str = "DROVER_GOLDEN=write cargo test -p tests --test session";
+const REWRITE: &str = "DROVER_GOLDEN=write tests/run session::";
 
 /// The directory of the session and its job files.
 pub(crate) fn place() -> PathBuf {

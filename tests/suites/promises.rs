@@ -1,7 +1,6 @@
 //! What users rely on when they update jobs, drain nodes and lose them, tried on real agents.
 //!
 //! A test that shows that something does not happen waits for a sign that the servers have decided, not for a time.
-#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
 
 mod canaries;
 mod collection;

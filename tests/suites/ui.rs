@@ -3,16 +3,12 @@
 //! `DROVER_UI_PICTURES=DIR` adds the walk through every page in both themes and sizes, and saves a picture of each.
 //! With `DROVER_GOLDEN=write` as well, it renews the pictures of docs/web-interface.md.
 
-#![expect(clippy::unwrap_used, reason = "test helpers may unwrap")]
-
 mod access;
 mod contrast;
 mod every_field;
 mod many_nodes;
 mod multiregion;
 mod pages;
-#[path = "../operations/acl/provider.rs"]
-mod provider;
 mod regions;
 mod site;
 mod story;

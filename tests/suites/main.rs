@@ -1,0 +1,15 @@
+//! The suites, as one program so that they are linked once. `docs/design/testing.md` says what each checks.
+#![expect(clippy::unwrap_used, reason = "helpers of tests may unwrap as tests may")]
+
+mod arch;
+mod chaos;
+mod commands;
+mod contract;
+mod failover;
+mod fuzz;
+mod lifecycle;
+mod operations;
+mod promises;
+mod provider;
+mod session;
+mod ui;
