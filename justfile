@@ -3,10 +3,10 @@
 default: test
 
 demo:
-    cargo run --release -- demo
+    deploy/demo
 
-test:
-    cargo test --workspace
+test *arguments:
+    tests/run {{arguments}}
 
 ci:
     bash .ci/run
@@ -17,12 +17,12 @@ soak minutes='60':
 
 # The same requests and command lines for Nomad and for Drover; docs/compatibility.md has the options.
 compare *arguments:
-    cargo build --bin drover
+    deploy/quick-build
     python3 tests/compare/compare.py {{arguments}}
 
 # The same tasks on a node of Nomad and of Drover.
 compare-nodes *arguments:
-    cargo build --bin drover
+    deploy/quick-build
     python3 -B tests/compare/nodes.py {{arguments}}
 
 # The shipped build. It takes twice as long as a release build.

@@ -2,6 +2,7 @@
 
 mod configuration;
 mod dependencies;
+mod features;
 mod files;
 mod job_files;
 mod layers;

@@ -12,10 +12,8 @@ mod log_file;
 mod monitor;
 
 pub use context::{current_traceparent, extract, inject, set_parent};
-pub use export::init_for_test;
 pub use log_file::{LogFile, Rotation};
 pub use monitor::{Monitor, MonitorError};
-pub use opentelemetry_sdk::trace::InMemorySpanExporter;
 
 use opentelemetry_sdk::trace::SdkTracerProvider;
 use std::io::IsTerminal;

@@ -11,6 +11,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("memory", &[]),
     ("eventually", &[]),
     ("require", &[]),
+    ("test-features", &[]),
     ("artifact", &["transport"]),
     ("gotext", &[]),
     ("model", &["gotext"]),
@@ -164,23 +165,6 @@ fn restricted_libraries_stay_in_their_crates() {
         for (library, allowed) in FENCED {
             let fine = !names.contains(library) || allowed.contains(&member.as_str());
             assert!(fine, "{member} must not name {library}");
-        }
-    }
-}
-
-/// The shipped program must contain no injected faults and no paused clock.
-#[test]
-fn what_is_shipped_is_built_without_the_suites_features() {
-    let metadata = metadata();
-    let members = metadata.workspace_packages().into_iter().filter(|package| {
-        let own = package.name.as_str();
-        ARROWS.iter().any(|(member, _)| *member == own)
-    });
-    for package in members {
-        for dependency in package.dependencies.iter().filter(|one| one.kind == DependencyKind::Normal) {
-            let mut features = dependency.features.iter().map(String::as_str);
-            let found = features.find(|feature| ["planted", "simulation", "test-util"].contains(feature));
-            assert_eq!(found, None, "{} asks {} for it", package.name, dependency.name);
         }
     }
 }

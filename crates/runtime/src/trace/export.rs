@@ -1,16 +1,15 @@
-//! Where spans go: to a collector over gRPC, to a file, to memory in tests, or nowhere.
+//! Where spans go: to a collector over gRPC, to a file, or nowhere.
 
-use super::{InitError, context, file::FileExporter};
+use super::{InitError, file::FileExporter};
 use opentelemetry::KeyValue;
 use opentelemetry::trace::TracerProvider;
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::resource::{EnvResourceDetector, ResourceDetector};
-use opentelemetry_sdk::trace::{InMemorySpanExporter, InMemorySpanExporterBuilder, SdkTracerProvider};
+use opentelemetry_sdk::trace::SdkTracerProvider;
 use std::path::PathBuf;
-use std::sync::OnceLock;
 use tracing::Subscriber;
 use tracing_subscriber::filter::filter_fn;
-use tracing_subscriber::layer::{Layer, SubscriberExt};
+use tracing_subscriber::layer::Layer;
 use tracing_subscriber::registry::LookupSpan;
 
 /// Names the file to which finished spans are appended.
@@ -99,21 +98,4 @@ where
         *metadata.level() <= tracing::Level::INFO && !LIBRARIES.iter().any(|l| root.starts_with(l))
     });
     tracing_opentelemetry::layer().with_tracer(provider.tracer("drover")).with_filter(ours).boxed()
-}
-
-/// For tests: record every span of this process in memory. The first call installs the recorder for the whole
-/// process, later ones give the same; tests tell their spans apart by trace id. Call it before any other subscriber is
-/// installed; afterwards it records nothing.
-pub fn init_for_test() -> InMemorySpanExporter {
-    static RECORDER: OnceLock<(InMemorySpanExporter, SdkTracerProvider)> = OnceLock::new();
-    let (exporter, _provider) = RECORDER.get_or_init(|| {
-        let exporter = InMemorySpanExporterBuilder::new().build();
-        let provider = SdkTracerProvider::builder().with_simple_exporter(exporter.clone()).build();
-        let subscriber = tracing_subscriber::Registry::default().with(span_layer(&provider));
-        if tracing::subscriber::set_global_default(subscriber).is_ok() {
-            context::set_enabled(true);
-        }
-        (exporter, provider)
-    });
-    exporter.clone()
 }

@@ -4,7 +4,11 @@ use super::*;
 
 #[test]
 fn a_child_in_another_process_joins_the_trace() {
-    let recorder = init_for_test();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let exporter = file::FileExporter::open(file.path()).unwrap();
+    let provider = SdkTracerProvider::builder().with_simple_exporter(exporter).build();
+    tracing::subscriber::set_global_default(Registry::default().with(export::span_layer(&provider))).unwrap();
+    context::set_enabled(true);
     let sent = {
         let root = tracing::info_span!("root", job = "web");
         let _entered = root.enter();
@@ -24,12 +28,15 @@ fn a_child_in_another_process_joins_the_trace() {
     drop(orphan);
     tracing::debug_span!("below the level").in_scope(|| ());
 
-    let spans = recorder.get_finished_spans().unwrap();
-    let find = |name: &str| spans.iter().find(|s| s.name == name);
+    let text = std::fs::read_to_string(file.path()).unwrap();
+    let spans: Vec<serde_json::Value> =
+        text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let find = |name: &str| spans.iter().find(|span| span["name"] == name);
     let (root, child, orphan) = (find("root").unwrap(), find("child").unwrap(), find("orphan").unwrap());
-    assert_eq!(child.span_context.trace_id(), root.span_context.trace_id());
-    assert_eq!(child.parent_span_id, root.span_context.span_id());
-    assert_ne!(orphan.span_context.trace_id(), root.span_context.trace_id());
+    assert!(root["trace_id"].is_string() && root["span_id"].is_string(), "{root}");
+    assert_eq!(child["trace_id"], root["trace_id"]);
+    assert_eq!(child["parent_id"], root["span_id"]);
+    assert_ne!(orphan["trace_id"], root["trace_id"]);
     assert!(find("below the level").is_none());
 }
 
