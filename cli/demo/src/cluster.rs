@@ -2,6 +2,7 @@
 
 use super::overview::Overview;
 use super::process::Process;
+use super::screen::Hints;
 use commands::console::Console;
 use config::END_TASKS_WITH_AGENT;
 use serde_json::{Value, json};
@@ -77,21 +78,16 @@ impl Cluster {
         self.dir.path()
     }
 
-    /// Commands for the user to try, with this cluster's addresses.
-    pub(super) fn hints(&self, overview: &Overview) -> Vec<String> {
-        let Some(address) = overview.address() else {
-            return Vec::new();
-        };
-        let address = format!("http://{address}");
+    /// `None` while no server answers.
+    pub(super) fn hints(&self, overview: &Overview) -> Option<Hints> {
+        let address = format!("http://{}", overview.address()?);
         let program = program();
         let mut hints = vec![
-            format!("{address}/ui    # the web interface: open it in a browser"),
             format!("{program} job status -address {address} {}", super::jobs::SERVICE),
             format!("{program} alloc logs -address {address} -f -job {}", super::jobs::SERVICE),
             format!("{program} node status -address {address}"),
             format!("{program} server members -address {address}"),
             format!("curl -s '{address}/v1/jobs?pretty'"),
-            format!("curl -s '{address}/v1/allocations?pretty'"),
         ];
         // Suggest killing only processes that the cluster can still afford to lose.
         if let Some(pid) = overview.leader_to_spare() {
@@ -102,7 +98,7 @@ impl Cluster {
                 "kill -9 {pid}    # a client agent: its part of the service moves to the other node"
             ));
         }
-        hints
+        Some(Hints { commands: hints, link: format!("{address}/ui") })
     }
 
     /// The tails of all logs, for a cluster that failed to start.

@@ -9,6 +9,9 @@ flags! {
     pub(crate) struct DemoArgs {
         /// Exit once the demo jobs run and the crashing update is reverted, instead of leaving the cluster running
         pub(crate) exit: bool,
+        /// Show the servers, nodes, jobs and allocations all along: as tables on a terminal, and else as a line for each
+        /// change
+        pub(crate) verbose: bool,
         /// The port on which to act as the task of the demo's service.
         serve: Option<u16> = hidden(),
     }

@@ -2,7 +2,7 @@
 //!
 //! Three servers and two client agents run as child processes with durable state in a temporary directory. The demo
 //! registers a service and a batch job through a follower, shows a crashing update of the service being reverted,
-//! displays what runs where, and removes everything on exit. It uses only what a real cluster uses: configuration
+//! prints what to try, and removes everything on exit. It uses only what a real cluster uses: configuration
 //! files, signals and the HTTP API.
 
 mod cluster;
@@ -12,6 +12,7 @@ mod overview;
 mod process;
 mod screen;
 mod service;
+mod tables;
 mod update;
 
 pub use command::command;
@@ -58,7 +59,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
         }
     };
     let shown = tokio::select! {
-        shown = show(&mut cluster, console, args.exit) => shown,
+        shown = show(&mut cluster, Screen::new(console, args.verbose), args.exit) => shown,
         // An interrupt is the normal end of the demo, except with `-exit`.
         reason = shutdown.triggered() => match args.exit {
             true => Err(Failure::new(format!("Interrupted ({reason:?}) before the demo had ended."))),
@@ -79,10 +80,9 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
 }
 
 /// Registers the jobs, shows the update and keeps displaying the cluster. Returns successfully only with `exit`.
-async fn show(cluster: &mut Cluster, console: Console, exit: bool) -> Result<(), Failure> {
+async fn show(cluster: &mut Cluster, mut screen: Screen, exit: bool) -> Result<(), Failure> {
     let clock = Clock::system();
     let began = clock.ticks();
-    let mut screen = Screen::new(console);
     screen.say(&format!(
         "Starting {} servers and {} client agents in {}",
         cluster::SERVERS,
@@ -92,13 +92,15 @@ async fn show(cluster: &mut Cluster, console: Console, exit: bool) -> Result<(),
     // Suggestions are useless if the cluster is about to stop.
     let mut display = Display { cluster, screen, hints: !exit };
     let ready = tokio::time::timeout(LIMIT, display.until(Overview::is_ready)).await.map_err(|_| late())?;
+    display.screen.say(&format!("{} leads, and both nodes are ready.", ready.leader().unwrap_or_default()));
     let client = register(&ready, &mut display.screen, exit).await?;
     let updated = match tokio::time::timeout(LIMIT, display.until(Overview::is_done)).await {
         Ok(_) => {
-            if exit {
-                let seconds = clock.ticks().since(began).as_secs_f64();
-                display.screen.say(&format!("All jobs have started, after {seconds:.1} s."));
-            }
+            let seconds = clock.ticks().since(began).as_secs_f64();
+            let service = jobs::SERVICE;
+            display
+                .screen
+                .say(&format!("{service} is healthy and {} is complete, after {seconds:.1} s.", jobs::BATCH));
             show_update(&mut display, &client).await
         }
         Err(_) => Err(late()),
@@ -109,7 +111,7 @@ async fn show(cluster: &mut Cluster, console: Console, exit: bool) -> Result<(),
         Err(failure) => display.screen.say(&failure.message),
         Ok(()) => {}
     }
-    display.screen.allow_hints();
+    display.screen.end_story();
     match display.for_ever().await {}
 }
 
@@ -142,8 +144,8 @@ impl Display<'_> {
     async fn until(&mut self, reached: fn(&Overview) -> bool) -> Overview {
         loop {
             let overview = Overview::fetch(self.cluster).await;
-            let hints = if self.hints { self.cluster.hints(&overview) } else { Vec::new() };
-            self.screen.show(&overview, &hints);
+            let hints = self.cluster.hints(&overview).filter(|_| self.hints);
+            self.screen.show(&overview, hints.as_ref());
             if reached(&overview) {
                 return overview;
             }

@@ -2,6 +2,8 @@
 //!
 //! Unreachable servers are shown too. Lists use `stale` reads, so they also work without a leader.
 
+mod facts;
+
 use super::cluster::{Cluster, SERVERS};
 use super::jobs;
 use api::allocations::AllocStub;
@@ -110,6 +112,11 @@ impl Overview {
             && ended
             && count(jobs::SERVICE, "running") == jobs::SERVICE_COUNT
             && count(jobs::BATCH, "complete") == 1
+    }
+
+    /// Name of the server that says it leads.
+    pub(super) fn leader(&self) -> Option<&str> {
+        self.servers.iter().find(|server| server.leads).map(|server| server.name.as_str())
     }
 
     /// Name and HTTP address of a follower.

@@ -1,112 +1,81 @@
-//! The demo's output: redrawn on a terminal, otherwise only changed lines are printed.
+//! The demo's output: its story in sentences, which ends with what to try and the link.
 
 use super::overview::Overview;
+use super::tables::Tables;
 use commands::console::Console;
-use commands::output;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-/// Number of recent messages kept above the tables.
-const MESSAGES_MAX: usize = 10;
-/// Clears the terminal and moves the cursor home.
-const CLEAR: &str = "\u{1b}[2J\u{1b}[H";
+/// What the user can do with the running cluster.
+pub(super) struct Hints {
+    pub(super) commands: Vec<String>,
+    /// The address of the web interface.
+    pub(super) link: String,
+}
+
+impl Hints {
+    /// The link comes last, where it stays in sight.
+    pub(super) fn text(&self) -> String {
+        format!(
+            "\nTry next, in another terminal:\n  {}\n\nCtrl-C ends the cluster and removes everything.\nThe web interface: {}",
+            self.commands.join("\n  "),
+            self.link
+        )
+    }
+}
 
 pub(super) struct Screen {
     console: Console,
-    said: Vec<String>,
-    /// The last drawing, or the lines that were printed.
-    drawn: String,
-    printed: BTreeSet<String>,
-    /// Whether the hints are still to be printed, where the screen is not redrawn.
-    hints_due: bool,
+    /// Only with `-verbose`.
+    tables: Option<Tables>,
+    stage: Stage,
+}
+
+enum Stage {
+    Story,
+    HintsDue,
+    /// The user may break the cluster now. Holds what was last known of each subject.
+    Exploring(BTreeMap<String, String>),
 }
 
 impl Screen {
-    pub(super) fn new(console: Console) -> Screen {
-        Screen { console, said: Vec::new(), drawn: String::new(), printed: BTreeSet::new(), hints_due: false }
+    pub(super) fn new(console: Console, verbose: bool) -> Screen {
+        Screen { console, tables: verbose.then(|| Tables::new(console)), stage: Stage::Story }
     }
 
-    /// Has the hints printed once with the next overview. A terminal shows them all along.
-    pub(super) fn allow_hints(&mut self) {
-        self.hints_due = true;
-    }
-
-    /// Prints a progress message.
+    /// Prints a sentence of the story.
     pub(super) fn say(&mut self, sentence: &str) {
-        self.console.line(format!("==> {sentence}"));
-        self.said.push(format!("==> {sentence}"));
-        if self.said.len() > MESSAGES_MAX {
-            self.said.remove(0);
+        let line = format!("==> {sentence}");
+        self.console.line(&line);
+        if let Some(tables) = &mut self.tables {
+            tables.keep_above(line);
         }
     }
 
-    /// Displays the overview if it has changed.
-    pub(super) fn show(&mut self, overview: &Overview, hints: &[String]) {
-        if self.console.terminal() {
-            let drawing = self.render_frame(overview, hints);
-            if drawing != self.drawn {
-                self.console.write(format!("{CLEAR}{drawing}").as_bytes());
-                self.drawn = drawing;
+    /// Has the hints printed as soon as a server answers.
+    pub(super) fn end_story(&mut self) {
+        self.stage = Stage::HintsDue;
+    }
+
+    /// Prints what is new in the overview.
+    pub(super) fn show(&mut self, overview: &Overview, hints: Option<&Hints>) {
+        match &mut self.tables {
+            Some(tables) if self.console.terminal() => return tables.redraw(overview, hints),
+            Some(tables) => tables.print_changes(overview),
+            None => {}
+        }
+        match (&mut self.stage, hints) {
+            (Stage::HintsDue, Some(hints)) => {
+                self.console.line(hints.text());
+                self.stage = Stage::Exploring(overview.facts());
             }
-            return;
-        }
-        for line in self.new_lines(overview) {
-            self.console.line(line);
-        }
-        if self.hints_due && overview.is_done() && !hints.is_empty() {
-            self.hints_due = false;
-            self.console.line(format!("Try next:\n  {}", hints.join("\n  ")));
-        }
-    }
-
-    fn render_frame(&self, overview: &Overview, hints: &[String]) -> String {
-        let mut text = format!("{}\n", self.said.join("\n"));
-        for (title, rows) in overview.tables() {
-            let table = if rows.len() > 1 { output::list_with_blanks(&rows) } else { "none yet".to_owned() };
-            text.push_str(&format!("\n{}\n{table}\n", self.console.heading(title)));
-        }
-        if !hints.is_empty() {
-            text.push_str(&format!(
-                "\n{}\n  {}\n",
-                self.console.heading("Try next, in another terminal"),
-                hints.join("\n  ")
-            ));
-        }
-        text.push_str("\nCtrl-C ends the cluster and removes everything.\n");
-        text
-    }
-
-    /// One line for each row that the previous overview did not have.
-    fn new_lines(&mut self, overview: &Overview) -> Vec<String> {
-        let mut all = Vec::new();
-        for (title, rows) in overview.tables() {
-            let singular = title.trim_end_matches('s').to_lowercase();
-            let Some(heading) = rows.first() else { continue };
-            for row in &rows[1..] {
-                let cells: Vec<String> = heading
-                    .iter()
-                    .zip(row)
-                    .filter(|(name, cell)| !cell.is_empty() && name.as_str() != "PID")
-                    .map(|(name, cell)| format!("{}={cell}", name.to_lowercase()))
-                    .collect();
-                all.push(format!("{singular} {}", cells.join(" ")));
+            (Stage::Exploring(known), _) => {
+                for (subject, sentence) in overview.facts() {
+                    if known.insert(subject, sentence.clone()).as_ref() != Some(&sentence) {
+                        self.console.line(format!("--> {sentence}"));
+                    }
+                }
             }
+            (Stage::Story | Stage::HintsDue, _) => {}
         }
-        let new = all.iter().filter(|line| !self.printed.contains(*line)).cloned().collect();
-        self.printed = all.into_iter().collect();
-        new
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_screen_says_how_to_quit() {
-        let screen = Screen::new(Console::plain());
-        let text = screen.render_frame(&Overview::default(), &["drover job status".to_owned()]);
-        assert!(text.contains("\nServers\nnone yet\n") && text.contains("\n  drover job status\n"));
-        assert!(text.ends_with("Ctrl-C ends the cluster and removes everything.\n"));
-        assert!(!screen.render_frame(&Overview::default(), &[]).contains("Try next"));
     }
 }

@@ -8,14 +8,14 @@ use crate::commands::agent::{Done, drover};
 #[test]
 fn the_demo_exits_and_cleans_up() {
     let dir = tempfile::tempdir().unwrap();
-    let output = drover(dir.path()).args(["demo", "-exit"]).output().unwrap();
+    let output = drover(dir.path()).args(["demo", "-exit", "-verbose"]).output().unwrap();
     let text = Done(output).ok();
     for part in [
         "==> Starting 3 servers and 2 client agents in ",
         "state=leader",
         "==> Registered job demo-service through server-",
         "job id=demo-batch type=batch status=dead running=0 complete=1 failed=0",
-        "==> All jobs have started, after ",
+        "==> demo-service is healthy and demo-batch is complete, after ",
         " with exit code 1.",
         "==> The update was stopped: Failed due to unhealthy allocations - rolling back to job version 0.",
         "==> Version 2 is the good one again, and healthy.",
@@ -37,10 +37,15 @@ fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
     command.arg("demo").env("TMPDIR", dir.path()).stdin(Stdio::null()).stdout(Stdio::piped());
     let mut demo = command.spawn().unwrap();
     let mut lines = BufReader::new(demo.stdout.take().unwrap()).lines().map_while(Result::ok);
-    let kill_client = lines.find(|line| line.contains("# a client agent")).unwrap();
+    let story: Vec<_> =
+        lines.by_ref().take_while(|line| !line.starts_with("The web interface: http://")).collect();
+    assert!(story.len() < 25, "{story:#?}");
+    let kill_client = story.iter().find(|line| line.contains("# a client agent")).unwrap();
     drop(bin);
-    let script = format!("{kill_client}\nkill -INT {}", demo.id());
-    assert!(Command::new("sh").args(["-ec", &script]).status().unwrap().success());
+    let run = |script: &str| assert!(Command::new("sh").args(["-ec", script]).status().unwrap().success());
+    run(kill_client);
+    assert!(lines.any(|line| line == "--> client-1 has stopped."));
+    run(&format!("kill -INT {}", demo.id()));
     assert!(demo.wait().unwrap().success());
     let processes = std::fs::read_dir("/proc").unwrap().flatten();
     let mut commands =

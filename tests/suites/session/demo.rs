@@ -12,7 +12,7 @@ use super::mask::Masks;
 
 const PAUSE: Duration = Duration::from_millis(20);
 /// The last text that the demo prints once it is ready.
-const READY: &str = "a client agent: its part";
+const READY: &str = "The web interface: ";
 
 /// A demonstration that runs.
 pub(crate) struct Demo {
@@ -56,16 +56,13 @@ impl Demo {
 
     /// URL of one of its servers.
     pub(crate) fn address(&self) -> String {
-        format!("http://{}", self.word("server name=server-1 http=").unwrap())
+        self.word(READY).unwrap().trim_end_matches("/ui").to_owned()
     }
 
-    /// The demo's output without the intermediate states, which vary between runs.
+    /// The demo's output without its news of later changes, which vary between runs.
     pub(crate) fn said(&self) -> String {
         let said = self.said.lock().unwrap();
-        let on_the_way = |line: &str| {
-            ["server ", "node ", "job ", "allocation "].iter().any(|table| line.starts_with(table))
-        };
-        said.iter().filter(|line| !on_the_way(line)).cloned().collect::<Vec<_>>().join("\n")
+        said.iter().filter(|line| !line.starts_with("--> ")).cloned().collect::<Vec<_>>().join("\n")
     }
 
     /// Sends Ctrl-C, waits for the exit, checks that nothing is left and returns the final output.

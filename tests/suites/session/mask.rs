@@ -18,6 +18,7 @@ static FIGURES: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
         (regex(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)"), "<time>"),
         (regex(r"\b(\d+(mo|y|d|h|m|s))+ (ago|from now)"), "<moment> $3"),
         (regex(r"kill -9 \d+"), "kill -9 <pid>"),
+        (regex(r"complete, after [\d.]+ s"), "complete, after <n> s"),
         (regex(r"server-\d"), "server-<n>"),
         (regex(r"crashed on client-\d"), "crashed on client-<n>"),
         (regex(r"answered \d+ of \d+"), "answered <n> of <n>"),

@@ -84,3 +84,17 @@ fn stopped_agents_are_listed() {
     assert_eq!(states, ["stopped", "leader", "does not answer"]);
     assert_eq!(overview.node_rows()[2], ["n2", "n2-0-0", "", "ready", "0"]);
 }
+
+#[test]
+fn experiments_are_told_in_sentences() {
+    let mut overview = overview();
+    overview.allocs = vec![AllocStub { node_name: "n1".to_owned(), ..alloc(jobs::SERVICE, "running") }; 2];
+    overview.nodes[1].status = "down".to_owned();
+    let said = |overview: &Overview| Vec::from_iter(overview.facts().into_values()).join(" ");
+    assert_eq!(
+        said(&overview),
+        "n2 has stopped. s2 leads. The node n1 is ready. The node n2 is down. demo-service has 2 running, on n1."
+    );
+    (overview.servers[0].pid, overview.servers[2].pid) = (None, None);
+    assert!(said(&overview).contains("s1 has stopped. s3 has stopped. Too few servers are left"));
+}
