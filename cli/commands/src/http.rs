@@ -18,6 +18,7 @@ pub use socket::Socket;
 
 use crate::args::Connection;
 use agents::{Agent, Agents};
+use futures::future::BoxFuture;
 use futures::{Stream, StreamExt};
 use http::{HeaderMap, HeaderValue, Method};
 use http_body_util::BodyExt;
@@ -51,6 +52,9 @@ pub struct Meta {
 
 /// Query parameters. The connection's region and namespace are added unless present.
 pub type Query<'a> = &'a [(&'a str, &'a str)];
+
+/// The body of a request, if it has one, or why it could not be encoded.
+type JsonBody = Option<serde_json::Result<Vec<u8>>>;
 
 impl ApiClient {
     /// A client for a connection. Does not connect yet.
@@ -96,7 +100,7 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::GET, path, query, None::<&()>).await
+        self.json(Method::GET, path, query, None).await
     }
 
     /// Sends a GET and decodes an API type. Null and missing fields get their defaults.
@@ -117,7 +121,7 @@ impl ApiClient {
         query: Query<'_>,
         body: &B,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::PUT, path, query, Some(body)).await
+        self.json(Method::PUT, path, query, Some(serde_json::to_vec(body))).await
     }
 
     pub async fn delete<T: DeserializeOwned>(
@@ -125,7 +129,7 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::DELETE, path, query, None::<&()>).await
+        self.json(Method::DELETE, path, query, None).await
     }
 
     /// DELETE with a JSON body.
@@ -135,7 +139,7 @@ impl ApiClient {
         query: Query<'_>,
         body: &B,
     ) -> Result<(T, Meta), HttpError> {
-        self.json(Method::DELETE, path, query, Some(body)).await
+        self.json(Method::DELETE, path, query, Some(serde_json::to_vec(body))).await
     }
 
     /// The same client with one more header in every request.
@@ -146,8 +150,7 @@ impl ApiClient {
 
     /// Sends a GET and returns the raw body.
     pub async fn bytes(&self, path: &str, query: Query<'_>) -> Result<Vec<u8>, HttpError> {
-        let (response, call) = self.send(Method::GET, path, query, None::<&()>).await?;
-        read(response, &call).await
+        Ok(self.exchange(Method::GET, path, query, None).await?.0)
     }
 
     /// Sends a GET and streams the body, for logs and events.
@@ -156,38 +159,51 @@ impl ApiClient {
         path: &str,
         query: Query<'_>,
     ) -> Result<impl Stream<Item = Result<Vec<u8>, HttpError>> + use<>, HttpError> {
-        let (response, call) = self.send(Method::GET, path, query, None::<&()>).await?;
+        let (response, call) = self.send(Method::GET, path, query, None).await?;
         let chunks = response.into_data_stream();
         Ok(chunks.map(move |chunk| chunk.map(|bytes| bytes.to_vec()).map_err(|e| call.broken(&e))))
     }
 
-    async fn json<B: Serialize, T: DeserializeOwned>(
+    async fn json<T: DeserializeOwned>(
         &self,
         method: Method,
         path: &str,
         query: Query<'_>,
-        body: Option<&B>,
+        body: JsonBody,
     ) -> Result<(T, Meta), HttpError> {
-        let (response, call) = self.send(method, path, query, body).await?;
-        let meta = meta(&response);
-        let bytes = read(response, &call).await?;
+        let (bytes, meta) = self.exchange(method, path, query, body).await?;
         // Some writes return an empty body; `()` and `Option` accept null.
         let text: &[u8] = if bytes.is_empty() { b"null" } else { &bytes };
         let value = serde_json::from_slice(text).map_err(|e| HttpError::Decode { reason: e.to_string() })?;
         Ok((value, meta))
     }
 
-    async fn send<B: Serialize>(
+    /// Boxed and not generic, or the whole request would be compiled into every command.
+    fn exchange<'a>(
+        &'a self,
+        method: Method,
+        path: &'a str,
+        query: Query<'a>,
+        body: JsonBody,
+    ) -> BoxFuture<'a, Result<(Vec<u8>, Meta), HttpError>> {
+        Box::pin(async move {
+            let (response, call) = self.send(method, path, query, body).await?;
+            let meta = meta(&response);
+            Ok((read(response, &call).await?, meta))
+        })
+    }
+
+    async fn send(
         &self,
         method: Method,
         path: &str,
         query: Query<'_>,
-        body: Option<&B>,
+        body: JsonBody,
     ) -> Result<(Response, Call), HttpError> {
         let (mut headers, mut bytes) = (HeaderMap::new(), Vec::new());
         if let Some(body) = body {
             headers.insert(http::header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-            bytes = serde_json::to_vec(body).map_err(|error| HttpError::Request {
+            bytes = body.map_err(|error| HttpError::Request {
                 method: method.to_string(),
                 url: self.url(path, query),
                 reason: error.to_string(),

@@ -3,6 +3,7 @@
 //! Keys are case-insensitive, unknown keys are ignored, `null` means "omitted", and only the first value of a body is
 //! read. Errors use the wording of Go's decoder, because clients show them to users.
 
+mod compiled;
 mod encode;
 mod indent;
 mod lenient;
@@ -11,6 +12,7 @@ mod syntax;
 
 use serde::de::DeserializeOwned;
 
+pub use compiled::DECODERS;
 pub use encode::{Numbers, to_vec};
 pub use indent::indent;
 
@@ -32,18 +34,17 @@ pub enum JsonError {
 
 /// Decodes the first JSON value of a request's body or a user's file. It may begin with a byte order mark.
 pub fn from_slice<T: DeserializeOwned>(body: &[u8]) -> Result<T, JsonError> {
+    from_value(&parse(body)?)
+}
+
+fn parse(body: &[u8]) -> Result<serde_json::Value, JsonError> {
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
     limits::check(body)?;
     if body.iter().all(u8::is_ascii_whitespace) {
         return Err(JsonError::Empty);
     }
     let mut values = serde_json::Deserializer::from_slice(body).into_iter::<serde_json::Value>();
-    let value = match values.next() {
-        None => return Err(JsonError::Empty),
-        Some(Ok(value)) => value,
-        Some(Err(error)) => return Err(JsonError::Syntax(syntax::explain(body, &error))),
-    };
-    from_value(&value)
+    values.next().ok_or(JsonError::Empty)?.map_err(|error| JsonError::Syntax(syntax::explain(body, &error)))
 }
 
 /// Reads a value that has been parsed already.

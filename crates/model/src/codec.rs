@@ -42,3 +42,17 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     T::deserialize(&mut reader::Reader::new(bytes))
         .map_err(|source| CodecError { what: std::any::type_name::<T>(), source })
 }
+
+/// Has the decoders of the types that both servers and client agents read compiled in this crate. The compiler makes a
+/// copy of generic code in each crate that uses it, unless a crate below has that copy already.
+#[doc(hidden)]
+pub static DECODERS: &[fn(&[u8]) -> bool] = &[
+    decodes::<crate::Allocation>,
+    decodes::<crate::AllocUpdate>,
+    decodes::<crate::Job>,
+    decodes::<crate::Node>,
+];
+
+fn decodes<T: DeserializeOwned>(bytes: &[u8]) -> bool {
+    decode::<T>(bytes).is_ok()
+}

@@ -92,8 +92,10 @@ impl<'a> Context<'a> {
 
     /// The decoded answer to a call.
     pub(crate) fn ask<T: DeserializeOwned>(&self, call: Call) -> Result<T, Interrupt> {
-        serde_json::from_str(self.answers.text(call)?)
-            .map_err(|error| Interrupt::Refused(502, error.to_string()))
+        let unreadable = |why: String| Interrupt::Refused(502, why);
+        let answer =
+            serde_json::from_str(self.answers.text(call)?).map_err(|error| unreadable(error.to_string()))?;
+        api::json::from_value(&answer).map_err(|error| unreadable(error.to_string()))
     }
 
     /// A field of the posted form, without the carriage returns that browsers add.

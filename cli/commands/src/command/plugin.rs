@@ -14,7 +14,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn list(client: &ApiClient) -> Result<Vec<PluginStub>, Failure> {
-    let found = client.get("/v1/plugins", &[("type", "csi")]).await;
+    let found = client.get_typed("/v1/plugins", &[("type", "csi")]).await;
     found.map(|(found, _)| found).map_err(|e| Failure::because("Error querying CSI plugins", &e))
 }
 

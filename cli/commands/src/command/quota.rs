@@ -31,7 +31,7 @@ pub(super) fn command() -> Command {
 pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<(QuotaSpec, QuotaUsage), Failure> {
     let failed = |error| Failure::because(FIND_ERROR, &error);
     let (mut all, _) =
-        client.get::<Vec<QuotaSpec>>("/v1/quotas", &[("prefix", prefix)]).await.map_err(failed)?;
+        client.get_typed::<Vec<QuotaSpec>>("/v1/quotas", &[("prefix", prefix)]).await.map_err(failed)?;
     let quota = match find::exact_or_only(&all, |quota| quota.name == prefix) {
         Some(at) => all.swap_remove(at),
         None if all.is_empty() => {
@@ -45,5 +45,5 @@ pub(super) async fn find(client: &ApiClient, prefix: &str) -> Result<(QuotaSpec,
         }
     };
     let path = format!("/v1/quota/usage/{}", path_segment(&quota.name));
-    Ok((quota, client.get(&path, &[]).await.map_err(failed)?.0))
+    Ok((quota, client.get_typed(&path, &[]).await.map_err(failed)?.0))
 }

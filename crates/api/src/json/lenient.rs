@@ -61,6 +61,28 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// The known fields of a struct that have a value. Of two spellings of one field, the later counts.
+    fn fields(self, name: &'static str, fields: &'static [&'static str]) -> Result<Pairs<'a>, ShapeError> {
+        let Value::Object(map) = self.value else {
+            return Err(self.mismatch(name));
+        };
+        let root = Path { parent: None, name };
+        let path = if self.path.parent.is_none() && self.path.name.is_empty() { root } else { self.path };
+        let mut pairs: Vec<(&str, &Value)> = Vec::with_capacity(map.len());
+        for (key, value) in map.iter().filter(|(_, value)| !value.is_null()) {
+            let exact = fields.iter().find(|field| *field == key);
+            let Some(field) = exact.or_else(|| fields.iter().find(|field| field.eq_ignore_ascii_case(key)))
+            else {
+                continue;
+            };
+            match pairs.iter_mut().find(|(known, _)| known == field) {
+                Some(known) => known.1 = value,
+                None => pairs.push((field, value)),
+            }
+        }
+        Ok(Pairs { pairs: pairs.into_iter(), next: None, path, fields: true })
+    }
+
     fn mismatch(&self, wanted: &str) -> ShapeError {
         // Go prints the number itself only if another numeric type was expected.
         let kind = match self.value {
@@ -173,30 +195,15 @@ impl<'de> de::Deserializer<'de> for Reader<'_> {
         }
     }
 
+    // A function that is never inlined is compiled once for each type, and not again in each crate; see `compiled.rs`.
+    #[inline(never)]
     fn deserialize_struct<V: Visitor<'de>>(
         self,
         name: &'static str,
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ShapeError> {
-        let Value::Object(map) = self.value else {
-            return Err(self.mismatch(name));
-        };
-        let root = Path { parent: None, name };
-        let path = if self.path.parent.is_none() && self.path.name.is_empty() { root } else { self.path };
-        let mut pairs: Vec<(&str, &Value)> = Vec::with_capacity(map.len());
-        for (key, value) in map.iter().filter(|(_, value)| !value.is_null()) {
-            let exact = fields.iter().find(|field| *field == key);
-            let Some(field) = exact.or_else(|| fields.iter().find(|field| field.eq_ignore_ascii_case(key)))
-            else {
-                continue;
-            };
-            match pairs.iter_mut().find(|(known, _)| known == field) {
-                Some(known) => known.1 = value,
-                None => pairs.push((field, value)),
-            }
-        }
-        visitor.visit_map(Pairs { pairs: pairs.into_iter(), next: None, path, fields: true })
+        visitor.visit_map(self.fields(name, fields)?)
     }
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(

@@ -228,6 +228,8 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         }
     }
 
+    // A function that is never inlined is compiled once for each type, and not again in each crate; see `DECODERS`.
+    #[inline(never)]
     fn deserialize_struct<V: Visitor<'de>>(
         self,
         _: &'static str,

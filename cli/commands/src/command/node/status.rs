@@ -165,7 +165,8 @@ async fn print_one(
     if node.csi_node_plugins.is_some() {
         // A token that reads nodes need not list volumes.
         let query = [("type", "csi"), ("node_id", id)];
-        let found = client.in_namespace("*").get::<Vec<api::csi::VolumeStub>>("/v1/volumes", &query).await;
+        let found =
+            client.in_namespace("*").get_typed::<Vec<api::csi::VolumeStub>>("/v1/volumes", &query).await;
         volumes.extend(found.into_iter().flat_map(|(found, _)| found).map(|volume| volume.id));
     }
     console.line(view::node::block(&node, &volumes, args.short));

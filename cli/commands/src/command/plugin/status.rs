@@ -40,7 +40,7 @@ async fn run(args: &PluginStatus, console: Console) -> Result<u8, Failure> {
     if let Some(prefix) = args.id.as_deref().filter(|id| !id.is_empty()) {
         let path = format!("/v1/plugin/csi/{}", path_segment(&super::find(&client, prefix).await?));
         let (plugin, _) = client
-            .get::<Plugin>(&path, &[])
+            .get_typed::<Plugin>(&path, &[])
             .await
             .map_err(|e| Failure::because("Error querying plugin", &e))?;
         if let Some(raw) = &raw {

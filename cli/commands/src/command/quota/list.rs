@@ -13,7 +13,7 @@ pub(super) fn command() -> Command {
 
 async fn run(args: &FormatArgs, console: Console) -> Result<u8, Failure> {
     let raw = raw(&args.format)?;
-    let quotas = client(&args.general)?.get::<Vec<QuotaSpec>>("/v1/quotas", &[]).await;
+    let quotas = client(&args.general)?.get_typed::<Vec<QuotaSpec>>("/v1/quotas", &[]).await;
     let (quotas, _) = quotas.map_err(|e| Failure::because("Error retrieving quotas", &e))?;
     if let Some(raw) = &raw {
         return print_raw(console, raw, &quotas);

@@ -11,7 +11,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &GeneralArgs, console: Console) -> Result<u8, Failure> {
-    let listed = client(&args.general)?.get::<Vec<PolicyStub>>("/v1/sentinel/policies", &[]).await;
+    let listed = client(&args.general)?.get_typed::<Vec<PolicyStub>>("/v1/sentinel/policies", &[]).await;
     let (policies, _) = listed.map_err(|e| Failure::because("Error listing Sentinel policies", &e))?;
     let mut rows = vec![["Name", "Scope", "Enforcement Level", "Description"]];
     rows.extend(

@@ -26,7 +26,7 @@ pub(super) fn command() -> Command {
 }
 
 async fn run(args: &SentinelRead, console: Console) -> Result<u8, Failure> {
-    let found = client(&args.general)?.get::<Policy>(&path_to(super::PATH, &args.name), &[]).await;
+    let found = client(&args.general)?.get_typed::<Policy>(&path_to(super::PATH, &args.name), &[]).await;
     let (policy, _) = found.map_err(|e| Failure::because("Error querying Sentinel policy", &e))?;
     if args.raw {
         // The output is meant for a file, so it is the stored text without changes.

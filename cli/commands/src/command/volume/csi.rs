@@ -73,7 +73,7 @@ pub(super) fn only(
 }
 
 pub(super) fn stubs(found: &[serde_json::Value]) -> Vec<VolumeStub> {
-    found.iter().filter_map(|volume| serde_json::from_value(volume.clone()).ok()).collect()
+    found.iter().filter_map(|volume| api::json::from_value(volume).ok()).collect()
 }
 
 /// The values of a flag that takes `key=value`. The error does not repeat them, because they may be secrets.

@@ -33,9 +33,9 @@ async fn run(args: &VolumeDetach, console: Console) -> Result<u8, Failure> {
     let (client, id) = csi::find(&client(&args.general)?, &args.id).await?;
     let failed = |error| Failure::because("Error detaching volume", &error);
     // The volume may know a node that was purged, and the token may not read nodes.
-    let (volume, _) = client.get::<Volume>(&csi::path_of(&id), &[]).await.map_err(failed)?;
+    let (volume, _) = client.get_typed::<Volume>(&csi::path_of(&id), &[]).await.map_err(failed)?;
     let known =
-        client.get::<Vec<NodeStub>>("/v1/nodes", &[]).await.map(|(nodes, _)| nodes).unwrap_or_default();
+        client.get_typed::<Vec<NodeStub>>("/v1/nodes", &[]).await.map(|(nodes, _)| nodes).unwrap_or_default();
     let of_volume =
         volume.waits.iter().map(|own| &own.node_id).chain(volume.allocations.iter().map(|own| &own.node_id));
     let ids = known.iter().map(|node| &node.id).chain(of_volume).filter(|id| id.starts_with(&args.node));

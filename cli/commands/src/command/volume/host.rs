@@ -98,7 +98,7 @@ pub(super) async fn show(
     verbose: bool,
     console: Console,
 ) -> Result<u8, Failure> {
-    let found = client.get::<HostVolume>(&format!("/v1/volume/host/{id}"), &[]).await;
+    let found = client.get_typed::<HostVolume>(&format!("/v1/volume/host/{id}"), &[]).await;
     let (found, _) = found.map_err(|e| Failure::because("Error querying volume", &e))?;
     if let Some(raw) = raw {
         return print_raw(console, raw, &found);

@@ -104,7 +104,7 @@ async fn run(args: &VolumeStatus, console: Console) -> Result<u8, Failure> {
 }
 
 async fn is_csi(client: &ApiClient, id: &str) -> bool {
-    client.get::<Volume>(&csi::path_of(id), &[]).await.is_ok()
+    client.get_typed::<Volume>(&csi::path_of(id), &[]).await.is_ok()
 }
 
 /// With `verbose`, also what the plugins of these volumes have, as far as they can list it.
@@ -112,7 +112,7 @@ async fn list_csi(client: &ApiClient, volumes: &[VolumeStub], verbose: bool, con
     console.line(csi::view::table(volumes));
     let with_controller = volumes.iter().filter(|volume| verbose && volume.controller_required);
     for plugin in with_controller.map(|volume| volume.plugin_id.as_str()).collect::<BTreeSet<_>>() {
-        match client.get::<ExternalVolumes>("/v1/volumes/external", &[("plugin_id", plugin)]).await {
+        match client.get_typed::<ExternalVolumes>("/v1/volumes/external", &[("plugin_id", plugin)]).await {
             Ok((found, _)) => {
                 console.line(format!("\n{}", csi::view::external_table(&found.volumes.unwrap_or_default())))
             }
@@ -129,7 +129,7 @@ async fn show_csi(
     args: &VolumeStatus,
     console: Console,
 ) -> Result<u8, Failure> {
-    let found = client.get::<Volume>(&csi::path_of(&id), &[]).await;
+    let found = client.get_typed::<Volume>(&csi::path_of(&id), &[]).await;
     let (volume, _) = found.map_err(|e| Failure::because("Error querying volume", &e))?;
     if let Some(raw) = raw {
         return print_raw(console, raw, &volume);

@@ -40,7 +40,7 @@ async fn run(args: &SnapshotList, console: Console) -> Result<u8, Failure> {
     let (per_page, token) =
         (args.per_page.unwrap_or(PER_PAGE).to_string(), args.page_token.as_deref().unwrap_or_default());
     let found = client
-        .get::<Snapshots>(
+        .get_typed::<Snapshots>(
             super::PATH,
             &[("plugin_id", &plugin), ("per_page", &per_page), ("next_token", token)],
         )
