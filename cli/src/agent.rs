@@ -30,6 +30,7 @@ use crate::command::agent::AgentArgs;
 use commands::console::Console;
 use data_dir::DataDir;
 use error::AgentError;
+use futures::FutureExt;
 use proxy::Local;
 use reload::Reloader;
 use runtime::{Metrics, Shutdown, shutdown, trace};
@@ -101,7 +102,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         http,
         client,
     };
-    let listening = tokio::spawn(on_signals(reloader, trace, shutdown.clone()));
+    let listening = runtime::task::spawn(on_signals(reloader, trace, shutdown.clone()));
     let reason = shutdown.triggered().await;
     tracing::info!(?reason, "agent is shutting down");
     let leaves = match reason {
@@ -171,34 +172,43 @@ impl Running {
                 let servers =
                     client::servers(config, &addresses).iter().map(|one| seeds::with_port(one)).collect();
                 let (options, cancel) = (http.clone(), components.child_token());
-                front.spawn(::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel));
+                front.spawn(
+                    ::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel).boxed(),
+                );
             }
         }
         for listener in client_only_listeners {
             let served =
                 ::server::serve_client_only(local.clone(), listener, http.clone(), components.child_token());
-            front.spawn(served);
+            front.spawn(served.boxed());
         }
         front.spawn(
-            components.child_token().run_until_cancelled_owned(metric_sinks::push(config.telemetry.clone())),
+            components
+                .child_token()
+                .run_until_cancelled_owned(metric_sinks::push(config.telemetry.clone()))
+                .boxed(),
         );
         if let Some(server) = &server {
-            front.spawn(seeds::watch(config.clone(), server.app().clone(), components.child_token()));
+            front.spawn(seeds::watch(config.clone(), server.app().clone(), components.child_token()).boxed());
             if let Some(consul) = consul {
-                front.spawn(consul.run(
-                    addresses.rpc_advertise.clone(),
-                    server.app().clone(),
-                    components.child_token(),
-                ));
+                front.spawn(
+                    consul
+                        .run(addresses.rpc_advertise.clone(), server.app().clone(), components.child_token())
+                        .boxed(),
+                );
             }
             front.spawn(
-                components.child_token().run_until_cancelled_owned(memory::watch(server.app().clone())),
+                components
+                    .child_token()
+                    .run_until_cancelled_owned(memory::watch(server.app().clone()))
+                    .boxed(),
             );
         }
         if config.dev_mode
             && let Ok(engines) = client::engines(config)
         {
-            front.spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(engines)));
+            front
+                .spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(engines)).boxed());
         }
         front.close();
         Ok(Running { sockets: addresses, http, data_dir, server, client, front, cancel: components })

@@ -93,7 +93,7 @@ impl Session {
         let cancel = self.cancel.clone();
         let (responder, signing, node) = (self.responder.clone(), self.signing.clone(), self.node.now());
         let renewing = async move { responder.node_tokens.keep_renewed(&signing, &node).await };
-        let _renewing = AbortOnDropHandle::new(tokio::spawn(renewing));
+        let _renewing = AbortOnDropHandle::new(runtime::task::spawn(renewing));
         loop {
             let pause = tokio::select! {
                 () = cancel.cancelled() => return,
@@ -170,8 +170,10 @@ impl Session {
     /// Runs the session until the stream ends and returns the reason.
     async fn serve_connection(&self, established: Established, mut node: NodeWatch) -> &'static str {
         let Established { welcome, outgoing, mut incoming } = established;
-        let _heartbeat =
-            AbortOnDropHandle::new(tokio::spawn(heartbeat(outgoing.clone(), welcome.heartbeat_ttl_ms)));
+        let _heartbeat = AbortOnDropHandle::new(runtime::task::spawn(heartbeat(
+            outgoing.clone(),
+            welcome.heartbeat_ttl_ms,
+        )));
         let mut status = StatusSender::new(self.pace.status_gather_ms);
         let requests = http::Requests::new(&self.responder, &outgoing);
         let (mut questions, mut known) = (self.answers.questions(), BTreeSet::new());

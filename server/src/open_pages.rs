@@ -54,7 +54,7 @@ impl OpenPages {
     fn move_overview(&self, state: &State) -> Overview {
         let mut last = self.overview.last.lock();
         if last.is_none() {
-            tokio::spawn(self.overview.clone().drop_when_unused());
+            runtime::task::spawn(self.overview.clone().drop_when_unused());
         }
         self.overview.used.notify_one();
         let overview = last.take().unwrap_or_default().moved_to(state);

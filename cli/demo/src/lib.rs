@@ -46,7 +46,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
     if let Ok(mut hangups) = hangups {
         // Closing the terminal must not leave a cluster running.
         let shutdown = shutdown.clone();
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             hangups.next().await;
             shutdown.trigger(Reason::Terminate);
         });

@@ -29,7 +29,7 @@ pub(crate) async fn serve(port: u16, console: Console) -> Result<u8, Failure> {
             }
             accepted = listener.accept() => {
                 let (stream, _) = accepted.map_err(failed)?;
-                tokio::spawn(tokio::time::timeout(TIMEOUT, answer(stream, alloc_id.clone())));
+                runtime::task::spawn(tokio::time::timeout(TIMEOUT, answer(stream, alloc_id.clone())));
             }
         }
     }

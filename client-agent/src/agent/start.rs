@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use drivers::network::Networks;
 use drivers::{Drivers, NodeFacts};
+use futures::FutureExt;
 use model::NodeId;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, mpsc, watch};
@@ -77,14 +78,19 @@ pub(super) async fn begin(
     discovery::start(&allocs, options.dns, &tracker).await;
     spawn_watchers(&options, &allocs, &responder, &tracker);
     tracker.spawn(
-        allocs.tasks.cancel.clone().run_until_cancelled_owned(devices.watch(Arc::clone(&allocs.tasks.node))),
+        allocs
+            .tasks
+            .cancel
+            .clone()
+            .run_until_cancelled_owned(devices.watch(Arc::clone(&allocs.tasks.node)))
+            .boxed(),
     );
     let cluster_id = std::mem::take(&mut restored.cluster_id);
     let allocations = allocations::begin(&allocs, &tracker, restored);
     let session =
         session(&options, &allocs, &responder, contact, allocations.clone(), identity.secret, cluster_id);
     let servers = watch::Sender::new(options.servers.clone());
-    tracker.spawn(session.run(servers.subscribe(), directory));
+    tracker.spawn(session.run(servers.subscribe(), directory).boxed());
 
     let inner = Arc::new(Inner {
         kill_tasks: options.dev,
@@ -102,7 +108,7 @@ pub(super) async fn begin(
         lock: Mutex::new(Some(lock)),
         ended: OnceCell::new(),
     });
-    tokio::spawn(end_on_cancel(Arc::clone(&inner), cancel));
+    runtime::task::spawn(end_on_cancel(Arc::clone(&inner), cancel));
     Ok(ClientAgent { inner })
 }
 
@@ -118,7 +124,7 @@ fn make_directories(options: &mut Options) -> Result<(), StartError> {
 
 async fn open_store(options: &Options) -> Result<(Store, Restored), StartError> {
     let state_dir = options.state_dir.clone();
-    let opened = tokio::task::spawn_blocking(move || Store::open(&state_dir)).await;
+    let opened = runtime::task::spawn_blocking(move || Store::open(&state_dir)).await;
     let opened = opened.map_err(|error| StartError::State(error.to_string()))?;
     opened.map_err(|error| StartError::State(error.to_string()))
 }
@@ -205,17 +211,20 @@ fn spawn_watchers(
 ) {
     let (tasks, cancel) = (&allocs.tasks, || allocs.tasks.cancel.clone());
     let fingerprinting = fingerprint::driver::watch(tasks.drivers.clone(), Arc::clone(&tasks.node));
-    tracker.spawn(cancel().run_until_cancelled_owned(fingerprinting));
+    tracker.spawn(cancel().run_until_cancelled_owned(fingerprinting).boxed());
     if let Some(docker) = tasks.drivers.docker() {
-        tracker.spawn(cancel().run_until_cancelled_owned(async move { docker.collect_images().await }));
+        tracker
+            .spawn(cancel().run_until_cancelled_owned(async move { docker.collect_images().await }).boxed());
     }
     if let Some(limits) = options.gc {
-        tracker.spawn(cancel().run_until_cancelled_owned(gc::watch(Arc::clone(allocs), limits)));
+        tracker.spawn(cancel().run_until_cancelled_owned(gc::watch(Arc::clone(allocs), limits)).boxed());
     }
     let sampling = sampler::run(Arc::clone(responder), options.history_interval_ms);
-    tracker.spawn(cancel().run_until_cancelled_owned(sampling));
+    tracker.spawn(cancel().run_until_cancelled_owned(sampling).boxed());
     let pause = Duration::from_millis(options.disk_scan_interval_ms);
-    tracker.spawn(cancel().run_until_cancelled_owned(disk_usage::watch(Arc::clone(&allocs.registry), pause)));
+    tracker.spawn(
+        cancel().run_until_cancelled_owned(disk_usage::watch(Arc::clone(&allocs.registry), pause)).boxed(),
+    );
 }
 
 fn session(

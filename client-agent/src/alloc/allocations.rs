@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use model::codec::decode;
 use model::{AllocId, AllocUpdate, Allocation, ClientStatus, DesiredStatus, Job, NodeId};
 use proto::v1;
@@ -95,7 +96,7 @@ pub(crate) fn begin(
         allocations.restore(id, found);
     }
     context.tasks.inputs.csi.mounts.resume();
-    tracker.spawn(allocations.run(inbox, gone_inbox));
+    tracker.spawn(allocations.run(inbox, gone_inbox).boxed());
     messages
 }
 
@@ -276,13 +277,13 @@ impl Allocations {
                 Some(update) => outbox.put(update, String::new()),
                 None => {
                     let remove = move || csi.dirs.remove_socket_dirs(id).and(root.remove());
-                    let removed = tokio::task::spawn_blocking(remove).await;
+                    let removed = runtime::task::spawn_blocking(remove).await;
                     if let Ok(Err(error)) = removed {
                         tracing::warn!(alloc = %id, %error, "cannot remove a leftover allocation directory");
                     }
                 }
             }
-        });
+        }.boxed());
     }
 
     /// Removes unknown allocations' tasks and directories, once, after the first complete set.
@@ -292,7 +293,7 @@ impl Allocations {
         }
         let known = self.desired.keys().chain(self.entries.keys()).copied().collect();
         let drivers = self.context.tasks.drivers.clone();
-        self.tracker.spawn(async move { drivers.sweep(&known).await });
+        self.tracker.spawn(async move { drivers.sweep(&known).await }.boxed());
         let ids = AllocDir::all(&self.context.alloc_dir).into_iter().map(|(id, _)| id);
         let ids: BTreeSet<_> = ids.chain(self.context.tasks.inputs.csi.mounts.holders()).collect();
         for id in

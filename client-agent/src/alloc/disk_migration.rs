@@ -54,7 +54,7 @@ pub(super) async fn fetch(
         Err(why) => Err(why),
     };
     // Remove the download directory, whether or not the migration succeeded.
-    let _ = tokio::task::spawn_blocking(move || control.remove_all(ARRIVING)).await;
+    let _ = runtime::task::spawn_blocking(move || control.remove_all(ARRIVING)).await;
     match taken {
         Ok(()) => Ok(format!("The disk of the previous allocation was fetched from node {node}")),
         Err(why) => {
@@ -122,9 +122,9 @@ async fn transfer(context: &AllocContext, alloc: &Allocation, root: &AllocDir) -
     }
     let (sender, pieces) = mpsc::channel(PIECES_MAX);
     // Dropping this future aborts the download, which ends the unpacking thread with a truncated archive.
-    let _carrying = AbortOnDropHandle::new(tokio::spawn(carry(answer, sender)));
+    let _carrying = AbortOnDropHandle::new(runtime::task::spawn(carry(answer, sender)));
     let root = root.clone();
-    let unpacked = tokio::task::spawn_blocking(move || {
+    let unpacked = runtime::task::spawn_blocking(move || {
         // Remove a partial download from before an agent restart.
         let control = root.open_control()?;
         control.remove_all(ARRIVING)?;

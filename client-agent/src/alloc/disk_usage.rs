@@ -45,7 +45,7 @@ async fn check(id: AllocId, listing: &Listing, warned: &mut BTreeSet<AllocId>) {
         return;
     }
     let root = listing.root.clone();
-    let used_mb = tokio::task::spawn_blocking(move || used_bytes(&root)).await.unwrap_or(0) / MIB;
+    let used_mb = runtime::task::spawn_blocking(move || used_bytes(&root)).await.unwrap_or(0) / MIB;
     if used_mb <= limit_mb {
         warned.remove(&id);
     } else if warned.insert(id) {

@@ -132,7 +132,7 @@ impl NetworkLease {
 
     fn provide_after(&mut self, alloc: Arc<Allocation>, wait: impl Future<Output = ()> + Send + 'static) {
         let (context, root) = (Arc::clone(&self.context), self.root.clone());
-        self.keeper = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+        self.keeper = Some(AbortOnDropHandle::new(runtime::task::spawn(async move {
             wait.await;
             provide(&context, &alloc, &root).await
         })));
@@ -146,7 +146,7 @@ impl NetworkLease {
         (self.keeper, self.cut_off) = (None, None);
         self.current.send_replace(Some(AllocNetwork::default()));
         let (context, root) = (Arc::clone(&self.context), self.root.clone());
-        tokio::spawn(async move { context.networks.remove(&alloc, &root).await });
+        runtime::task::spawn(async move { context.networks.remove(&alloc, &root).await });
     }
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use model::{AllocId, AllocUpdate, Allocation, ClientStatus};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
@@ -98,7 +99,7 @@ pub(crate) fn begin(
         };
         context.registry.put(id, listing);
     }
-    tracker.spawn(runner.run(commands, removed));
+    tracker.spawn(runner.run(commands, removed).boxed());
     command_sender
 }
 
@@ -163,7 +164,7 @@ impl AllocRunner {
                 plugin: None,
                 trace: self.status.traceparent().unwrap_or(&alloc.trace).to_owned(),
             };
-            tracker.spawn(runner.run());
+            tracker.spawn(runner.run().boxed());
         }
     }
 
@@ -325,7 +326,7 @@ impl AllocRunner {
         log_alloc!(trace, alloc, "driver resources released");
         let sockets = self.context.tasks.inputs.csi.dirs.clone();
         let remove = move || sockets.remove_socket_dirs(alloc.id).and(root.remove());
-        let removed = tokio::task::spawn_blocking(remove).await;
+        let removed = runtime::task::spawn_blocking(remove).await;
         removed.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
     }
 }

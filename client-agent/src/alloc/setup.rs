@@ -46,7 +46,7 @@ impl Setup {
     ) -> bool {
         if matches!(self, Setup::Idle) {
             let work = prepare(Arc::clone(context), Arc::clone(alloc), fresh);
-            *self = Setup::UnderWay(AbortOnDropHandle::new(tokio::spawn(work)));
+            *self = Setup::UnderWay(AbortOnDropHandle::new(runtime::task::spawn(work)));
         }
         matches!(self, Setup::Done)
     }

@@ -41,7 +41,7 @@ pub(super) async fn inherit(
 pub(super) async fn take_over_from(before: Dir, alloc: &Allocation, root: &AllocDir) -> Result<(), String> {
     let tasks = alloc.group().map(|group| group.tasks.iter().map(|task| task.name.clone()).collect());
     let (tasks, root): (Vec<String>, _) = (tasks.unwrap_or_default(), root.to_owned());
-    let moved = tokio::task::spawn_blocking(move || take_over(&before, &root, &tasks)).await;
+    let moved = runtime::task::spawn_blocking(move || take_over(&before, &root, &tasks)).await;
     moved.map_err(|error| error.to_string())?.map_err(|error| format!("cannot take over the disk: {error}"))
 }
 

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
@@ -21,28 +22,37 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
     let (node, cancel) = (&allocs.tasks.node, || allocs.tasks.cancel.clone());
     if let Some(vault) = allocs.tasks.inputs.vault.clone() {
         let node = Arc::clone(node);
-        tracker.spawn(cancel().run_until_cancelled_owned(async move {
-            let attributes = vault.fingerprint().await;
-            node.change(|node| node.attributes.extend(attributes));
-        }));
+        tracker.spawn(
+            cancel()
+                .run_until_cancelled_owned(async move {
+                    let attributes = vault.fingerprint().await;
+                    node.change(|node| node.attributes.extend(attributes));
+                })
+                .boxed(),
+        );
     } else if allocs.tasks.remotes.secrets_from_variables {
         node.change(|node| {
             drop(node.attributes.insert("vault.secrets_from_variables".into(), "true".into()))
         });
     }
     let (mut registrar, ended) = (Registrar::new(Arc::clone(&allocs.consul), node.id()), cancel());
-    tracker.spawn(async move {
-        ended.run_until_cancelled(registrar.run()).await;
-        // A development agent has just ended its tasks.
-        let _ = timeout(PATIENCE, registrar.compare()).await;
-    });
+    tracker.spawn(
+        async move {
+            ended.run_until_cancelled(registrar.run()).await;
+            // A development agent has just ended its tasks.
+            let _ = timeout(PATIENCE, registrar.compare()).await;
+        }
+        .boxed(),
+    );
     let Some(address) = dns else { return };
     let resolver =
         Resolver::new(Arc::clone(node), Arc::clone(&allocs.tasks.answers), allocs.tasks.mint.clone());
     match Sockets::bind(address).await {
-        Ok(sockets) => drop(
-            tracker.spawn(cancel().run_until_cancelled_owned(sockets.serve(Arc::clone(&resolver), None))),
-        ),
+        Ok(sockets) => {
+            drop(tracker.spawn(
+                cancel().run_until_cancelled_owned(sockets.serve(Arc::clone(&resolver), None)).boxed(),
+            ))
+        }
         Err(error) => tracing::error!(%address, %error, "discovery.dns_port stays closed"),
     }
     // The first attempt comes before any task starts, because tasks read the address from the node.
@@ -51,15 +61,19 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
         tracing::warn!(error, "tasks get no DNS on the bridge until its port 53 can be opened");
     }
     let allocs = Arc::clone(allocs);
-    tracker.spawn(cancel().run_until_cancelled_owned(async move {
-        loop {
-            match opened {
-                Ok(serving) => return serving.await,
-                Err(_) => tokio::time::sleep(BRIDGE_RETRY).await,
-            }
-            opened = open_bridge(&allocs, &resolver).await;
-        }
-    }));
+    tracker.spawn(
+        cancel()
+            .run_until_cancelled_owned(async move {
+                loop {
+                    match opened {
+                        Ok(serving) => return serving.await,
+                        Err(_) => tokio::time::sleep(BRIDGE_RETRY).await,
+                    }
+                    opened = open_bridge(&allocs, &resolver).await;
+                }
+            })
+            .boxed(),
+    );
 }
 
 async fn open_bridge(

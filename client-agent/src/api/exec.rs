@@ -142,7 +142,7 @@ async fn begin(
     let process = driver.exec(config, asked).await.map_err(failed)?;
     let (sender, messages) = mpsc::channel(MESSAGES_MAX);
     let cancel = responder.cancel.clone();
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         // Cancellation drops the process, which kills it.
         let _ = cancel.run_until_cancelled(relay(process, listing, task, input, sender)).await;
     });
@@ -193,9 +193,9 @@ async fn relay(
     to: mpsc::Sender<Bytes>,
 ) {
     let ExecProcess { mut child, inlet, stdout, stderr } = process;
-    let _feeding = AbortOnDropHandle::new(tokio::spawn(feed(input, inlet)));
-    let mut pumps = vec![tokio::spawn(pump(stdout, "stdout", to.clone()))];
-    pumps.extend(stderr.map(|stderr| tokio::spawn(pump(stderr, "stderr", to.clone()))));
+    let _feeding = AbortOnDropHandle::new(runtime::task::spawn(feed(input, inlet)));
+    let mut pumps = vec![runtime::task::spawn(pump(stdout, "stdout", to.clone()))];
+    pumps.extend(stderr.map(|stderr| runtime::task::spawn(pump(stderr, "stderr", to.clone()))));
     let mut state = listing.update.clone();
     let task_ended = async {
         let over = |update: &AllocUpdate| {

@@ -68,6 +68,6 @@ async fn carry_out(
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, FsError> + Send + 'static,
 ) -> Result<T, FsError> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = runtime::task::spawn_blocking(work).await;
     done.unwrap_or_else(|error| Err(FsError::new(500, error.to_string())))
 }

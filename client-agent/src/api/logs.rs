@@ -157,7 +157,7 @@ impl Log {
     pub(crate) fn follow(self, responder: &Responder) -> BoxStream<'static, Bytes> {
         let (sender, frames) = mpsc::channel(FRAMES_MAX);
         let cancel = responder.cancel.clone();
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             // The stream ends when the client disconnects or the agent stops.
             let _ = cancel.run_until_cancelled(self.pump(sender)).await;
         });

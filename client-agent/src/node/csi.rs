@@ -43,7 +43,7 @@ impl Csi {
             Call::Controller { plugin_id, index, call } => {
                 let turn = self.turns.take(&plugin_id, index, &call).await?;
                 let (step, plugin) = (call.name(), self.plugins.controller(&plugin_id, call.name())?);
-                let calling = tokio::spawn(async move {
+                let calling = runtime::task::spawn(async move {
                     let _turn = turn;
                     controller::call(&plugin, *call).await
                 });

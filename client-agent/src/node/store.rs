@@ -107,7 +107,7 @@ impl Store {
     pub(crate) async fn sync(&self) -> Result<(), StoreError> {
         self.flush().await?;
         let path = Arc::clone(&self.path);
-        Ok(tokio::task::spawn_blocking(move || sync_tree(&path)).await.map_err(|_| StoreError::Gone)??)
+        Ok(runtime::task::spawn_blocking(move || sync_tree(&path)).await.map_err(|_| StoreError::Gone)??)
     }
 
     fn put(&self, key: Vec<u8>, value: Vec<u8>) -> Result<(), StoreError> {

@@ -99,7 +99,7 @@ impl NodeTokens {
         let claims = claims_of(&token).ok_or("the server sent no identity")?;
         let (path, text) = (self.state_dir.join(IDENTITY_FILE), token.clone());
         let written =
-            tokio::task::spawn_blocking(move || durable_file::write(&path, text.as_bytes(), 0o600)).await;
+            runtime::task::spawn_blocking(move || durable_file::write(&path, text.as_bytes(), 0o600)).await;
         self.identity.send_replace(token);
         written
             .unwrap_or_else(|error| Err(error.into()))

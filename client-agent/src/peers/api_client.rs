@@ -45,7 +45,7 @@ pub(crate) async fn get(api: &ApiAddress, token: &str, target: &str) -> Result<A
     let stream = api.connect().await.map_err(|error| failed(&error))?;
     let (mut sender, connection) =
         http1::handshake(TokioIo::new(stream)).await.map_err(|error| failed(&error))?;
-    let connection = AbortOnDropHandle::new(tokio::spawn(async move {
+    let connection = AbortOnDropHandle::new(runtime::task::spawn(async move {
         // Connection errors surface in the request.
         let _ = connection.await;
     }));

@@ -65,7 +65,7 @@ impl Requests {
         drop(open);
         let (responder, outgoing, open) =
             (Arc::clone(&self.responder), self.outgoing.clone(), Arc::clone(&self.open));
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             let number = frame.request;
             let work = async {
                 let answered = match (crowded, frame.conversation) {
@@ -105,7 +105,7 @@ impl Requests {
 /// Wraps the input so that each consumed message is acknowledged.
 fn acknowledged(mut said: mpsc::Receiver<Bytes>, outgoing: Outgoing, request: u64) -> mpsc::Receiver<Bytes> {
     let (sender, input) = mpsc::channel(1);
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         while let Some(bytes) = said.recv().await {
             let ack = v1::HttpInputAck { request, frames: 1 };
             if sender.send(bytes).await.is_err() || !send(&outgoing, message(AgentBody::InputAck(ack))).await

@@ -8,6 +8,7 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use futures::FutureExt;
 use model::AllocId;
 use tokio::net::UnixListener;
 use tokio::task::JoinSet;
@@ -32,7 +33,7 @@ pub(super) fn serve(
     listener.set_nonblocking(true)?;
     let listener = UnixListener::from_std(listener)?;
     let address = ApiAddress { source: Some(next_source()), ..address.clone() };
-    Ok(AbortOnDropHandle::new(tokio::spawn(listen(listener, alloc, address, acls_enabled))))
+    Ok(AbortOnDropHandle::new(runtime::task::spawn(listen(listener, alloc, address, acls_enabled))))
 }
 
 /// An address of 127.128.0.0/10 for one task, so that its connections do not count against the machine's own.
@@ -60,7 +61,8 @@ async fn listen(
             tokio::task::yield_now().await;
             continue;
         };
-        connections.spawn(guarded::serve(task, address.clone(), Arc::clone(&tokens), acls_enabled.clone()));
+        connections
+            .spawn(guarded::serve(task, address.clone(), Arc::clone(&tokens), acls_enabled.clone()).boxed());
     }
 }
 

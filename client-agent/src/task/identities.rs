@@ -172,7 +172,7 @@ pub(crate) fn follow(context: &Arc<TaskContext>, site: &TaskSite, overlay_pid: O
     let renewing = expires.then(|| {
         let (context, task) = (Arc::clone(context), site.task.clone());
         let (dirs, alloc) = (site.dirs.clone(), Arc::clone(&site.alloc));
-        AbortOnDropHandle::new(tokio::spawn(async move {
+        AbortOnDropHandle::new(runtime::task::spawn(async move {
             while let Some((pause, due)) = next_renewal(&task, &kept(&dirs), now_ns()) {
                 tokio::time::sleep(pause).await;
                 while let Err(error) =

@@ -60,7 +60,8 @@ impl Token {
             replaced: watch::Sender::new(()),
         });
         Some(Token {
-            _renewal: renews.then(|| AbortOnDropHandle::new(tokio::spawn(Arc::clone(&login).renew()))),
+            _renewal: renews
+                .then(|| AbortOnDropHandle::new(runtime::task::spawn(Arc::clone(&login).renew()))),
             login,
         })
     }

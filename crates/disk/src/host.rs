@@ -1,16 +1,18 @@
 //! Tasks, blocking work and random ids. In a simulation they belong to the simulated process.
 
 use std::future::Future;
+use std::pin::Pin;
 use std::task::Poll;
 
 use tokio::task::{JoinError, JoinHandle};
 
-/// Starts a task.
+/// Starts a task. The future is boxed, so that the machinery of a task is not compiled again for each.
 pub fn spawn<F>(future: F) -> JoinHandle<F::Output>
 where
     F: Future + Send + 'static,
     F::Output: Send + 'static,
 {
+    let future: Pin<Box<dyn Future<Output = F::Output> + Send>> = Box::pin(future);
     #[cfg(feature = "simulation")]
     if let Some(process) = crate::simulation::current() {
         return tokio::spawn(process.live(future));

@@ -95,7 +95,7 @@ impl Driver for MockDriver {
                 return Err(StartFailure { message: config.start_error, recoverable });
             }
 
-            tokio::spawn(print(config.clone(), task));
+            runtime::task::spawn(print(config.clone(), task));
             Ok(MockHandle::begin(config, clock::now_ns()) as Arc<dyn TaskHandle>)
         }
         .boxed()
@@ -153,7 +153,7 @@ impl MockHandle {
         let running = Arc::downgrade(&handle);
         let elapsed = clock::now_ns().saturating_sub(started_at_ns);
         let rest = nanos(handle.config.run_for_ns.saturating_sub(elapsed));
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             tokio::time::sleep(rest).await;
             if let Some(handle) = running.upgrade() {
                 handle.end(handle.config.exit.clone());
@@ -195,7 +195,7 @@ impl TaskHandle for MockHandle {
             let exit = self.exit.clone();
             let obeyed = nanos(self.config.kill_after_ns) <= timeout;
             let signal = i64::from(if obeyed { signal.unwrap_or(Signal::SIGINT as i32) } else { 9 });
-            tokio::spawn(async move {
+            runtime::task::spawn(async move {
                 tokio::time::sleep(after).await;
                 exit.send_if_modified(|current| {
                     let first = current.is_none();

@@ -186,7 +186,7 @@ impl Networks {
             // An attachment that has outlived its namespace, as after a reboot, must not pass for the new one's.
             namespace::remove(alloc);
             self.cni.detach(alloc, root).await;
-            let made = tokio::task::spawn_blocking(move || namespace::make(alloc)).await;
+            let made = runtime::task::spawn_blocking(move || namespace::make(alloc)).await;
             let made = made.map_err(|error| error.to_string())?;
             made.map_err(|error| format!("cannot make a network namespace: {error}"))?;
         }

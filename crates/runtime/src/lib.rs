@@ -11,6 +11,7 @@ pub mod metrics;
 pub mod mint;
 pub mod network;
 pub mod shutdown;
+pub mod task;
 pub mod text;
 pub mod trace;
 pub mod version;

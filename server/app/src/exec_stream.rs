@@ -35,7 +35,7 @@ impl ExecStream {
     pub fn until(mut self, end: impl Future<Output = ()> + Send + 'static) -> ExecStream {
         let (to_caller, output) = mpsc::channel(1);
         let mut from_task = std::mem::replace(&mut self.output, output);
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             let passing = async {
                 while let Some(message) = from_task.recv().await
                     && to_caller.send(message).await.is_ok()
@@ -87,7 +87,7 @@ async fn open_local(app: &Arc<App>, request: &Request, node: NodeId) -> Result<E
     let (sender, output) = mpsc::channel(MESSAGES_MAX);
     let (head_sender, head) = tokio::sync::oneshot::channel();
     let (app, target) = (app.clone(), request.target());
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         let agent_request =
             AgentRequest { method: "GET", target: &target, body: Bytes::new(), conversation: true };
         let Some(mut answer) = app.sessions.ask(node, agent_request).await else { return };
@@ -141,7 +141,7 @@ pub async fn open_via_server(
     let head =
         head.ok_or_else(|| ApiError::Server("the server closed the exec stream before responding".into()))?;
     let (sender, output) = mpsc::channel(MESSAGES_MAX);
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         loop {
             let next = tokio::select! {
                 next = chunks.message() => next,

@@ -100,7 +100,7 @@ impl Keys<'_> {
     /// Generates a key, stores it on a majority of servers and activates it. Fails on a follower.
     pub async fn rotate_key(self) -> Result<(u64, String), ApiError> {
         let (keystore, mint) = (Arc::clone(&self.app.keystore), self.app.mint.clone());
-        let made = tokio::task::spawn_blocking(move || keystore.make(&mint)).await;
+        let made = runtime::task::spawn_blocking(move || keystore.make(&mint)).await;
         let made = made.map_err(|error| ApiError::Internal(error.to_string()))?;
         let secrets = made
             .map_err(|error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display())))?;

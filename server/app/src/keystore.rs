@@ -101,7 +101,7 @@ impl Keystore {
             let _writing = writing;
             keystore.store(file)
         };
-        tokio::task::spawn_blocking(write).await?
+        runtime::task::spawn_blocking(write).await?
     }
 
     fn store(&self, file: Vec<u8>) -> io::Result<Arc<Secrets>> {

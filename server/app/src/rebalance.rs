@@ -22,7 +22,7 @@ impl Jobs<'_> {
     ) -> Result<Rebalance, ApiError> {
         let state = self.app.state();
         // Planning reads every node for every group, so keep it off the request threads.
-        let listed = tokio::task::spawn_blocking(move || {
+        let listed = runtime::task::spawn_blocking(move || {
             let asked =
                 state.moving_allocs().filter(|alloc| alloc.asked_move().is_some() && wanted(&alloc.job));
             let plan = if only_pending { Rebalancing::default() } else { rebalance::plan(&state, &wanted) };
@@ -38,7 +38,7 @@ impl Jobs<'_> {
             return Err(ApiError::BadRequest(text));
         }
         let state = self.app.state();
-        let planned = tokio::task::spawn_blocking(move || {
+        let planned = runtime::task::spawn_blocking(move || {
             let jobs: BTreeSet<_> = agreed.iter().map(|own| (&own.namespace, &own.job_id)).collect();
             let ends: BTreeSet<_> = agreed.iter().map(|own| (&own.alloc_id, &own.to_node_id)).collect();
             let mut plan = rebalance::plan(&state, |job| jobs.contains(&(&job.namespace, &job.id)));

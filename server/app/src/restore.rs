@@ -47,14 +47,15 @@ impl App {
     ) -> Result<(u64, usize), ApiError> {
         let archive = SnapshotArchive::of(file);
         let checked = archive.clone();
-        let check = tokio::task::spawn_blocking(move || Ok((checked.state()?, checked.sealed_keys()?))).await;
+        let check =
+            runtime::task::spawn_blocking(move || Ok((checked.state()?, checked.sealed_keys()?))).await;
         let refused = |error: SnapshotError| ApiError::BadRequest(format!("invalid snapshot: {error}"));
         let (saved, sealed) =
             check.map_err(|error| ApiError::Internal(error.to_string()))?.map_err(refused)?;
         self.require_level(saved.feature_level(), "this snapshot").await?;
         let unreadable = self.keys().take_root_keys(saved, &sealed, keys).await?;
         let app = self.clone();
-        let work = tokio::spawn(async move { app.restore_checked(archive).await });
+        let work = runtime::task::spawn(async move { app.restore_checked(archive).await });
         let index = work.await.map_err(|error| ApiError::Internal(error.to_string()))??;
         if unreadable > 0 {
             tracing::warn!(
@@ -106,7 +107,7 @@ impl App {
     async fn try_restore(&self, id: Seed, archive: SnapshotArchive) -> Result<u64, RestoreError> {
         self.step(RestoreStep::Begin { id }).await?;
         let (sender, mut parts) = mpsc::channel(PARTS_AHEAD);
-        let reading = tokio::task::spawn_blocking(move || read_parts(&archive, &sender));
+        let reading = runtime::task::spawn_blocking(move || read_parts(&archive, &sender));
         let (mut number, mut digest) = (0, Vec::new());
         while let Some(rows) = parts.recv().await {
             digest = chain(&digest, &rows);

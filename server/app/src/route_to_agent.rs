@@ -33,7 +33,7 @@ async fn ask_here(app: &Arc<App>, request: &Request, node: NodeId) -> Result<Res
     let (body_sender, body) = tokio::sync::mpsc::channel::<io::Result<Bytes>>(16);
     let (app, method, target, payload) =
         (app.clone(), request.method.to_string(), request.target(), request.body.clone());
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         let agent_request =
             AgentRequest { method: &method, target: &target, body: payload, conversation: false };
         let Some(mut answer) = app.sessions.ask(node, agent_request).await else {

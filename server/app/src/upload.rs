@@ -67,7 +67,7 @@ impl Upload {
                 if length == 0 {
                     return Ok(None);
                 }
-                let read = tokio::task::spawn_blocking(move || {
+                let read = runtime::task::spawn_blocking(move || {
                     let mut part = vec![0; length];
                     file.read_exact_at(&mut part, at).map(|()| part)
                 });

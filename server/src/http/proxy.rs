@@ -169,7 +169,7 @@ async fn open_stream(state: ProxyState, request: Request) -> Result<ExecStream, 
     let mut here = state.proxy.clone().open_stream(request.target(), incoming).await;
     if here.status != StatusCode::NOT_FOUND.as_u16() {
         let (sender, output) = mpsc::channel(MESSAGES_MAX);
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             while let Some(Ok(message)) = here.body.next().await {
                 if sender.send(message).await.is_err() {
                     return;

@@ -58,7 +58,7 @@ impl NodeAgent for AgentService {
         let (sender, receiver) = mpsc::channel(QUEUE);
         let (app, cancel, refusals) = (self.app.clone(), self.cancel.clone(), self.refusals.clone());
         let messages = request.into_inner();
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             let ended = tokio::select! {
                 () = cancel.cancelled() => Ok(()),
                 ended = run_session(app, &refusals, messages, sender) => ended,

@@ -53,7 +53,7 @@ impl Federation for FederationService {
         let (app, request) = (self.app.clone(), request.into_inner());
         require_region(&app, &request.region)?;
         let (batches, stream) = mpsc::channel(1);
-        tokio::spawn(self.stop.clone().run_until_cancelled_owned(async move {
+        runtime::task::spawn(self.stop.clone().run_until_cancelled_owned(async move {
             tokio::select! {
                 Err(status) = app.regions().send_shared(&request.token, &batches) => drop(batches.send(Err(status)).await),
                 () = batches.closed() => {}

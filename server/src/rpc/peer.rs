@@ -72,7 +72,7 @@ impl PeerService {
             let service = self.clone();
             async move {
                 // Spawned, so that the request completes even if the sender disconnects.
-                let relayed = tokio::spawn(async move { service.relayed(question.body, peer).await });
+                let relayed = runtime::task::spawn(async move { service.relayed(question.body, peer).await });
                 relayed.await.unwrap_or_else(|error| Err(Status::internal(error.to_string())))
             }
         });
@@ -160,7 +160,7 @@ impl Server for PeerService {
             Err(error) => return Ok(Response::new(refusal(error))),
         };
         let ExecStream { status, input, output } = stream;
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             loop {
                 let next = tokio::select! {
                     next = messages.message() => next,

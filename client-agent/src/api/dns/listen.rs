@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use ipnet::IpNet;
 use socket2::{Domain, Socket, Type};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -64,10 +65,10 @@ impl Sockets {
                 received = self.udp.receive(&mut buffer), if datagrams.len() < AT_ONCE => {
                     let Ok((length, ends)) = received else { continue };
                     let (udp, message, route) = (Arc::clone(&self.udp), buffer[..length].to_vec(), route(false, ends.peer));
-                    datagrams.spawn(async move { udp.reply(&resolver.respond(&message, route).await?, ends).await.ok() });
+                    datagrams.spawn(async move { udp.reply(&resolver.respond(&message, route).await?, ends).await.ok() }.boxed());
                 }
                 accepted = self.tcp.accept(), if connections.len() < AT_ONCE => match accepted {
-                    Ok((stream, peer)) => drop(connections.spawn(serve_connection(stream, resolver, route(true, peer)))),
+                    Ok((stream, peer)) => drop(connections.spawn(serve_connection(stream, resolver, route(true, peer)).boxed())),
                     Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
                 },
                 Some(_) = datagrams.join_next() => {}

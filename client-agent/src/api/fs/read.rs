@@ -64,7 +64,7 @@ pub(super) async fn plain(
     // Go sends no content type for an empty body.
     let kind = if first.is_empty() { "" } else { content_type::detect(&first) };
     let (sender, chunks) = mpsc::channel(CHUNKS_MAX);
-    tokio::task::spawn_blocking(move || {
+    runtime::task::spawn_blocking(move || {
         let mut next = first;
         while !next.is_empty() {
             left = left.saturating_sub(next.len() as u64);
@@ -109,7 +109,7 @@ pub(super) async fn frames(
     let (sender, chunks) = mpsc::channel(CHUNKS_MAX);
     let reader = FrameReader { tree, path, file, offset, follow, frames: sender };
     let cancel = responder.cancel.clone();
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         // The stream ends when the client disconnects or the agent stops.
         let _ = cancel.run_until_cancelled(reader.run()).await;
     });

@@ -39,7 +39,7 @@ pub(super) fn answer(responder: &Responder, id: &str) -> HttpAnswer {
         return HttpAnswer::text(409, format!("allocation {id} still runs"));
     }
     let (sender, pieces) = mpsc::channel(PIECES_MAX);
-    tokio::task::spawn_blocking(move || {
+    runtime::task::spawn_blocking(move || {
         let to = BufWriter::with_capacity(PIECE_BYTES, Pieces(sender));
         if let Err(error) = archive::pack(&listing.root, &listing.tasks, to) {
             // The reader sees an archive without its last entry.

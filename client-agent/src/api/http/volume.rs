@@ -20,7 +20,7 @@ pub(super) async fn delete(responder: Arc<Responder>, id: String) -> HttpAnswer 
 }
 
 async fn finish(change: impl Future<Output = Result<(), String>> + Send + 'static) -> HttpAnswer {
-    match tokio::spawn(change).await.unwrap_or_else(|error| Err(error.to_string())) {
+    match runtime::task::spawn(change).await.unwrap_or_else(|error| Err(error.to_string())) {
         Ok(()) => HttpAnswer::empty(),
         Err(error) => HttpAnswer::text(500, error),
     }

@@ -192,7 +192,7 @@ pub(crate) async fn usage(
     let driver_usage = driver_usage(responder, id, listing, &tasks).await;
     let (responder, listing) = (Arc::clone(responder), Arc::clone(listing));
     let read = move || read(&responder, id, &listing, &tasks, &driver_usage);
-    tokio::task::spawn_blocking(read).await.unwrap_or_default()
+    runtime::task::spawn_blocking(read).await.unwrap_or_default()
 }
 
 /// Readings of the running tasks for the history. They leave alone the samples that requests compare with.
@@ -212,7 +212,7 @@ pub(super) async fn readings(
         });
         readings.collect()
     };
-    tokio::task::spawn_blocking(read).await.unwrap_or_default()
+    runtime::task::spawn_blocking(read).await.unwrap_or_default()
 }
 
 /// Collects usage from the drivers that report it themselves.

@@ -43,7 +43,7 @@ impl Times {
 
 pub(crate) async fn host(responder: &Arc<Responder>) -> Arc<Value> {
     let shared = Arc::clone(responder);
-    let measure = async { tokio::task::spawn_blocking(move || read(&shared)).await.unwrap_or_default() };
+    let measure = async { runtime::task::spawn_blocking(move || read(&shared)).await.unwrap_or_default() };
     responder.host_stats.or_measure(measure).await
 }
 

@@ -182,7 +182,7 @@ impl Mounts {
             if resumed && !volume.has_worker && !volume.is_unused() {
                 volume.has_worker = true;
                 let working = worker::run(Arc::clone(self), key.clone());
-                tokio::spawn(self.cancel.clone().run_until_cancelled_owned(working));
+                runtime::task::spawn(self.cancel.clone().run_until_cancelled_owned(working));
             }
             volume.has_worker
                 || !volume.is_unused()

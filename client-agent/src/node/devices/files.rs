@@ -28,7 +28,7 @@ struct SpecFile {
 impl SpecFiles {
     pub(super) async fn refresh(&mut self, dirs: &[PathBuf]) {
         let (known, dirs) = (std::mem::take(&mut self.0), dirs.to_vec());
-        self.0 = tokio::task::spawn_blocking(move || scan(known, &dirs)).await.unwrap_or_default();
+        self.0 = runtime::task::spawn_blocking(move || scan(known, &dirs)).await.unwrap_or_default();
     }
 
     /// Each valid file with its directory.

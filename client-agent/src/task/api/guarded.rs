@@ -53,12 +53,12 @@ async fn pass_on(
     }
     let (mut sender, connection) =
         client::conn::http1::handshake(TokioIo::new(address.connect().await?)).await?;
-    tokio::spawn(connection.with_upgrades());
+    runtime::task::spawn(connection.with_upgrades());
     let task = upgrade::on(&mut request);
     let mut response = sender.send_request(request).await?;
     if response.status() == StatusCode::SWITCHING_PROTOCOLS {
         let mut agent = TokioIo::new(upgrade::on(&mut response).await?);
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             tokio::io::copy_bidirectional(&mut TokioIo::new(task.await.ok()?), &mut agent).await.ok()
         });
     }

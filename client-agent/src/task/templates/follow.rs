@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use config::Template as Settings;
+use futures::FutureExt;
 use model::TaskEvent;
 use model::job::{ChangeMode, ChangeScript, Template};
 use tokio::sync::mpsc;
@@ -101,7 +102,7 @@ impl Templates {
             self.remotes.adopt(certificate::in_files(&self.templates, &self.site));
         }
         let (sender, changes) = mpsc::channel(CHANGES);
-        let task = tokio::spawn(self.run(sender, scripts, jitter));
+        let task = runtime::task::spawn(self.run(sender, scripts, jitter));
         TemplateWatch { changes, _task: AbortOnDropHandle::new(task) }
     }
 
@@ -123,7 +124,7 @@ impl Templates {
         // A restart is owed until the task's next start.
         let mut restarts = false;
         for script in self.first_scripts() {
-            running.spawn(scripts.clone().run(self.located(script)));
+            running.spawn(scripts.clone().run(self.located(script)).boxed());
         }
         loop {
             let dues = unsettled.iter().zip(self.templates.iter());
@@ -147,7 +148,7 @@ impl Templates {
                         let (needs, commands) = std::mem::take(&mut effects).split();
                         queue.extend(needs);
                         for command in commands {
-                            running.spawn(scripts.clone().run(self.located(command)));
+                            running.spawn(scripts.clone().run(self.located(command)).boxed());
                         }
                     }
                 }
@@ -239,7 +240,7 @@ impl Templates {
             let occasion =
                 Occasion { stage: self.stage, expects, last: self.written.get(&at).copied(), again };
             let turn = RENDERS.acquire().await;
-            let rendering = tokio::task::spawn_blocking(move || {
+            let rendering = runtime::task::spawn_blocking(move || {
                 let _turn = turn;
                 render::render(&templates[at], &site, &told, &remote, occasion)
             });

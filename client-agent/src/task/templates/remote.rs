@@ -29,7 +29,7 @@ impl Reader {
     fn start<F: Future<Output = ()> + Send + 'static>(follow: impl FnOnce(Publisher) -> F) -> Arc<Self> {
         let latest = watch::Sender::new(None);
         Arc::new(Reader {
-            _task: AbortOnDropHandle::new(tokio::spawn(follow(Publisher(latest.clone())))),
+            _task: AbortOnDropHandle::new(runtime::task::spawn(follow(Publisher(latest.clone())))),
             latest,
         })
     }

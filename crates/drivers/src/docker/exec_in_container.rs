@@ -58,7 +58,7 @@ pub(super) async fn start(
     };
     let (stdout_end, stdout) = duplex(BUFFER_BYTES);
     let (stderr_end, stderr) = duplex(BUFFER_BYTES);
-    let carrying = tokio::spawn(carry(output, stdout_end, stderr_end));
+    let carrying = runtime::task::spawn(carry(output, stdout_end, stderr_end));
     let tty = exec.tty;
     let inlet =
         Input { client: client.clone(), id: id.clone(), tty, line: InputLine::default(), to: Some(input) };
@@ -106,7 +106,7 @@ impl ExecChild for Command {
     fn kill(&self) {
         // The engine cannot kill an exec, but it reports the command's host pid.
         let (client, id) = (self.client.clone(), self.id.clone());
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             let Ok(found) = client.inspect_exec(&id).await else { return };
             let pid = found.pid.and_then(|pid| i32::try_from(pid).ok()).filter(|pid| *pid > 1);
             if let Some(pid) = pid.filter(|_| found.running == Some(true)) {

@@ -81,8 +81,8 @@ impl Container {
             ended,
         });
         let (waiting, container) = (engine.clone(), id.to_owned());
-        let copying = output.map(|output| AbortOnDropHandle::new(tokio::spawn(output.copy())));
-        let attendant = tokio::spawn(async move {
+        let copying = output.map(|output| AbortOnDropHandle::new(runtime::task::spawn(output.copy())));
+        let attendant = runtime::task::spawn(async move {
             let found = waiting.ended(&container).await;
             end.send_replace(true);
             if let Some(copying) = copying {
@@ -178,7 +178,7 @@ impl TaskHandle for Container {
             let (engine, id, exit) = (self.engine.clone(), self.id.clone(), self.exit.clone());
             let labels = self.labels.clone();
             let asked = signal.and_then(|signal| Signal::try_from(signal).ok());
-            tokio::spawn(async move {
+            runtime::task::spawn(async move {
                 let signal = match asked {
                     Some(signal) => signal.to_string(),
                     None => stop_signal(&engine, &id).await,

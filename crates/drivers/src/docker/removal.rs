@@ -36,7 +36,7 @@ impl Removal {
 
     /// Removes the chosen containers in the background once the engine is reachable.
     pub(super) fn later(self, chosen: impl Fn(&ListedContainer) -> bool + Send + Sync + 'static) {
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             let Err(error) = self.now(&chosen).await else { return };
             tracing::debug!(
                 error = explain(&error),

@@ -95,7 +95,7 @@ async fn spawn(exe: &Path, task: &TaskConfig, spec: &Path) -> Result<String, Sta
     let announced = child.stdout.take();
     let (report, status) = oneshot::channel();
     // The supervisor is a child of this process and must be reaped.
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         // After a successful start the exit status is not needed.
         let _ = report.send(child.wait().await);
     });

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use api::job_actions::ScaleRequest;
 use controllers::autoscale::{self, Policy};
+use futures::FutureExt;
 use model::job::ScalingEvent;
 use model::{Job, JobKey};
 use state::Table;
@@ -47,8 +48,8 @@ pub(super) async fn run(app: Arc<App>) {
         let mut before = std::mem::take(&mut followed);
         for target in targets(&app) {
             let task = before.remove(&target).filter(|task| !task.is_finished());
-            let task =
-                task.unwrap_or_else(|| tasks.spawn(follow(app.clone(), sources.clone(), target.clone())));
+            let task = task
+                .unwrap_or_else(|| tasks.spawn(follow(app.clone(), sources.clone(), target.clone()).boxed()));
             followed.insert(target, task);
         }
         before.values().for_each(AbortHandle::abort);

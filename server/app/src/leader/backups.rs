@@ -49,7 +49,7 @@ pub(super) async fn run(app: Arc<App>) {
     let report = Report(&app);
     report.set(None);
     let (listed, now_ns) = (directory.clone(), app.clock.now_ns());
-    let newest = report.watch(tokio::task::spawn_blocking(move || listed.newest_until(now_ns))).await;
+    let newest = report.watch(runtime::task::spawn_blocking(move || listed.newest_until(now_ns))).await;
     if let Ok(Some(at_ns)) = newest {
         report.succeeded(at_ns);
         let age = Duration::from_nanos(app.clock.now_ns().saturating_sub(at_ns).max(0).unsigned_abs());
@@ -92,7 +92,7 @@ async fn back_up(
     let mut saved = saved.map_err(BackupError::Save)?;
     let (directory, retain, path) =
         (directory.clone(), schedule.retain as usize, PathBuf::from(&schedule.path));
-    let written = tokio::task::spawn_blocking(move || {
+    let written = runtime::task::spawn_blocking(move || {
         let file = directory
             .write(&mut saved.file, at_ns)
             .map_err(|error| BackupError::Write(path.clone(), error))?;

@@ -27,7 +27,7 @@ pub(crate) async fn run(app: Arc<App>, tenure: u64) {
 async fn collect_once(app: &Arc<App>, tenure: u64, ages: Ages) -> bool {
     let (state, thresholds) = (app.state(), app.options.gc);
     // This scans the whole state, so keep it off the async threads.
-    let walk = tokio::task::spawn_blocking(move || candidates(&state, &ages, &thresholds));
+    let walk = runtime::task::spawn_blocking(move || candidates(&state, &ages, &thresholds));
     let Ok(what) = walk.await else { return false };
     if what.is_empty() {
         return false;

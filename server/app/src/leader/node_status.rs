@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controllers::heartbeat::{HeartbeatEffect, Heartbeats};
+use futures::FutureExt;
 use model::node::NodeEvent;
 use model::{Node, NodeId, NodeStatus};
 use state::{Command, State};
@@ -128,19 +129,24 @@ impl NodeStatuses {
         let event = NodeEvent { message: message.to_owned(), subsystem, ..NodeEvent::default() };
         let command = Command::SetNodeStatus { tenure: self.tenure, node_id, status, event, seed };
         let app = self.app.clone();
-        let write = self.writes.spawn(async move {
-            // Without a quorum, the command could wait in the log and commit when it is outdated. The controller
-            // retries.
-            if let Ok(Ok(_)) = tokio::time::timeout(CUT_OFF, app.raft.read_barrier()).await {
-                let name = app.state().node(node_id).map(|node| node.name.clone()).unwrap_or_default();
-                match status {
-                    NodeStatus::Ready => tracing::info!(node = %node_id, name, status = "ready", "{message}"),
-                    _ => tracing::warn!(node = %node_id, name, status = status.as_str(), "{message}"),
+        let write = self.writes.spawn(
+            async move {
+                // Without a quorum, the command could wait in the log and commit when it is outdated. The controller
+                // retries.
+                if let Ok(Ok(_)) = tokio::time::timeout(CUT_OFF, app.raft.read_barrier()).await {
+                    let name = app.state().node(node_id).map(|node| node.name.clone()).unwrap_or_default();
+                    match status {
+                        NodeStatus::Ready => {
+                            tracing::info!(node = %node_id, name, status = "ready", "{message}")
+                        }
+                        _ => tracing::warn!(node = %node_id, name, status = status.as_str(), "{message}"),
+                    }
+                    let _timing = (status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
+                    super::tenure::commit(app, command, "write a node's status").await;
                 }
-                let _timing = (status == NodeStatus::Down).then(|| timers::NODE_DOWN.start());
-                super::tenure::commit(app, command, "write a node's status").await;
             }
-        });
+            .boxed(),
+        );
         self.writing.insert(node_id, write);
     }
 }

@@ -8,6 +8,7 @@ use controllers::blocked_evals::BlockedEvals;
 use controllers::deployment::Deployments;
 use controllers::eval_broker::{Delivery, EvalBroker};
 use controllers::evaluations;
+use futures::FutureExt;
 use model::{Evaluation, Node};
 use raft::Batch;
 use runtime::Ticks;
@@ -144,18 +145,18 @@ impl<'a> Tenure<'a> {
         }
         let (done, mut verdicts) = mpsc::unbounded_channel();
         let mut tenure = Tenure::rebuilt(app, number, batches.start(), done);
-        tenure.work.spawn(super::gc::run(app.clone(), number));
-        tenure.work.spawn(super::feature_level::run(app.clone(), number));
-        tenure.work.spawn(super::keys::run(app.clone()));
-        tenure.work.spawn(super::locks::run(app.clone(), number));
-        tenure.work.spawn(super::periodic::run(app.clone(), number));
-        tenure.work.spawn(super::drainer::run(app.clone(), number));
-        tenure.work.spawn(super::volumes::run(app.clone(), number));
-        tenure.work.spawn(super::autopilot::run(app.clone()));
-        tenure.work.spawn(super::autoscaler::run(app.clone()));
-        tenure.work.spawn(super::backups::run(app.clone()));
-        tenure.work.spawn(super::replication::run(app.clone()));
-        tenure.work.spawn(super::turns::run(app.clone(), number, tenure.turns.subscribe()));
+        tenure.work.spawn(super::gc::run(app.clone(), number).boxed());
+        tenure.work.spawn(super::feature_level::run(app.clone(), number).boxed());
+        tenure.work.spawn(super::keys::run(app.clone()).boxed());
+        tenure.work.spawn(super::locks::run(app.clone(), number).boxed());
+        tenure.work.spawn(super::periodic::run(app.clone(), number).boxed());
+        tenure.work.spawn(super::drainer::run(app.clone(), number).boxed());
+        tenure.work.spawn(super::volumes::run(app.clone(), number).boxed());
+        tenure.work.spawn(super::autopilot::run(app.clone()).boxed());
+        tenure.work.spawn(super::autoscaler::run(app.clone()).boxed());
+        tenure.work.spawn(super::backups::run(app.clone()).boxed());
+        tenure.work.spawn(super::replication::run(app.clone()).boxed());
+        tenure.work.spawn(super::turns::run(app.clone(), number, tenure.turns.subscribe()).boxed());
         let mut interval = tokio::time::interval(TICK);
         interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
         let mut is_idle = false;
@@ -315,15 +316,18 @@ impl<'a> Tenure<'a> {
             };
             self.busy += 1;
             let (app, tenure, done) = (self.app.clone(), self.tenure, self.done.clone());
-            self.work.spawn(async move {
-                let eval = delivery.eval.clone();
-                let verdict = match delivery.exhausted {
-                    true => worker::fail(app, tenure, eval).await,
-                    false => worker::process(app, tenure, eval).await,
-                };
-                // The receiver is gone once the tenure has ended.
-                let _ = done.send((delivery, verdict));
-            });
+            self.work.spawn(
+                async move {
+                    let eval = delivery.eval.clone();
+                    let verdict = match delivery.exhausted {
+                        true => worker::fail(app, tenure, eval).await,
+                        false => worker::process(app, tenure, eval).await,
+                    };
+                    // The receiver is gone once the tenure has ended.
+                    let _ = done.send((delivery, verdict));
+                }
+                .boxed(),
+            );
         }
     }
 
@@ -352,7 +356,7 @@ impl<'a> Tenure<'a> {
 
     /// Commits a command in the background.
     fn spawn_command(&mut self, command: Command, what: &'static str) {
-        self.work.spawn(commit(self.app.clone(), command, what));
+        self.work.spawn(commit(self.app.clone(), command, what).boxed());
     }
 
     fn publish_gauges(&self) {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use controllers::volumes::{Errand, Place, Volumes};
+use futures::FutureExt;
 use model::csi::call::Answer;
 use state::{AttachmentChange, Command, Operation, Outcome, Table};
 use tokio::task::JoinSet;
@@ -43,10 +44,10 @@ async fn follow(app: &Arc<App>, tenure: u64) {
     loop {
         let work = volumes.take(&app.state(), app.now_ms());
         if !work.writes.is_empty() {
-            under_way.spawn(write(app.clone(), tenure, work.writes));
+            under_way.spawn(write(app.clone(), tenure, work.writes).boxed());
         }
         for errand in work.errands {
-            under_way.spawn(carry_out(app.clone(), tenure, errand));
+            under_way.spawn(carry_out(app.clone(), tenure, errand).boxed());
         }
         let pause =
             volumes.next_due_ms().map(|due_ms| Duration::from_millis(due_ms.saturating_sub(app.now_ms())));

@@ -105,7 +105,7 @@ impl Provider {
         let turn = tokio::time::timeout(TIMEOUT, CALLS.acquire())
             .await
             .map_err(|_| failed(&"too many logins are waiting"))?;
-        let exchange = tokio::task::spawn_blocking(move || {
+        let exchange = runtime::task::spawn_blocking(move || {
             let _turn = turn;
             let mut answer = match form {
                 Some(form) => agent.run(

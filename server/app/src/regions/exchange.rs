@@ -25,7 +25,7 @@ const SEED_PAUSE_MAX: Duration = Duration::from_secs(8);
 /// Runs until it is dropped.
 pub(crate) async fn keep_in_touch(app: Arc<App>) {
     let regions = app.regions();
-    let _seeds = AbortOnDropHandle::new(tokio::spawn(try_seeds(app.clone())));
+    let _seeds = AbortOnDropHandle::new(runtime::task::spawn(try_seeds(app.clone())));
     let mut calling: BTreeMap<Place, AbortOnDropHandle<()>> = BTreeMap::new();
     loop {
         app.state().regions().for_each(|stored| regions.directory().remember(stored, app.now_ms()));
@@ -33,7 +33,8 @@ pub(crate) async fn keep_in_touch(app: Arc<App>) {
         calling.retain(|place, _| places.contains(place));
         app.federation.peers.lock().retain(|region, _| places.iter().any(|place| place.0 == *region));
         for place in places {
-            let start = || AbortOnDropHandle::new(tokio::spawn(call_regularly(app.clone(), place.clone())));
+            let start =
+                || AbortOnDropHandle::new(runtime::task::spawn(call_regularly(app.clone(), place.clone())));
             calling.entry(place.clone()).or_insert_with(start);
         }
         if app.leads()

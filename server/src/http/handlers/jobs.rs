@@ -106,8 +106,9 @@ pub(crate) async fn update(
         Some(block) => {
             let (app, request, path_id) = (app.clone(), request.clone(), path_id.to_owned());
             // Spawned, so that a client that hangs up does not leave the job in some regions only.
-            let all =
-                tokio::spawn(async move { app.register_in_regions(&request, &body, &block, &path_id).await });
+            let all = runtime::task::spawn(async move {
+                app.register_in_regions(&request, &body, &block, &path_id).await
+            });
             all.await.map_err(|error| ApiError::OutcomeUnknown(error.to_string()))??
         }
     };

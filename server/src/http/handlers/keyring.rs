@@ -36,7 +36,7 @@ pub(crate) async fn rotate(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
     let (index, id) = app.keys().rotate_key().await?;
     if full {
         let (app, id) = (Arc::clone(app), id.clone());
-        tokio::spawn(async move { app.variables().reencrypt_all(id).await });
+        runtime::task::spawn(async move { app.variables().reencrypt_all(id).await });
     }
     let state = app.state();
     let key = state.root_keys().find(|key| key.id == id).map(|key| shown(key));

@@ -26,7 +26,7 @@ pub(crate) async fn job_file(app: &Arc<HttpApp>, request: &Request) -> Result<Re
     let _ends_the_parse = cancel.on_drop();
     let turn = AT_ONCE.acquire().await;
     // A file within the limits may still take a while to evaluate: other requests must not wait for it.
-    let parsed = tokio::task::spawn_blocking(move || {
+    let parsed = runtime::task::spawn_blocking(move || {
         let _turn = turn;
         parse(&app, body, &cancel)
     })

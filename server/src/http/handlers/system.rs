@@ -23,7 +23,7 @@ pub(crate) async fn gc(app: &Arc<HttpApp>, request: &Request) -> Result<Response
         let (state, now_ns) = (app.state(), app.clock.now_ns());
         let tenure = state.tenure();
         let walk =
-            tokio::task::spawn_blocking(move || candidates(&state, &Ages::at(now_ns), &Thresholds::now()));
+            runtime::task::spawn_blocking(move || candidates(&state, &Ages::at(now_ns), &Thresholds::now()));
         let what = walk.await.map_err(|error| ApiError::Internal(error.to_string()))?;
         // Stop if no progress was made: `apply` would reject the same candidates again.
         if what.is_empty() || what == before {

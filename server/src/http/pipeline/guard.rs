@@ -82,7 +82,7 @@ fn may_send(request: &Request, rule: &Rule) -> Result<(), Denial> {
 pub(crate) fn until_ended(permit: Permit, stream: ExecStream) -> ExecStream {
     let ExecStream { status, input: to_task, output: mut from_task } = stream;
     let ((input, mut from_caller), (to_caller, output)) = (mpsc::channel(1), mpsc::channel(1));
-    tokio::spawn(async move {
+    runtime::task::spawn(async move {
         let sending = async {
             while let Some(message) = from_caller.recv().await {
                 // A task that takes no more input may still have output.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use config::Limits;
+use futures::FutureExt;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
@@ -49,15 +50,19 @@ pub(crate) async fn accept(
         };
         let (acceptor, router, limits, cancel) =
             (acceptor.clone(), router.clone(), limits.clone(), cancel.clone());
-        tracker.spawn(async move {
-            let Some(Some(stream)) = cancel.run_until_cancelled(acceptor.accept(tcp, from.ip())).await else {
-                return;
-            };
-            match slot {
-                Ok(_slot) => connection(stream, from, router, &limits, cancel).await,
-                Err(limit) => refuse(stream, &limit).await,
+        tracker.spawn(
+            async move {
+                let Some(Some(stream)) = cancel.run_until_cancelled(acceptor.accept(tcp, from.ip())).await
+                else {
+                    return;
+                };
+                match slot {
+                    Ok(_slot) => connection(stream, from, router, &limits, cancel).await,
+                    Err(limit) => refuse(stream, &limit).await,
+                }
             }
-        });
+            .boxed(),
+        );
     }
     served.close();
     served.wait().await;

@@ -90,7 +90,7 @@ impl Handler<'_> {
                         send(&to_agent, ToAgent::Signed(app.identities().sign_identities(node, &asked).await))
                             .await
                     };
-                    signing.replace(tokio_util::task::AbortOnDropHandle::new(tokio::spawn(answer)));
+                    signing.replace(tokio_util::task::AbortOnDropHandle::new(runtime::task::spawn(answer)));
                 }
                 // Boxed, because thousands of idle sessions would each keep room for it twice.
                 Some(body) => Box::pin(self.handle(body, &message.traceparent)).await?,

@@ -31,7 +31,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<ProbeResult, String> {
     let failed = |error: hyper::Error| format!("gRPC {authority}: {error}");
     let (mut sender, connection) =
         http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.map_err(failed)?;
-    let _connection = AbortOnDropHandle::new(tokio::spawn(async move {
+    let _connection = AbortOnDropHandle::new(runtime::task::spawn(async move {
         // Connection errors surface in the request.
         let _ = connection.await;
     }));

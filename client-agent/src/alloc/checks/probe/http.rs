@@ -30,7 +30,7 @@ pub(super) async fn ask(spec: &CheckSpec) -> Result<ProbeResult, String> {
     };
     let (mut sender, connection) =
         http1::handshake(TokioIo::new(stream)).await.map_err(|error| fault(&error))?;
-    let _connection = AbortOnDropHandle::new(tokio::spawn(async move {
+    let _connection = AbortOnDropHandle::new(runtime::task::spawn(async move {
         // Connection errors surface in the request.
         let _ = connection.await;
     }));

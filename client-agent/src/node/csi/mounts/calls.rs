@@ -269,5 +269,5 @@ fn clear(dirs: &CsiDirs, plugin: &str, path: &Path, action: Action) -> io::Resul
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(io::Error::other)?
+    runtime::task::spawn_blocking(work).await.map_err(io::Error::other)?
 }

@@ -44,7 +44,7 @@ impl Prometheus {
         let too_early = (end - window) as f64..(end - step(window)) as f64;
         let turn = tokio::time::timeout(TIMEOUT, self.calls.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| unreachable(&"too many queries are waiting"))?;
-        let exchange = tokio::task::spawn_blocking(move || {
+        let exchange = runtime::task::spawn_blocking(move || {
             let _turn = turn;
             let mut answer = agent.get(url).call().map_err(|error| unreachable(&error))?;
             let body = answer.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec();

@@ -52,5 +52,5 @@ async fn save(app: &App, lost: &[SharedKey]) -> std::io::Result<PathBuf> {
         file.write_all(&serde_json::to_vec_pretty(&objects)?)?;
         file.sync_all().map(|()| path)
     };
-    tokio::task::spawn_blocking(writing).await?
+    runtime::task::spawn_blocking(writing).await?
 }

@@ -29,8 +29,13 @@ pub(super) async fn follow(visit: Visit, output: Output) -> Option<()> {
         let mut before = std::mem::take(&mut streams);
         for source in sources {
             let target = source.target.clone();
-            let start =
-                || AbortOnDropHandle::new(tokio::spawn(copy(visit.viewer.clone(), source, output.clone())));
+            let start = || {
+                AbortOnDropHandle::new(runtime::task::spawn(copy(
+                    visit.viewer.clone(),
+                    source,
+                    output.clone(),
+                )))
+            };
             let stream = before.remove(&target).unwrap_or_else(start);
             streams.insert(target, stream);
         }

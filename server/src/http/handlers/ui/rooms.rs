@@ -53,7 +53,7 @@ fn enter(mut visit: Visit) -> watch::Receiver<Arc<Rendering>> {
     }
     let (room, viewer) = watch::channel(Arc::default());
     rooms.insert(key.clone(), room.clone());
-    tokio::spawn(keep(visit, key, room));
+    runtime::task::spawn(keep(visit, key, room));
     viewer
 }
 

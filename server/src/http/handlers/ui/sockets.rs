@@ -50,7 +50,7 @@ pub(in crate::http) fn open<'a>(
             },
             _ => return Err(ApiError::NoRoute),
         };
-        tokio::spawn(async move {
+        runtime::task::spawn(async move {
             tokio::select! {
                 _ = work => {}
                 () = heartbeats(&to_browser) => {}
