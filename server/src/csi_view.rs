@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use api::allocations::AllocStub;
 use api::csi::{Plugin, PluginJob, Volume, VolumeWait};
+use sorting::Inserted;
 use state::{Instances, State, Table};
 
 /// A volume with its claims and its plugin's counts, but without its allocations and waits.
@@ -33,7 +34,7 @@ pub(crate) fn volume_in_brief(state: &State, volume: &model::csi::Volume, plugin
 /// A volume with everything.
 pub(crate) fn volume(state: &State, volume: &model::csi::Volume) -> Volume {
     let key = volume.key();
-    let allocs: BTreeMap<_, _> = state.claims_on(&key).map(|(alloc, _)| (alloc.id, alloc)).collect();
+    let allocs: BTreeMap<_, _> = state.claims_on(&key).map(|(alloc, _)| (alloc.id, alloc)).inserted();
     let waits = state.waits_of(&key).map(|(node, alloc, reason)| VolumeWait {
         alloc_id: alloc.map(|id| id.text()).unwrap_or_default(),
         node_id: node.text(),
@@ -52,7 +53,7 @@ pub(crate) fn volume(state: &State, volume: &model::csi::Volume) -> Volume {
 pub(crate) fn plugin(state: &State, id: &str, shows: impl Fn(&str) -> bool) -> Plugin {
     let plugin = state.plugin(id);
     let by_node =
-        |own: &Instances| own.by_node.iter().map(|(node, info)| (node.text(), info.clone())).collect();
+        |own: &Instances| own.by_node.iter().map(|(node, info)| (node.text(), info.clone())).inserted();
     let by_job = |own: &Instances| {
         let mut jobs: BTreeMap<String, BTreeMap<_, _>> = BTreeMap::new();
         for (key, expected) in own.by_job.iter().filter(|(key, _)| shows(key.namespace())) {

@@ -10,6 +10,7 @@ mod values;
 use crate::console::Console;
 use crate::definition::Command;
 use line::PartialWord;
+use sorting::Inserted;
 use std::collections::BTreeSet;
 
 /// Environment variable with the command line.
@@ -46,5 +47,5 @@ async fn candidates(root: &Command, line: &str) -> BTreeSet<String> {
         PartialWord::Nothing => Vec::new(),
     };
     let last = partial.last();
-    all.into_iter().filter(|candidate| candidate.starts_with(last)).collect()
+    all.into_iter().filter(|candidate| candidate.starts_with(last)).inserted()
 }

@@ -25,6 +25,7 @@ use http_body_util::BodyExt;
 use request::Response;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sorting::SliceOrder;
 
 /// Maximum size of a buffered response in bytes.
 const BODY_LIMIT: usize = 256 * 1024 * 1024;
@@ -234,7 +235,7 @@ impl ApiClient {
                 parameters.push((name, value));
             }
         }
-        parameters.sort_by_key(|(name, _)| *name);
+        parameters.order_by_key(|(name, _)| *name);
         let encoded: Vec<String> = parameters
             .iter()
             .map(|(name, value)| format!("{}={}", escape::query_word(name), escape::query_word(value)))

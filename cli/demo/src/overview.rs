@@ -13,6 +13,7 @@ use api::nodes::NodeStub;
 use commands::http::ApiClient;
 use commands::output;
 use serde::de::DeserializeOwned;
+use sorting::SliceOrder;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -76,10 +77,10 @@ impl Overview {
             let path = format!("/v1/job/{}/deployment", jobs::SERVICE);
             overview.deployment = ask::<Option<Deployment>>(client, &path).await.flatten();
         }
-        overview.nodes.sort_by(|a, b| a.name.cmp(&b.name));
+        overview.nodes.order_by(|a, b| a.name.cmp(&b.name));
         overview
             .allocs
-            .sort_by(|a, b| (&a.job_id, &a.name, a.create_index).cmp(&(&b.job_id, &b.name, b.create_index)));
+            .order_by(|a, b| (&a.job_id, &a.name, a.create_index).cmp(&(&b.job_id, &b.name, b.create_index)));
         overview
     }
 

@@ -4,6 +4,7 @@ use super::overview::Overview;
 use super::screen::Hints;
 use commands::console::Console;
 use commands::output;
+use sorting::Inserted;
 use std::collections::BTreeSet;
 
 /// Number of recent messages kept above the tables.
@@ -73,7 +74,7 @@ impl Tables {
             }
         }
         let new = all.iter().filter(|line| !self.printed.contains(*line)).cloned().collect();
-        self.printed = all.into_iter().collect();
+        self.printed = all.into_iter().inserted();
         new
     }
 }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt;
 use serde_json::Value;
+use sorting::Inserted;
 use tokio_util::sync::CancellationToken;
 
 use super::cluster::text;
@@ -86,7 +87,7 @@ impl Import<'_> {
         for node in drover.list("/v1/nodes", &[]).await?.iter().filter(|node| node["Status"] == "ready") {
             nodes.entry(text(&node["Name"]).to_owned()).or_default().push(text(&node["ID"]).to_owned());
         }
-        let names = |listed: Vec<Value>| listed.iter().map(|one| text(&one["Name"]).to_owned()).collect();
+        let names = |listed: Vec<Value>| listed.iter().map(|one| text(&one["Name"]).to_owned()).inserted();
         let namespaces = names(drover.list("/v1/namespaces", &[]).await?);
         let pools = names(drover.list("/v1/node/pools", &[]).await?);
         Ok(Target { acls, nodes, places: Places { namespaces, pools } })
@@ -206,7 +207,7 @@ fn follow_renamed_roles(
     ours: &mut BTreeMap<Name, Listed>,
     record: &mut Record,
 ) {
-    let names: BTreeMap<_, _> = theirs.iter().map(|(name, role)| (text(&role.stub["ID"]), name)).collect();
+    let names: BTreeMap<_, _> = theirs.iter().map(|(name, role)| (text(&role.stub["ID"]), name)).inserted();
     let new_name = |role: &Listed| names.get(text(&role.stub["ID"])).copied();
     let renamed = ours.extract_if(.., |name, role| new_name(role).is_some_and(|new| new != name));
     let renamed =

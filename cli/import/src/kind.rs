@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use super::cluster::{Cluster, items, number, text};
 use super::{Error, Name, job, record};
@@ -127,7 +128,7 @@ impl Kind {
         }
         let index = if self == Kind::Job { "JobModifyIndex" } else { "ModifyIndex" };
         let stubs = stubs.into_iter().filter(|stub| stub.is_object() && !self.is_the_clusters_own(stub));
-        Ok(stubs.map(|stub| (self.name(&stub), Listed { index: number(&stub[index]), stub })).collect())
+        Ok(stubs.map(|stub| (self.name(&stub), Listed { index: number(&stub[index]), stub })).inserted())
     }
 
     fn is_the_clusters_own(self, stub: &Value) -> bool {
@@ -220,7 +221,7 @@ impl Kind {
 /// Adds `NodeName` to each stub.
 async fn name_nodes(cluster: &Cluster, stubs: &mut [Value]) -> Result<(), Error> {
     let nodes = cluster.list("/v1/nodes", &[]).await?;
-    let names: BTreeMap<_, _> = nodes.iter().map(|node| (text(&node["ID"]), text(&node["Name"]))).collect();
+    let names: BTreeMap<_, _> = nodes.iter().map(|node| (text(&node["ID"]), text(&node["Name"]))).inserted();
     for stub in stubs.iter_mut().filter(|stub| stub.is_object()) {
         let id = text(&stub["NodeID"]);
         stub["NodeName"] = json!(names.get(id).unwrap_or(&id));

@@ -12,6 +12,7 @@ use client_agent::{
 use config::{Client, Config, END_TASKS_WITH_AGENT, Plugin, Reserved};
 use model::node::{HostNetwork, HostVolume, ReservedResources};
 use runtime::COMPAT_VERSION;
+use sorting::Inserted;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Name of the mock driver in plugin blocks and client options.
@@ -248,7 +249,7 @@ pub(super) fn host_volumes(client: &Client) -> BTreeMap<String, HostVolume> {
         let volume = HostVolume { name: name.clone(), path: own.path.clone(), read_only: own.read_only };
         (name.clone(), volume)
     };
-    client.host_volume.iter().map(volume).collect()
+    client.host_volume.iter().map(volume).inserted()
 }
 
 /// `network_interface` and the host networks with their templates rendered. A template that fails stays as it is, and
@@ -271,7 +272,7 @@ fn networks(client: &Client) -> ((String, BTreeMap<String, HostNetwork>), Vec<St
         };
         (name.clone(), network)
     };
-    ((interface, client.host_network.iter().map(network).collect()), faults)
+    ((interface, client.host_network.iter().map(network).inserted()), faults)
 }
 
 /// `reserved.cores` and `reservable_cores`. A list that cannot be read counts as not set.

@@ -11,6 +11,7 @@ use futures::FutureExt;
 use model::codec::decode;
 use model::{AllocId, AllocUpdate, Allocation, ClientStatus, DesiredStatus, Job, NodeId};
 use proto::v1;
+use sorting::{Inserted, SliceOrder};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
 use workdir::AllocDir;
@@ -91,7 +92,7 @@ pub(crate) fn begin(
     };
     let mut allocs: Vec<_> = restored.allocs.into_iter().collect();
     // Restore predecessors first, because their successors look them up.
-    allocs.sort_by_key(|(_, found)| found.row.as_ref().map_or(0, |row| row.alloc.create_index));
+    allocs.order_by_key(|(_, found)| found.row.as_ref().map_or(0, |row| row.alloc.create_index));
     for (id, found) in allocs {
         allocations.restore(id, found);
     }
@@ -179,7 +180,7 @@ impl Allocations {
             };
             Some((alloc.id.parse::<AllocId>().ok()?, wanted))
         });
-        let desired: BTreeMap<AllocId, DesiredAlloc> = refs.collect();
+        let desired: BTreeMap<AllocId, DesiredAlloc> = refs.inserted();
         if desired.len() != set.allocs.len() {
             // Applying the set would stop the allocations whose ids could not be parsed.
             tracing::error!(index = set.index, "ignoring desired set: invalid allocation id");
@@ -195,7 +196,7 @@ impl Allocations {
         let known = self.entries.iter().filter(|(_, entry)| !entry.forgetting).map(|(id, entry)| {
             (*id, KnownAlloc { alloc_modify_index: entry.alloc_modify_index, stopping: entry.stopping })
         });
-        let actions = reconcile(&self.desired, &known.collect());
+        let actions = reconcile(&self.desired, &known.inserted());
         let mut wanted = Vec::new();
         for (id, action) in actions {
             match action {
@@ -291,11 +292,11 @@ impl Allocations {
         if std::mem::replace(&mut self.swept, true) {
             return;
         }
-        let known = self.desired.keys().chain(self.entries.keys()).copied().collect();
+        let known = self.desired.keys().chain(self.entries.keys()).copied().inserted();
         let drivers = self.context.tasks.drivers.clone();
         self.tracker.spawn(async move { drivers.sweep(&known).await }.boxed());
         let ids = AllocDir::all(&self.context.alloc_dir).into_iter().map(|(id, _)| id);
-        let ids: BTreeSet<_> = ids.chain(self.context.tasks.inputs.csi.mounts.holders()).collect();
+        let ids: BTreeSet<_> = ids.chain(self.context.tasks.inputs.csi.mounts.holders()).inserted();
         for id in
             ids.into_iter().filter(|id| !self.desired.contains_key(id) && !self.entries.contains_key(id))
         {
@@ -401,8 +402,8 @@ impl Allocations {
     }
 
     fn drop_jobs(&mut self) {
-        let used: BTreeSet<JobId> = self.entries.values().map(|entry| entry.job.clone()).collect();
-        let waiting: BTreeSet<JobId> = self.waiting.values().map(JobId::of_alloc).collect();
+        let used: BTreeSet<JobId> = self.entries.values().map(|entry| entry.job.clone()).inserted();
+        let waiting: BTreeSet<JobId> = self.waiting.values().map(JobId::of_alloc).inserted();
         let store = &self.context.tasks.store;
         self.jobs.retain(|id, _| {
             let keep = used.contains(id) || waiting.contains(id);

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use nix::sys::statvfs::statvfs;
+use sorting::SliceOrder;
 use tokio::sync::oneshot;
 
 use crate::alloc::command::AllocCommand;
@@ -30,7 +31,7 @@ pub(crate) async fn watch(context: Arc<AllocContext>, limits: GcLimits) {
         let mut ended = context.registry.all();
         let mut count = ended.len();
         ended.retain(|(_, listing)| may_go(listing, interval.min(SETTLING)));
-        ended.sort_by_cached_key(|(_, listing)| ended_at_ns(listing));
+        ended.order_by_cached_key(|(_, listing)| ended_at_ns(listing));
         while !ended.is_empty()
             && let Some((key, excess)) = limits.exceeded(count, &context.alloc_dir)
         {

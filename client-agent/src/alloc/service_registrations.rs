@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{Allocation, ServiceRegistration};
+use sorting::Inserted;
 use workdir::AllocDir;
 
 use super::network_lease::NetworkLease;
@@ -64,7 +65,7 @@ impl ServiceRegistrations {
         }
         let network = network.current();
         let names = tasks.roles().iter().map(|role| role.name.clone());
-        let up: BTreeSet<String> = names.filter(|task| tasks.is_up(task)).collect();
+        let up: BTreeSet<String> = names.filter(|task| tasks.is_up(task)).inserted();
         let with_services =
             group.tasks.iter().filter(|task| !task.services.is_empty() && up.contains(&task.name));
         let scopes: BTreeMap<_, _> = with_services
@@ -79,7 +80,7 @@ impl ServiceRegistrations {
                 };
                 Some((task.name.clone(), self.scope(&site)?))
             })
-            .collect();
+            .inserted();
         let node = &self.context.node;
         let services = |group: bool| {
             let up =

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::alloc::RestartReport;
+use sorting::Inserted;
 
 use crate::node::store::rows::{RollingRow, Turn};
 use crate::task::lifecycle::Rolling;
@@ -44,7 +45,7 @@ impl RollingRow {
         let owed = tasks.iter().filter(|(_, task)| task.counts.owed);
         self.turn = Some(Turn {
             wanted: self.wanted,
-            restarts: owed.map(|(name, task)| (name.clone(), task.generation)).collect(),
+            restarts: owed.map(|(name, task)| (name.clone(), task.generation)).inserted(),
             crashes: sum(tasks, |task| task.counts.crashes),
         });
     }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use runtime::Mint;
 use simple_dns::rdata::{CNAME, RData};
 use simple_dns::{CLASS, OPCODE, Packet, PacketFlag, QTYPE, Question, RCODE, TYPE};
+use sorting::SliceOrder;
 
 use crate::node::live::LiveNode;
 use crate::task::template_data::TemplateData;
@@ -102,7 +103,7 @@ impl Resolver {
             return None;
         }
         let Some(mut found) = found else { return Some(Reply::new(RCODE::ServerFailure)) };
-        found.sort_by_cached_key(|_| self.mint.below(u64::MAX));
+        found.order_by_cached_key(|_| self.mint.below(u64::MAX));
         Some(records::reply(asked, question, &found, &node))
     }
 }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use runtime::Mint;
+use sorting::{Inserted, SliceOrder};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tonic::transport::{Channel, Endpoint};
@@ -45,7 +46,7 @@ impl Servers {
     pub(super) fn learn(&mut self, servers: &[String]) {
         if !servers.is_empty() {
             // Replace the list, so that removed servers are not tried forever.
-            self.learned = servers.iter().take(SERVERS_MAX).cloned().collect();
+            self.learned = servers.iter().take(SERVERS_MAX).cloned().inserted();
             self.just_learned = true;
         }
     }
@@ -70,7 +71,7 @@ impl Servers {
         }
         let mut shuffled: Vec<(u64, SocketAddr)> =
             addresses.into_iter().map(|address| (self.mint.below(u64::MAX), address)).collect();
-        shuffled.sort_unstable();
+        shuffled.order();
         shuffled.into_iter().map(|(_, address)| address).collect()
     }
 }

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use drivers::Root;
 use model::{Allocation, Node, Task};
+use sorting::Inserted;
 use workdir::TaskDirs;
 
 use super::interpolate::{Budget, Variables};
@@ -24,7 +25,7 @@ pub(crate) fn host_env(denied: &[String]) -> BTreeMap<String, String> {
         let pair = (name.into_string().ok()?, value.into_string().ok()?);
         inherited(&pair.0).then_some(pair)
     });
-    variables.collect()
+    variables.inserted()
 }
 
 /// A part of a generated name: everything but letters, digits, `_` and `.` becomes `_`.
@@ -141,7 +142,7 @@ fn known(
     ]
     .into_iter()
     .map(|(name, value)| (name.to_owned(), value))
-    .collect();
+    .inserted();
     // Task-specific variables do not exist at group level.
     if task.name.is_empty() {
         for name in ["NOMAD_TASK_NAME", "NOMAD_TASK_DIR", "NOMAD_SECRETS_DIR", "NOMAD_ALLOC_DIR"] {
@@ -175,7 +176,7 @@ fn meta(env: &mut BTreeMap<String, String>, alloc: &Allocation, task: &Task, var
     let group = alloc.group().map(|group| &group.meta);
     // Task metadata overrides the group's, which overrides the job's.
     let all: BTreeMap<&String, &String> =
-        alloc.job.meta.iter().chain(group.into_iter().flatten()).chain(&task.meta).collect();
+        alloc.job.meta.iter().chain(group.into_iter().flatten()).chain(&task.meta).inserted();
     let named = variables.with_env(env);
     let waiting = all.into_iter().map(|(key, text)| {
         let key = named.text(key);

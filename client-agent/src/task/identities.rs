@@ -11,6 +11,7 @@ use model::AllocId;
 use model::job::{Task, WorkloadIdentity};
 use proto::v1::SignedIdentity;
 use serde::{Deserialize, Serialize};
+use sorting::Inserted;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 use workdir::{Owner, TaskDirs};
@@ -146,7 +147,7 @@ pub(crate) fn environment(dirs: &TaskDirs, task: &Task) -> BTreeMap<String, Stri
         };
         Some((name, found.token.clone()))
     };
-    wanted(task).filter(|identity| identity.env).filter_map(variable).collect()
+    wanted(task).filter(|identity| identity.env).filter_map(variable).inserted()
 }
 
 /// Renews a task's identities until it is dropped.

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use model::Node;
 use serde_json::Value;
+use sorting::Inserted;
 
 pub(crate) use budget::{Budget, OverBudget};
 
@@ -142,7 +143,7 @@ impl<'a> Variables<'a> {
 
     /// Interpolates every string in a configuration, and the keys of its maps.
     pub(crate) fn config(&self, config: &BTreeMap<String, Value>) -> BTreeMap<String, Value> {
-        config.iter().map(|(key, value)| (key.clone(), self.value(value, 0))).collect()
+        config.iter().map(|(key, value)| (key.clone(), self.value(value, 0))).inserted()
     }
 
     fn value(&self, value: &Value, depth: u32) -> Value {

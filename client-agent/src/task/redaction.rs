@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::TaskEvent;
 use percent_encoding::percent_decode_str;
+use sorting::Inserted;
 
 use super::config::{ConfigInputs, TaskSite};
 use super::{scope, secret_blocks};
@@ -21,7 +22,7 @@ impl Redaction {
         // Messages quote texts, also those that are quoted already.
         let quoted = |text: &str| format!("{text:?}")[1..].strip_suffix('"').unwrap_or_default().to_owned();
         let spellings = |value: String| [quoted(&quoted(&value)), quoted(&value), value.trim().to_owned()];
-        Redaction(values.flat_map(spellings).filter(|text| !text.is_empty()).collect())
+        Redaction(values.flat_map(spellings).filter(|text| !text.is_empty()).inserted())
     }
 
     pub(super) fn text(&self, text: &str) -> String {

@@ -4,6 +4,7 @@ use std::future;
 use std::sync::Arc;
 
 use drivers::Driver;
+use sorting::Inserted;
 
 use super::config::{TaskSite, task_config};
 use super::context::TaskContext;
@@ -38,7 +39,7 @@ pub(crate) fn templates(
         &Budget::default(),
     )
     .registrations;
-    place.services = registered.into_iter().map(|service| service.service_name).collect();
+    place.services = registered.into_iter().map(|service| service.service_name).inserted();
     place.settings = Arc::clone(&context.templates);
     let held = HeldSecrets::new(site.dirs.clone());
     let remotes = Remotes::new(&context.remotes, vault.map(Token::access), Some(held));

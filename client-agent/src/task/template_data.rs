@@ -9,6 +9,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use proto::v1::data_question::About;
 use proto::v1::{Ask, DataQuestion, Told};
+use sorting::Inserted;
 use template::{Lookup, Query};
 use tokio::sync::{Notify, watch};
 
@@ -148,7 +149,7 @@ impl Subscription {
             let by_task = inner.per_task && matches!(query, Query::Variable { .. } | Query::Variables { .. });
             (query, by_task.then(|| self.asker.clone()))
         };
-        let queries: BTreeSet<Asked> = queries.into_iter().map(asked).collect();
+        let queries: BTreeSet<Asked> = queries.into_iter().map(asked).inserted();
         if queries == self.queries {
             return;
         }
@@ -182,7 +183,7 @@ impl Subscription {
     pub(crate) fn told(&self) -> BTreeMap<Query, Arc<Told>> {
         let inner = self.answers.inner.lock();
         let told = |query: &Asked| Some((query.0.clone(), inner.by_query.get(query)?.told.clone()?));
-        self.queries.iter().filter_map(told).collect()
+        self.queries.iter().filter_map(told).inserted()
     }
 
     /// Waits until a result changes.

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use model::job::VAULT_IDENTITY;
 use runtime::Backoff;
+use sorting::Inserted;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
@@ -199,7 +200,7 @@ pub(crate) fn environment(vault: Option<&Vault>, site: &TaskSite) -> BTreeMap<St
     let Some((block, vault)) = block.zip(vault) else { return BTreeMap::new() };
     let variables =
         [("VAULT_TOKEN".to_owned(), saved(site)), ("VAULT_NAMESPACE".to_owned(), vault.namespace(block))];
-    variables.into_iter().filter(|(_, value)| !value.is_empty()).collect()
+    variables.into_iter().filter(|(_, value)| !value.is_empty()).inserted()
 }
 
 fn saved(site: &TaskSite) -> String {

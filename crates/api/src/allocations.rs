@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use model::job::Dns;
 use model::job::defaults::DEFAULT_PORT_NETWORK;
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use crate::evaluations::Metric;
 use crate::job::Job;
@@ -391,8 +392,8 @@ impl From<&model::Allocation> for Allocated {
             Some(json!({ "Hook": lifecycle.hook, "Sidecar": lifecycle.sidecar }))
         };
         Allocated {
-            tasks: resources.tasks.iter().map(|(name, given)| (name.clone(), task(given))).collect(),
-            task_lifecycles: resources.tasks.keys().map(|name| (name.clone(), lifecycle(name))).collect(),
+            tasks: resources.tasks.iter().map(|(name, given)| (name.clone(), task(given))).inserted(),
+            task_lifecycles: resources.tasks.keys().map(|name| (name.clone(), lifecycle(name))).inserted(),
             shared: Shared {
                 disk_mb: resources.disk_mb,
                 networks: legacy::networks(alloc),
@@ -404,7 +405,7 @@ impl From<&model::Allocation> for Allocated {
 
 fn task_states(alloc: &model::Allocation) -> Option<BTreeMap<String, TaskState>> {
     let states = alloc.task_states.iter().map(|(task, state)| (task.clone(), TaskState::from(state)));
-    (!alloc.task_states.is_empty()).then(|| states.collect())
+    (!alloc.task_states.is_empty()).then(|| states.inserted())
 }
 
 fn preempted(alloc: &model::Allocation) -> Option<Vec<String>> {

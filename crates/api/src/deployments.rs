@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use sorting::Inserted;
+
 use crate::shape::shape;
 use crate::time::rfc3339_or_null;
 
@@ -73,7 +75,7 @@ impl From<&model::Deployment> for Deployment {
             job_spec_modify_index: deployment.job_spec_modify_index,
             job_create_index: deployment.job_create_index,
             is_multiregion: !deployment.rollout_id.is_nil(),
-            task_groups: groups.collect(),
+            task_groups: groups.inserted(),
             status: deployment.status.as_str().to_owned(),
             status_description: deployment.status_description.clone(),
             eval_priority: deployment.eval_priority,

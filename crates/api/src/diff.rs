@@ -8,6 +8,7 @@ mod list;
 mod text;
 
 use serde_json::Value;
+use sorting::SliceOrder;
 
 use crate::job::Job;
 use crate::shape::shape;
@@ -230,7 +231,7 @@ fn addresses(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<Obj
 
 fn fields(old: &Texts, new: &Texts, context: bool) -> Vec<FieldDiff> {
     let mut names: Vec<&String> = old.0.keys().chain(new.0.keys()).collect();
-    names.sort();
+    names.order();
     names.dedup();
     names.into_iter().filter_map(|name| field(name, old.get(name), new.get(name), context)).collect()
 }

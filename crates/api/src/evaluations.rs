@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use model::eval::DesiredUpdates;
 use model::job::{Numa, RequestedDevice};
 use serde_json::Value;
+use sorting::Inserted;
 
 use crate::allocations::{AllocStub, legacy};
 use crate::shape::shape;
@@ -186,7 +187,7 @@ shape! {
 impl From<&model::Evaluation> for Evaluation {
     fn from(eval: &model::Evaluation) -> Self {
         let failed = || {
-            eval.failed_tg_allocs.iter().map(|(group, metric)| (group.clone(), (&**metric).into())).collect()
+            eval.failed_tg_allocs.iter().map(|(group, metric)| (group.clone(), (&**metric).into())).inserted()
         };
         Evaluation {
             id: eval.id.text(),
@@ -216,7 +217,7 @@ impl From<&model::Evaluation> for Evaluation {
             quota_limit_reached: eval.quota_limit_reached.clone(),
             plan_annotations: eval.plan_annotations.as_ref().map(Annotations::from),
             queued_allocations: (!eval.queued_allocations.is_empty())
-                .then(|| eval.queued_allocations.clone().into_iter().collect()),
+                .then(|| eval.queued_allocations.clone().into_iter().inserted()),
             snapshot_index: eval.snapshot_index,
             create_index: eval.create_index,
             modify_index: eval.modify_index,
@@ -272,7 +273,7 @@ impl From<&model::AllocMetric> for Metric {
             allocation_time: metric.allocation_time_ns,
             coalesced_failures: metric.coalesced_failures,
             resources_exhausted: (!metric.resources_exhausted.is_empty()).then(|| {
-                metric.resources_exhausted.iter().map(|(task, asked)| (task.clone(), asked.into())).collect()
+                metric.resources_exhausted.iter().map(|(task, asked)| (task.clone(), asked.into())).inserted()
             }),
             ..Metric::default()
         }
@@ -296,6 +297,6 @@ impl From<&BTreeMap<String, DesiredUpdates>> for Annotations {
             reschedule_later: updates.reschedule_later,
         };
         let desired = groups.iter().map(|(group, updates)| (group.clone(), convert(updates)));
-        Annotations { desired_tg_updates: desired.collect(), preempted_allocs: None }
+        Annotations { desired_tg_updates: desired.inserted(), preempted_allocs: None }
     }
 }

@@ -5,6 +5,7 @@ pub mod resources;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use crate::shape::shape;
 use crate::time::rfc3339;
@@ -187,7 +188,7 @@ impl NodeStub {
     pub fn new(node: &model::Node, resources: bool, os: bool) -> Self {
         let name = || node.attributes.get("os.name").map(|name| ("os.name".to_owned(), name.clone()));
         NodeStub {
-            attributes: os.then(|| name().into_iter().collect()),
+            attributes: os.then(|| name().into_iter().inserted()),
             node_resources: resources.then(|| node_resources(node)),
             reserved_resources: resources.then(|| reserved_resources(node)),
             ..NodeStub::from(node)
@@ -266,7 +267,7 @@ impl From<&model::Node> for Node {
 fn host_volumes(node: &model::Node) -> BTreeMap<String, Value> {
     let id = |name: &str| node.dynamic_volumes.get(name).map_or("", |volume| &volume.id);
     let volume = |volume: &model::node::HostVolume| json!({ "ID": id(&volume.name), "Name": volume.name, "Path": volume.path, "ReadOnly": volume.read_only });
-    node.host_volumes.iter().map(|(name, own)| (name.clone(), volume(own))).collect()
+    node.host_volumes.iter().map(|(name, own)| (name.clone(), volume(own))).inserted()
 }
 
 fn drivers(node: &model::Node) -> BTreeMap<String, Driver> {
@@ -277,7 +278,7 @@ fn drivers(node: &model::Node) -> BTreeMap<String, Driver> {
         health_description: info.health_description.clone(),
         update_time: rfc3339(info.update_time_ns),
     };
-    node.drivers.iter().map(|(name, info)| (name.clone(), driver(info))).collect()
+    node.drivers.iter().map(|(name, info)| (name.clone(), driver(info))).inserted()
 }
 
 fn networks(node: &model::Node) -> Value {
@@ -324,7 +325,7 @@ fn devices(node: &model::Node) -> Option<Vec<Value>> {
         let attributes = device.attributes.iter().map(|(name, text)| (name, json!({ "String": text })));
         json!({
             "Vendor": device.vendor, "Type": device.kind, "Name": device.name,
-            "Attributes": attributes.collect::<BTreeMap<_, _>>(),
+            "Attributes": attributes.inserted::<BTreeMap<_, _>>(),
             "Instances": device.instances.iter().map(instance).collect::<Vec<_>>(),
         })
     };

@@ -7,6 +7,7 @@ use crate::evaluations::{Annotations, Evaluation, Metric};
 use crate::job::Job;
 use crate::shape::shape;
 use model::eval::DesiredUpdates;
+use sorting::Inserted;
 
 shape! {
     /// A job to try out.
@@ -78,7 +79,7 @@ fn counts(updates: &DesiredUpdates) -> BTreeMap<String, u64> {
         ("in-place update", updates.in_place_update),
         ("create/destroy update", updates.destructive_update),
     ];
-    named.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name.to_owned(), count)).collect()
+    named.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name.to_owned(), count)).inserted()
 }
 
 /// The effect of a task's change on its allocations, derived from the diff.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use model::codec::encode;
 use model::quota::{Amounts, DEVICE, Quota};
+use sorting::{Inserted, SliceOrder};
 
 use crate::namespaces::hash;
 use crate::shape::shape;
@@ -85,7 +86,7 @@ impl From<&Quota> for QuotaSpec {
             .chain([quota])
             .filter_map(|quota| shown(quota, |_, own| limits::as_written(own)))
             .collect();
-        limits.sort_by(|one, other| one.region.cmp(&other.region));
+        limits.order_by(|one, other| one.region.cmp(&other.region));
         QuotaSpec {
             create_index: quota.create_index,
             description: quota.description.clone(),
@@ -101,12 +102,12 @@ impl QuotaUsage {
     pub fn new(quota: &Quota, modify_index: u64, used: impl Fn(Option<&str>) -> Amounts) -> Self {
         let usage = shown(quota, |pool, limits| {
             // Devices are listed as in the limits, used or not.
-            let mut amounts: Amounts = limits.keys().map(|dimension| (dimension.clone(), 0)).collect();
+            let mut amounts: Amounts = limits.keys().map(|dimension| (dimension.clone(), 0)).inserted();
             amounts.extend(used(pool));
             amounts.retain(|dimension, _| !dimension.starts_with(DEVICE) || limits.contains_key(dimension));
             amounts
         });
-        let used = usage.into_iter().map(|usage| (usage.hash.clone().unwrap_or_default(), usage)).collect();
+        let used = usage.into_iter().map(|usage| (usage.hash.clone().unwrap_or_default(), usage)).inserted();
         QuotaUsage { create_index: quota.create_index, modify_index, name: quota.name.clone(), used }
     }
 }

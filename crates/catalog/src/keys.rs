@@ -6,6 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use model::Variable;
 use serde_json::{Value, json};
+use sorting::Inserted;
 use state::State;
 
 use crate::{ConsulResponse, Query};
@@ -23,7 +24,7 @@ pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query
         items.iter().map(move |(item, value)| (format!("{}/{item}", variable.path), (*variable, value)))
     });
     let found: BTreeMap<_, _> =
-        all.filter(|(own, _)| own == key || is_prefix(query) && own.starts_with(key)).collect();
+        all.filter(|(own, _)| own == key || is_prefix(query) && own.starts_with(key)).inserted();
     let Some((_, first)) = found.values().next() else { return ConsulResponse::text(404, "") };
     if query.has("keys") {
         let end = |own: &str, separator: &str| {
@@ -32,7 +33,7 @@ pub fn answer(opened: &[(&Variable, BTreeMap<String, String>)], key: &str, query
         let length =
             |own: &str| query.get("separator").and_then(|separator| end(own, separator)).unwrap_or(own.len());
         return ConsulResponse::json(json!(
-            found.keys().map(|own| &own[..length(own)]).collect::<BTreeSet<_>>()
+            found.keys().map(|own| &own[..length(own)]).inserted::<BTreeSet<_>>()
         ));
     }
     if query.has("raw") && !is_prefix(query) {

@@ -5,20 +5,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::Node;
 use model::service_registration::Health;
 use serde_json::{Value, json};
+use sorting::{Inserted, SliceOrder};
 
 use crate::{Catalog, ConsulResponse, Instance, Query, shapes};
 
 impl<'a> Catalog<'a> {
     pub(crate) fn datacenters(&self) -> Value {
         let nodes = self.state.nodes().map(|node| &**node).filter(|_| self.sees_nodes).chain(self.local);
-        json!(nodes.map(|node| &node.datacenter).collect::<BTreeSet<_>>())
+        json!(nodes.map(|node| &node.datacenter).inserted::<BTreeSet<_>>())
     }
 
     /// Consul has one node of each name, so a node that is down gives way to its successor.
     pub(crate) fn nodes(&self, query: &Query) -> impl Iterator<Item = &'a Node> + use<'a> {
         let all = self.state.nodes().map(|node| &**node);
         let mut nodes: Vec<_> = all.filter(|node| self.sees_nodes && self.selects(node, query)).collect();
-        nodes.sort_by_key(|node| (&node.name, node.is_unreachable()));
+        nodes.order_by_key(|node| (&node.name, node.is_unreachable()));
         nodes.dedup_by(|later, first| later.name == first.name && later.is_unreachable());
         nodes.into_iter()
     }
@@ -34,7 +35,7 @@ impl<'a> Catalog<'a> {
             Some("_agent") => self.local.map(|node| node.name.as_str()),
             name => name,
         };
-        found.sort_by_key(|one| (near != Some(&one.node.name), &one.node.name, &one.service.id));
+        found.order_by_key(|one| (near != Some(&one.node.name), &one.node.name, &one.service.id));
         found.into_iter()
     }
 
@@ -81,7 +82,7 @@ impl<'a> Catalog<'a> {
 
     pub(crate) fn checks_in_state(&self, wanted: &str, query: &Query) -> Result<Value, ConsulResponse> {
         let nodes = self.nodes(query).chain(self.instances(query).map(|one| one.node));
-        let nodes: BTreeMap<_, _> = nodes.map(|node| (node.id, node)).collect();
+        let nodes: BTreeMap<_, _> = nodes.map(|node| (node.id, node)).inserted();
         let all =
             self.instances(query).flat_map(shapes::checks).chain(nodes.into_values().map(shapes::node_check));
         query.select(all.filter(|check| wanted == "any" || check["Status"] == wanted)).map(Value::from)

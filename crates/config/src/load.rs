@@ -8,6 +8,7 @@ use super::findings::Findings;
 use super::node::Node;
 use super::{Config, ConfigError, Written, hcl, merge, unsupported};
 use serde::Deserialize;
+use sorting::SliceOrder;
 use std::path::{Path, PathBuf};
 
 /// A configuration file larger than this is refused, in bytes.
@@ -110,7 +111,7 @@ fn expand(path: &Path) -> Result<Vec<PathBuf>, ConfigError> {
             files.push(file);
         }
     }
-    files.sort();
+    files.order();
     Ok(files)
 }
 

@@ -4,6 +4,8 @@
 
 use std::collections::BTreeMap;
 
+use sorting::Inserted;
+
 /// A value and the line it starts on; line 0 means that the syntax did not say (JSON).
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Node {
@@ -41,7 +43,7 @@ impl Node {
             serde_json::Value::String(s) => Value::Text(s),
             serde_json::Value::Array(items) => Value::List(items.into_iter().map(Node::from_json).collect()),
             serde_json::Value::Object(map) => {
-                Value::Block(map.into_iter().map(|(k, v)| (k, Node::from_json(v))).collect())
+                Value::Block(map.into_iter().map(|(k, v)| (k, Node::from_json(v))).inserted())
             }
         };
         Node { line: 0, value }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde_json::Value;
+use sorting::Inserted;
 
 /// Values by their dotted key, such as `client.meta.rack`. They may be secret, so nothing shows them.
 #[derive(Clone, Default)]
@@ -28,7 +29,7 @@ impl Written {
     /// The keys that only one of the two sets, or that differ in their value.
     pub fn changed<'a>(&'a self, later: &'a Written) -> BTreeSet<&'a str> {
         let keys = self.0.keys().chain(later.0.keys());
-        keys.filter(|key| self.0.get(*key) != later.0.get(*key)).map(String::as_str).collect()
+        keys.filter(|key| self.0.get(*key) != later.0.get(*key)).map(String::as_str).inserted()
     }
 }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use model::id::{EvalId, NodeId};
 use model::{EvalStatus, Evaluation, Trigger};
+use sorting::Inserted;
 use state::VOLUMES_CLASS;
 
 use crate::redelivery::RedeliveryQueue;
@@ -41,7 +42,7 @@ impl BlockedEvals {
     /// `freed` is the state's record of capacity freed before index `since`.
     pub fn new<'a>(freed: impl Iterator<Item = (&'a str, u64)>, since: u64) -> Self {
         BlockedEvals {
-            freed: freed.map(|(class, index)| (class.to_owned(), index)).collect(),
+            freed: freed.map(|(class, index)| (class.to_owned(), index)).inserted(),
             since,
             quotas_index: since,
             ..Self::default()

@@ -10,6 +10,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::region::{Departure, REGIONS_MAX, Region, SERVERS_MAX};
+use sorting::Inserted;
 
 pub use liveness::{FAILED_MS, SILENT_MS, Status};
 
@@ -143,7 +144,7 @@ impl Directory {
             known.heard_ms.keys().map(move |address| (name.clone(), address.clone()))
         });
         let hinted = self.hints.iter().filter(|(_, given_ms)| now_ms < **given_ms + HINT_MS);
-        known.chain(hinted.map(|(place, _)| place.clone())).collect()
+        known.chain(hinted.map(|(place, _)| place.clone())).inserted()
     }
 }
 
@@ -167,6 +168,6 @@ impl Known {
             self.region.servers.iter().filter(|server| !self.region.departed.contains_key(&server.name));
         let time =
             |address: &String| (address.clone(), self.heard_ms.get(address).copied().unwrap_or(now_ms));
-        self.heard_ms = staying.map(|server| time(&server.rpc_addr)).collect();
+        self.heard_ms = staying.map(|server| time(&server.rpc_addr)).inserted();
     }
 }

@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 
 use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, JobType, Node};
+use sorting::Inserted;
 use state::{MoveSteps, State};
 
 /// The drain progress for the leader to write.
@@ -37,7 +38,7 @@ pub struct Drainer {
 impl Drainer {
     /// Loads all active drains from the state.
     pub fn new(state: &State) -> Self {
-        Drainer { nodes: state.nodes().filter(|node| node.drain.is_some()).map(|node| node.id).collect() }
+        Drainer { nodes: state.nodes().filter(|node| node.drain.is_some()).map(|node| node.id).inserted() }
     }
 
     /// Records a node's current state.
@@ -106,7 +107,7 @@ fn of_service(state: &State, key: &JobKey, now_ns: i64, steps: &mut MoveSteps) -
     let allocs: Vec<&Allocation> = state.allocs_of_job(key).map(|alloc| &**alloc).collect();
     let known = steps.cancel.len();
     moves::settle(state, job, &allocs, now_ns, steps);
-    let cancelled: BTreeSet<AllocId> = steps.cancel[known..].iter().copied().collect();
+    let cancelled: BTreeSet<AllocId> = steps.cancel[known..].iter().copied().inserted();
     let is_drained = |alloc: &Allocation| state.is_on_draining_node(alloc);
     let is_due = |alloc: &Allocation| {
         is_drained(alloc)

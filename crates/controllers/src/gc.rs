@@ -5,6 +5,7 @@ mod row_clock;
 use std::collections::BTreeSet;
 
 use model::{Allocation, Evaluation, FeatureLevel, JobType};
+use sorting::Inserted;
 use state::{Collect, State};
 
 pub use row_clock::Ages;
@@ -50,7 +51,7 @@ pub fn candidates(state: &State, ages: &Ages, thresholds: &Thresholds) -> Collec
     // A drain follows each allocation that it has moved to that allocation's successors.
     let draining = state.nodes().filter(|node| node.drain.is_some());
     let moving: BTreeSet<_> =
-        draining.flat_map(|node| state.allocs_of_node(node.id)).map(|own| own.job_key()).collect();
+        draining.flat_map(|node| state.allocs_of_node(node.id)).map(|own| own.job_key()).inserted();
     let followed = |alloc: &Allocation| !moving.is_empty() && moving.contains(&alloc.job_key());
     let allocs =
         state.allocs().filter(|alloc| old_alloc(alloc) && !state.needs_alloc(alloc) && !followed(alloc));

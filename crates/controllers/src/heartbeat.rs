@@ -7,6 +7,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::NodeId;
+use sorting::Inserted;
 
 use self::mass_silence::MassSilence;
 
@@ -59,7 +60,7 @@ impl Heartbeats {
         down: impl Iterator<Item = NodeId>,
         now_ms: u64,
     ) -> Self {
-        let mut heartbeats = Heartbeats { times, down: down.collect(), ..Heartbeats::default() };
+        let mut heartbeats = Heartbeats { times, down: down.inserted(), ..Heartbeats::default() };
         for node in ready {
             heartbeats.renew(node, now_ms, times.failover_ms.max(times.silence_ms()));
         }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::id::NodeId;
 use model::{AllocatedResources, Evaluation, FeatureLevel, Plan, PlanResult};
+use sorting::Inserted;
 use state::{Command, Outcome, Refusal, State};
 
 /// The command to propose for a scheduler decision.
@@ -51,12 +52,12 @@ pub fn done(outcome: Outcome, trimmed: usize) -> Result<bool, Refusal> {
 /// Removes placements that cannot be applied and returns their nodes.
 pub fn trim(state: &State, plan: &mut Plan) -> Vec<NodeId> {
     if state.job_version(&plan.job, plan.job_create_index, plan.job_version).is_none() {
-        let nodes: BTreeSet<_> = plan.placements.drain(..).map(|placement| placement.node_id).collect();
+        let nodes: BTreeSet<_> = plan.placements.drain(..).map(|placement| placement.node_id).inserted();
         return nodes.into_iter().collect();
     }
     let preempted = plan.placements.iter().flat_map(|placement| &placement.preempted);
     let stopped: BTreeSet<_> =
-        plan.stops.iter().map(|stop| &stop.alloc_id).chain(preempted).copied().collect();
+        plan.stops.iter().map(|stop| &stop.alloc_id).chain(preempted).copied().inserted();
     let mut by_node: BTreeMap<NodeId, Vec<AllocatedResources>> = BTreeMap::new();
     for placement in &plan.placements {
         let job = state.job_of_placement(plan, placement);
@@ -71,8 +72,11 @@ pub fn trim(state: &State, plan: &mut Plan) -> Vec<NodeId> {
         };
         state.node_takes(node, &stopped, new.iter()).is_ok()
     };
-    let refused: BTreeSet<NodeId> =
-        by_node.iter().filter(|(node_id, new)| !takes(**node_id, new)).map(|(node_id, _)| *node_id).collect();
+    let refused: BTreeSet<NodeId> = by_node
+        .iter()
+        .filter(|(node_id, new)| !takes(**node_id, new))
+        .map(|(node_id, _)| *node_id)
+        .inserted();
     plan.placements.retain(|placement| !refused.contains(&placement.node_id));
     refused.into_iter().collect()
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::acl::Object;
+use sorting::Inserted;
 use state::State;
 use state::shared::{Shared, SharedKey, SharedKind};
 
@@ -29,7 +30,7 @@ pub fn plan(state: &State, told: &Told, open: impl Fn(&SharedKey, Shared) -> Str
         stages.entry((phase, order)).or_default().push((key.clone(), original.cloned()));
     };
     let claims: BTreeMap<_, _> =
-        told.iter().filter_map(|(key, original)| Some((claim(&original.as_ref()?.object)?, key))).collect();
+        told.iter().filter_map(|(key, original)| Some((claim(&original.as_ref()?.object)?, key))).inserted();
     let is_claimed =
         |key, own: &Shared| claim(own).and_then(|own| claims.get(&own)).is_some_and(|by| *by != key);
     for (key, original) in told {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use sorting::Inserted;
+
 use super::config_reader::{ConfigError, ConfigReader};
 
 /// The default capabilities of isolated tasks, and the default of `allow_caps`.
@@ -44,7 +46,7 @@ impl CapabilityRequest {
     /// Reads `cap_add` and `cap_drop`.
     pub(crate) fn read(reader: &ConfigReader) -> Result<Self, ConfigError> {
         let names = |option: &str| -> Result<BTreeSet<String>, ConfigError> {
-            Ok(reader.texts(option)?.iter().map(|name| plain(name)).collect())
+            Ok(reader.texts(option)?.iter().map(|name| plain(name)).inserted())
         };
         Ok(CapabilityRequest { added: names("cap_add")?, dropped: names("cap_drop")? })
     }
@@ -58,7 +60,7 @@ impl CapabilityRequest {
         }
         let dropped = |name: &str| self.dropped.contains(name) || self.dropped.contains("all");
         let kept = usual.iter().filter(|name| allows(name) && !dropped(name)).map(|name| (*name).to_owned());
-        Ok(kept.chain(self.added.iter().cloned()).collect())
+        Ok(kept.chain(self.added.iter().cloned()).inserted())
     }
 }
 

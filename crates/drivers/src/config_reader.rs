@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use model::go_duration;
 use serde_json::{Map, Value};
+use sorting::Inserted;
 use strsim::levenshtein;
 
 /// Maximum edit distance for suggesting an option.
@@ -193,7 +194,7 @@ impl ConfigReader {
         let Some(objects) = self.objects(option) else { return self.wrong(option, "a block") };
         let at = format!("{}: {option}", self.at);
         let block = |object: &Map<String, Value>| {
-            let config = object.iter().map(|(name, value)| (name.clone(), value.clone())).collect();
+            let config = object.iter().map(|(name, value)| (name.clone(), value.clone())).inserted();
             ConfigReader::open(&at, &config, known, &[])
         };
         objects.into_iter().map(block).collect()

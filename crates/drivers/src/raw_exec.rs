@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
+use sorting::Inserted;
 use supervisor::cgroups::Cgroups;
 use supervisor::wire::Launch;
 
@@ -77,7 +78,7 @@ fn allowed(env: &BTreeMap<String, String>, denied: &[&[String]]) -> BTreeMap<Str
         (None, None) => name == pattern,
     };
     let allowed = |name: &str| !denied.iter().copied().flatten().any(|pattern| fits(name, pattern));
-    env.iter().filter(|(name, _)| allowed(name)).map(|(name, value)| (name.clone(), value.clone())).collect()
+    env.iter().filter(|(name, _)| allowed(name)).map(|(name, value)| (name.clone(), value.clone())).inserted()
 }
 
 impl Program for RawExec {

@@ -6,6 +6,7 @@ mod json;
 use std::rc::Rc;
 
 use gotext::budget::{self, Amount, Stop};
+use sorting::SliceOrder;
 
 use crate::eval::scope::Scope;
 use crate::eval::{Env, Out};
@@ -218,6 +219,6 @@ fn admit_block(kind: &str, labels: &[(String, Range)]) -> Result<(), Stop> {
 fn hint_any(given: &str, shape: &Shape<'_>) -> String {
     let mut names: Vec<&str> = shape.attributes.iter().map(|(name, _)| *name).collect();
     names.extend(shape.blocks.iter().map(|(name, _)| *name));
-    names.sort_unstable();
+    names.order();
     closest(given, names).map(|name| format!(" Did you mean {name:?}?")).unwrap_or_default()
 }

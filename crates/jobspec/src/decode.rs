@@ -10,6 +10,7 @@ mod scaling;
 
 use gotext::budget;
 use serde_json::{Map, Value as Json};
+use sorting::SliceOrder;
 
 use crate::body::{Block, Body, Content, Shape};
 use crate::eval::{Env, Out};
@@ -77,8 +78,8 @@ fn shape_of(schema: &Schema) -> Shape<'static> {
             attributes.push((sub.name, false));
         }
     }
-    attributes.sort_unstable();
-    blocks.sort_unstable();
+    attributes.order();
+    blocks.order();
     Shape { attributes, blocks, dynamic: true, quiet }
 }
 

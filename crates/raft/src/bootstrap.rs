@@ -13,6 +13,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::error::{InitializeError, RaftError};
+use sorting::Inserted;
 
 use self::formation::Step;
 use crate::inner::Inner;
@@ -106,7 +107,7 @@ async fn form_or_adopt(inner: &Inner) {
         .filter_map(|peer| peer.direct)
         .filter(Direct::is_fresh)
         .filter_map(|direct| direct.cluster)
-        .collect();
+        .inserted();
     if clusters.len() > 1 {
         if inner.may_log(inner.me.id) {
             tracing::error!(?clusters, "the seeds are of different clusters; this server joins none");
@@ -143,7 +144,7 @@ fn make_promise(inner: &Inner, set: &[u64]) {
         .into_iter()
         .chain([inner.me.clone()])
         .map(|member| (member.id, member))
-        .collect();
+        .inserted();
     let members: Option<Vec<Member>> = set.iter().map(|id| known.get(id).cloned()).collect();
     let Some(members) = members else { return };
     match inner.identity.make_promise(&members) {
@@ -157,7 +158,7 @@ async fn initialize(inner: &Inner) {
     let Some(promise) = inner.identity.promise() else {
         return;
     };
-    let members: BTreeMap<u64, Member> = promise.into_iter().map(|member| (member.id, member)).collect();
+    let members: BTreeMap<u64, Member> = promise.into_iter().map(|member| (member.id, member)).inserted();
     match inner.core.initialize(members).await {
         // Not allowed means that a log or a vote is there: the cluster began before a restart.
         Ok(()) | Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use model::FeatureLevel;
+use sorting::SliceOrder;
 
 use crate::bootstrap::greet;
 use crate::inner::Inner;
@@ -51,7 +52,7 @@ pub(crate) fn members_below(inner: &Inner, level: FeatureLevel) -> Vec<String> {
     let current = members.into_iter().map(|one| if one.id == inner.me.id { inner.me.clone() } else { one });
     let mut names: Vec<String> =
         current.filter(|one| one.feature_level() < level).map(|one| one.name).collect();
-    names.sort();
+    names.order();
     names
 }
 
@@ -78,7 +79,7 @@ pub(crate) async fn agree(inner: &Inner, level: FeatureLevel) -> Result<(), Leve
         let asked =
             others.map(async |member| (!confirms(inner, member, level).await).then(|| member.name.clone()));
         let mut silent: Vec<String> = futures::future::join_all(asked).await.into_iter().flatten().collect();
-        silent.sort();
+        silent.order();
         if !silent.is_empty() {
             return Err(LevelError::Silent(silent));
         }

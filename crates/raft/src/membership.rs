@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use openraft::ChangeMembers;
 use openraft::error::{ChangeMembershipError, ClientWriteError, RaftError};
+use sorting::Inserted;
 use tokio::sync::MutexGuard;
 use tokio::time::Instant;
 use tonic::Status;
@@ -150,13 +151,13 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     }
     let members = members_of(&inner.core.metrics().borrow());
     let replaced: BTreeSet<u64> =
-        members.iter().filter(|old| old.name == member.name && old.id != id).map(|old| old.id).collect();
+        members.iter().filter(|old| old.name == member.name && old.id != id).map(|old| old.id).inserted();
     let votes = members.iter().any(|member| member.id == id && member.voter);
     if !votes && !caught_up(inner, id).await {
         return Ok(false);
     }
-    let voters: BTreeSet<u64> = members.iter().filter(|old| old.voter).map(|old| old.id).collect();
-    let mut wanted: BTreeSet<u64> = voters.difference(&replaced).copied().collect();
+    let voters: BTreeSet<u64> = members.iter().filter(|old| old.voter).map(|old| old.id).inserted();
+    let mut wanted: BTreeSet<u64> = voters.difference(&replaced).copied().inserted();
     wanted.insert(id);
     if wanted != voters {
         tracing::info!(server = member.name, id, ?replaced, "a server becomes a voter");
@@ -166,7 +167,7 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
         .iter()
         .filter(|old| replaced.contains(&old.id))
         .map(|old| old.id)
-        .collect();
+        .inserted();
     if !left.is_empty() {
         within(inner.core.change_membership(ChangeMembers::RemoveNodes(left), false)).await?;
     }
@@ -252,7 +253,7 @@ async fn take_out(inner: &Inner, id: u64) -> Result<Member, MemberError> {
     let members = members_of(&inner.core.metrics().borrow());
     let member = members.iter().find(|member| member.id == id).ok_or(MemberError::Unknown(id))?;
     let voters: BTreeSet<u64> =
-        members.iter().filter(|member| member.voter && member.id != id).map(|member| member.id).collect();
+        members.iter().filter(|member| member.voter && member.id != id).map(|member| member.id).inserted();
     if !member.voter {
         within(inner.core.change_membership(ChangeMembers::RemoveNodes([id].into()), false)).await?;
     } else if voters.is_empty() {

@@ -9,6 +9,7 @@ use std::path::Path;
 use disk::Disk;
 use openraft::{EntryPayload, Membership};
 use sha2::{Digest, Sha256};
+use sorting::Inserted;
 use wal::{Position, VoteRecord, Wal};
 
 use crate::identity::Identity;
@@ -43,7 +44,7 @@ pub(crate) async fn recover(
     let survivors = peers_file::read(&bytes, &known, identity.server_id()).map_err(io::Error::other)?;
     identity.begin_recovery(&fingerprint(&survivors)).map_err(io::Error::other)?;
     let names: Vec<String> = survivors.values().map(|member| member.name.clone()).collect();
-    let new = Membership::new(vec![survivors.keys().copied().collect()], survivors);
+    let new = Membership::new(vec![survivors.keys().copied().inserted()], survivors);
     let term = vote.map_or(0, |vote| vote.term).max(last.term) + 1;
     let raised = *vote.insert(VoteRecord { term, node: identity.server_id(), committed: false });
     wait(|done| wal.save_vote(raised, done)).await?;

@@ -7,6 +7,7 @@ use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use openraft::Membership;
 use serde::Serialize;
+use sorting::Inserted;
 use tonic::Status;
 
 use crate::member::Member;
@@ -32,7 +33,7 @@ impl Voters {
     /// The voters of `membership`, which `me` may be one of.
     pub(crate) fn of(membership: &Membership<u64, Member>, me: u64) -> Voters {
         let quorums = membership.get_joint_config().clone();
-        let voters: BTreeSet<u64> = membership.voter_ids().collect();
+        let voters: BTreeSet<u64> = membership.voter_ids().inserted();
         let others = membership.nodes().filter(|(id, _)| **id != me && voters.contains(id));
         Voters { me, quorums, others: others.map(|(id, node)| (*id, node.rpc_addr.clone())).collect() }
     }

@@ -19,6 +19,7 @@ pub use statics::{Events, Timer, Timing};
 pub use statsd::{Dialect, Measurement, StatsdLines};
 
 use parking_lot::RwLock;
+use sorting::Inserted;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -193,7 +194,7 @@ impl Metrics {
 }
 
 fn key(name: &str, labels: &[(&str, &str)]) -> Key {
-    let labels = labels.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
+    let labels = labels.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).inserted();
     Key { name: name.to_owned(), labels }
 }
 

@@ -19,6 +19,7 @@ use model::id::Seed;
 use model::metric::NodeScore;
 use model::resources::Assigned;
 use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Job, JobType, NodeId, TaskGroup};
+use sorting::Inserted;
 use state::State;
 use uuid::Uuid;
 
@@ -110,7 +111,7 @@ fn explain_group(state: &State, job: &Job, group: &TaskGroup, seed: Seed) -> Gro
     stack.enter_group(group);
     // With `per_alloc`, the nodes depend on which allocation is missing.
     let live = state.allocs_of_job(&key).filter(|own| own.task_group == group.name && !own.terminal());
-    let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).collect();
+    let taken: BTreeSet<u64> = live.filter_map(|own| own.index()).inserted();
     let index = (0..group.count.unsigned_abs()).find(|index| !taken.contains(index)).unwrap_or(0);
     // Room on a node that has its allocation already is of no use to a system job.
     let served = served_nodes(state, job, group);
@@ -148,7 +149,7 @@ fn served_nodes(state: &State, job: &Job, group: &TaskGroup) -> BTreeSet<NodeId>
         let is_done = own.client_status == ClientStatus::Complete && own.desired_status == DesiredStatus::Run;
         own.task_group == group.name && (!own.terminal() || batch(job) && is_done)
     };
-    state.allocs_of_job(&job.key()).filter(|own| everywhere && serves(own)).map(|own| own.node_id).collect()
+    state.allocs_of_job(&job.key()).filter(|own| everywhere && serves(own)).map(|own| own.node_id).inserted()
 }
 
 /// The limits that one more allocation would exceed, if any.

@@ -12,6 +12,7 @@ use model::eval::DesiredUpdates;
 use model::id::{AllocId, DeploymentId};
 use model::plan::{InPlaceUpdate, Plan};
 use model::{EvalStatus, Evaluation, Job, JobType, Trigger};
+use sorting::Inserted;
 use state::State;
 
 use quota::QuotaCheck;
@@ -154,13 +155,13 @@ impl<'a> PlanBuilder<'a> {
             .iter()
             .filter(|own| own.client_status.is_some())
             .map(|own| own.alloc_id)
-            .collect();
+            .inserted();
         self.plan.marks.retain(|mark| !lost.contains(&mark.alloc_id));
         // As in Nomad, annotations omit system job groups without changes.
         let system = matches!(self.eval.kind, JobType::System | JobType::Sysbatch);
         let shown = changes.iter().filter(|group| !system || group.updates != DesiredUpdates::default());
         self.eval.plan_annotations =
-            Some(shown.map(|group| (group.name.clone(), group.updates.clone())).collect());
+            Some(shown.map(|group| (group.name.clone(), group.updates.clone())).inserted());
         // Fall back to the job's newest deployment, which the CLI monitors after the evaluation.
         let newest =
             || self.state.latest_deployment(&self.plan.job).map_or(DeploymentId::NIL, |newest| newest.id);

@@ -7,6 +7,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use gotext::budget::{self, Amount};
+use sorting::SliceOrder;
 
 use crate::error::{Result, fail};
 use crate::value::{ListId, MapId, Text, Value};
@@ -107,7 +108,7 @@ impl Heap {
     /// Of entries with equal keys, the last one counts.
     pub(crate) fn new_map(&mut self, mut entries: Vec<Entry>) -> Result<Value> {
         if !entries.is_sorted_by(|a, b| self.order(a.0, b.0).is_lt()) {
-            entries.sort_by(|a, b| self.order(a.0, b.0));
+            entries.order_by(|a, b| self.order(a.0, b.0));
             entries.dedup_by(|later, earlier| {
                 let is_same = self.order(later.0, earlier.0).is_eq();
                 if is_same {

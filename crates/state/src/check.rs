@@ -7,6 +7,7 @@ use litemap::LiteMap;
 use model::id::{AllocId, JobKey};
 use model::resources::fit;
 use model::{Deployment, Evaluation, FeatureLevel};
+use sorting::Inserted;
 
 use crate::state::State;
 use crate::table::by_creation::{ByCreation, Created};
@@ -163,7 +164,7 @@ impl State {
         }
         counted.retain(|_, tally| *tally != Tally::default());
         let mut kept: BTreeMap<_, _> =
-            self.jobs.records.iter().map(|(key, record)| (key.clone(), record.tally)).collect();
+            self.jobs.records.iter().map(|(key, record)| (key.clone(), record.tally)).inserted();
         kept.retain(|_, tally| *tally != Tally::default());
         if counted == kept {
             Ok(())

@@ -45,6 +45,7 @@ use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId, Seed};
 use model::{Allocation, Deployment, Evaluation, FeatureLevel, Job};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
+use sorting::Inserted;
 use uuid::Uuid;
 
 use crate::state::State;
@@ -354,7 +355,7 @@ impl State {
             index: self.index,
             tenure: self.tenure,
             table_index: self.table_index[..tables].to_vec(),
-            room_freed: self.room_freed.iter().map(|(class, index)| (class.clone(), *index)).collect(),
+            room_freed: self.room_freed.iter().map(|(class, index)| (class.clone(), *index)).inserted(),
             restored_index: self.restored_index,
             epoch: self.epoch,
             feature_level: self.feature_level,

@@ -35,6 +35,7 @@ use std::sync::LazyLock;
 
 use gotext::budget::{self, Reading};
 use gotext::regexp::Pattern;
+use sorting::Inserted;
 
 use crate::limits;
 use crate::source::{Query, Source};
@@ -116,7 +117,7 @@ pub(crate) static FUNCTIONS: LazyLock<BTreeMap<&'static str, (&'static Function,
             write::TABLE,
         ];
         let all = tables.into_iter().chain(GO).chain(sprig::tables()).flatten();
-        all.map(|function| (function.name, (function, reading::of(function.name)))).collect()
+        all.map(|function| (function.name, (function, reading::of(function.name)))).inserted()
     });
 
 pub(crate) fn find(name: &str) -> Option<(&'static Function, Reading)> {

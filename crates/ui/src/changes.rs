@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use sorting::Inserted;
 
 const PART_TAGS: [&str; 5] = ["<tr", "<section", "<li", "<data", "<samp"];
 
@@ -35,7 +36,7 @@ impl Parts {
     /// A JSON list that builds these parts from `old`: a string is a new part, `[from, to]` a range of old ones.
     pub fn patch_from(&self, old: &Parts) -> String {
         let places: BTreeMap<&String, usize> =
-            old.0.iter().enumerate().rev().map(|(at, part)| (part, at)).collect();
+            old.0.iter().enumerate().rev().map(|(at, part)| (part, at)).inserted();
         let mut steps = Vec::new();
         for part in &self.0 {
             match steps.last_mut() {

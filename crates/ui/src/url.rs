@@ -7,6 +7,7 @@ use maud::Markup;
 use model::id::{DEFAULT_NAMESPACE, JobKey};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
+use sorting::Inserted;
 
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 /// Parameters that concern one request, which links do not pass on.
@@ -30,7 +31,7 @@ impl Url {
             segments: segments.map(|segment| percent_decode(segment, false)).collect(),
             params: pairs
                 .map(|(name, value)| (percent_decode(name, true), percent_decode(value, true)))
-                .collect(),
+                .inserted(),
         }
     }
 
@@ -46,7 +47,7 @@ impl Url {
 
     /// This URL with some parameters changed; an empty value removes one. The result is always below `/ui`.
     pub fn with(&self, changes: &[(&str, &str)]) -> String {
-        let mut params: BTreeMap<&str, &str> = self.lasting_params().collect();
+        let mut params: BTreeMap<&str, &str> = self.lasting_params().inserted();
         params.extend(changes.iter().copied());
         let set = params.iter().filter(|(_, value)| !value.is_empty());
         let query: Vec<_> = set.map(|(name, value)| format!("{}={}", encode(name), encode(value))).collect();

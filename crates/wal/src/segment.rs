@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use disk::{Disk, File};
+use sorting::SliceOrder;
 
 /// Bytes before the first record.
 pub(crate) const SEGMENT_HEAD: usize = 32;
@@ -95,7 +96,7 @@ pub(crate) fn list(disk: &Disk, dir: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
             None => {}
         }
     }
-    segments.sort();
+    segments.order();
     Ok(segments)
 }
 

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::mount::{MsFlags, mount};
 use parking_lot::Mutex;
+use sorting::SliceOrder;
 
 use crate::dir::existing;
 use crate::found::path_of;
@@ -152,7 +153,7 @@ impl CsiDirs {
         let base = self.base(plugin);
         // A mount takes those below it along, and a path into a volume that does not answer would block.
         let mut points = mounts::at_or_below(&base.join(path));
-        points.sort();
+        points.order();
         for inner in points.iter().filter_map(|point| point.strip_prefix(&base).ok()) {
             let Some((parent, name)) = inner.parent().zip(inner.file_name()) else { continue };
             if let Some(parent) = existing(self.open_base(plugin)?.dir(parent))? {

@@ -11,6 +11,7 @@ use std::os::unix::fs::MetadataExt;
 use parking_lot::Mutex;
 use rustix::fs::{XattrFlags, getxattr, setxattr};
 use rustix::io::Errno;
+use sorting::Inserted;
 
 use crate::found::path_of;
 use crate::{CONTROL, Dir, Found, TaskDirs};
@@ -70,7 +71,7 @@ fn refuse_in_other_tasks(root: &Dir, admitted: &BTreeSet<u32>) -> io::Result<()>
     for name in root.names()?.filter(|name| name != "alloc" && name != CONTROL) {
         let Ok(task) = root.dir(name) else { continue };
         let own = task.entry("secrets").ok().map(|secrets| secrets.metadata().uid());
-        set_list(&task, &admitted.iter().copied().filter(|uid| Some(*uid) != own).collect(), 0o0, 0o7)?;
+        set_list(&task, &admitted.iter().copied().filter(|uid| Some(*uid) != own).inserted(), 0o0, 0o7)?;
     }
     Ok(())
 }
@@ -83,7 +84,7 @@ fn admitted(root: &Dir) -> io::Result<BTreeSet<u32>> {
     };
     let (entries, _) = list.get(size_of_val(&VERSION)..length).unwrap_or_default().as_chunks::<ENTRY_BYTES>();
     let of_users = entries.iter().filter(|entry| entry.starts_with(&USER.to_le_bytes()));
-    Ok(of_users.map(|&[.., a, b, c, d]| u32::from_le_bytes([a, b, c, d])).collect())
+    Ok(of_users.map(|&[.., a, b, c, d]| u32::from_le_bytes([a, b, c, d])).inserted())
 }
 
 /// Gives `users` the permission bits `theirs`, the owner all, and every other user `others`.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
+use sorting::Inserted;
 use state::State;
 
 use super::Keys;
@@ -36,7 +37,7 @@ impl Keys<'_> {
         keys: &[SnapshotKey],
     ) -> Result<usize, ApiError> {
         let opened: BTreeSet<_> =
-            sealed.iter().filter_map(|sealed| keys.iter().find_map(|key| key.open(sealed))).collect();
+            sealed.iter().filter_map(|sealed| keys.iter().find_map(|key| key.open(sealed))).inserted();
         let wrong_key = !keys.is_empty() && !sealed.is_empty() && opened.is_empty();
         for file in opened {
             let failed = |error| ApiError::Server(format!("{}: {error}", self.app.keystore.dir().display()));

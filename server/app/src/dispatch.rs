@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use api::job_actions::DispatchRequest;
 use model::id::{EvalId, JobKey};
 use model::{Job, Trigger};
+use sorting::Inserted;
 use state::{Command, JobOperation, Outcome, Refusal};
 
 use super::Jobs;
@@ -136,7 +137,7 @@ fn check_dispatch(parent: &Job, request: &DispatchRequest) -> Result<(), String>
         }
         _ => {}
     }
-    let permitted: BTreeSet<_> = config.meta_required.iter().chain(&config.meta_optional).collect();
+    let permitted: BTreeSet<_> = config.meta_required.iter().chain(&config.meta_optional).inserted();
     let unknown: Vec<_> =
         request.meta.keys().filter(|key| !permitted.contains(key)).map(String::as_str).collect();
     if !unknown.is_empty() {

@@ -3,6 +3,7 @@
 //! The first two releases both report no feature level. Only the second answers a health probe with a report.
 
 use model::FeatureLevel;
+use sorting::SliceOrder;
 use state::{Command, Operation, RestoreStep};
 
 use super::{App, CommandError, health};
@@ -28,7 +29,7 @@ impl App {
         if names.is_empty() {
             return Ok(());
         }
-        names.sort();
+        names.order();
         Err(CommandError::Refused(format!(
             "servers of the first release cannot apply {what}; upgrade these servers first: {}",
             names.join(", ")

@@ -1,6 +1,7 @@
 //! Converts a stored job summary to its API form. It lives here because `api` does not depend on `state`.
 
 use api::jobs::{Children, GroupSummary, JobSummary};
+use sorting::Inserted;
 
 pub fn summary_of(job: &model::Job, summary: &state::JobSummary) -> JobSummary {
     let convert = |counts: &state::table::jobs::GroupSummary| GroupSummary {
@@ -15,7 +16,7 @@ pub fn summary_of(job: &model::Job, summary: &state::JobSummary) -> JobSummary {
     JobSummary {
         job_id: job.id.clone(),
         namespace: job.namespace.clone(),
-        summary: summary.groups.iter().map(|(group, counts)| (group.clone(), convert(counts))).collect(),
+        summary: summary.groups.iter().map(|(group, counts)| (group.clone(), convert(counts))).inserted(),
         children: (!summary.childless).then_some(Children {
             pending: summary.children.pending,
             running: summary.children.running,

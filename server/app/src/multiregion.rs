@@ -14,6 +14,7 @@ use http::StatusCode;
 use model::id::{JobKey, RolloutId};
 use model::job::Multiregion;
 use serde::{Deserialize, Serialize};
+use sorting::Inserted;
 
 use self::copy::{Checked, CopyAnswer};
 use super::App;
@@ -143,7 +144,7 @@ impl Registration<'_> {
     /// Stops the job in the regions that the block no longer names, and says so in the warnings.
     async fn stop_removed(&self, checks: &[Checked], written: &mut JobWriteResult) {
         let before = checks.iter().flat_map(|check| &check.regions).map(String::as_str);
-        let removed: BTreeSet<_> = before.filter(|region| !self.regions.contains(region)).collect();
+        let removed: BTreeSet<_> = before.filter(|region| !self.regions.contains(region)).inserted();
         let Some(check) = checks.first() else { return };
         let request = stop::request_like(self.request, &JobKey::new(&check.namespace, &check.job_id));
         for region in removed {

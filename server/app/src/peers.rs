@@ -9,6 +9,7 @@ use proto::MESSAGE_MAX;
 use proto::peer_connection::{PeerConnection, PeerConnections, Topic};
 use proto::v1::federation_client::FederationClient;
 use proto::v1::server_client::ServerClient;
+use sorting::SliceOrder;
 use tonic::Status;
 use tonic::transport::{Channel, Endpoint};
 use transport::Transport;
@@ -43,7 +44,7 @@ impl Peers {
     /// The same addresses, with those whose last request broke off at the end.
     pub(crate) fn working_first<'a>(&self, addresses: &'a [String]) -> Vec<&'a String> {
         let (broken, mut addresses) = (self.broken.lock(), Vec::from_iter(addresses));
-        addresses.sort_by_key(|address| broken.iter().position(|known| known == *address));
+        addresses.order_by_key(|address| broken.iter().position(|known| known == *address));
         addresses
     }
 

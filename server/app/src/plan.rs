@@ -10,6 +10,7 @@ use model::id::JobKey;
 use model::job::warnings::warnings_text;
 use model::{Allocation, Job, Trigger};
 use scheduler::{Context, Decision, process};
+use sorting::Inserted;
 use state::State;
 
 use super::Jobs;
@@ -109,7 +110,7 @@ impl Jobs<'_> {
                 failed
                     .iter()
                     .map(|(group, metric)| (group.clone(), failure(&state, &job, group, metric)))
-                    .collect()
+                    .inserted()
             }),
             index,
             job_modify_index: index,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use api::rebalance::{Move, Rebalance};
 use model::Job;
 use scheduler::rebalance::{self, Rebalancing};
+use sorting::Inserted;
 use state::{Operation, State};
 
 use super::Jobs;
@@ -39,8 +40,8 @@ impl Jobs<'_> {
         }
         let state = self.app.state();
         let planned = runtime::task::spawn_blocking(move || {
-            let jobs: BTreeSet<_> = agreed.iter().map(|own| (&own.namespace, &own.job_id)).collect();
-            let ends: BTreeSet<_> = agreed.iter().map(|own| (&own.alloc_id, &own.to_node_id)).collect();
+            let jobs: BTreeSet<_> = agreed.iter().map(|own| (&own.namespace, &own.job_id)).inserted();
+            let ends: BTreeSet<_> = agreed.iter().map(|own| (&own.alloc_id, &own.to_node_id)).inserted();
             let mut plan = rebalance::plan(&state, |job| jobs.contains(&(&job.namespace, &job.id)));
             plan.moves.retain(|own| ends.contains(&(&own.alloc.id.text(), &own.to.text())));
             plan

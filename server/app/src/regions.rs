@@ -14,6 +14,7 @@ use controllers::directory::{Directory, Status};
 use model::FeatureLevel;
 use model::region::{Departure, RegionServer};
 use parking_lot::{Mutex, MutexGuard};
+use sorting::SliceOrder;
 use state::Operation;
 use tokio::sync::Notify;
 use transport::Target;
@@ -72,7 +73,7 @@ impl<'a> Regions<'a> {
     pub fn alive(self) -> Vec<String> {
         let mut names: Vec<_> = self.known().into_iter().filter(|name| self.is_alive(name)).collect();
         names.push(self.own().to_owned());
-        names.sort();
+        names.order();
         names
     }
 

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use proto::v1::{
     HttpChunkFrame, HttpInputAck, HttpInputFrame, HttpRequestFrame, ServerMessage, server_message,
 };
+use sorting::Inserted;
 use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 
@@ -130,7 +131,7 @@ impl Sessions {
     /// Closes sessions without pending requests. Their agents reconnect, to another server if this one refuses them.
     fn end_idle(&self) {
         let inner = self.inner.lock();
-        let busy: BTreeSet<NodeId> = inner.answers.values().map(|pending| pending.node).collect();
+        let busy: BTreeSet<NodeId> = inner.answers.values().map(|pending| pending.node).inserted();
         for (_, session) in inner.by_node.iter().filter(|(node, _)| !busy.contains(*node)) {
             session.ended.cancel();
         }

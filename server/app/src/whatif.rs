@@ -9,6 +9,7 @@ use model::id::{AllocId, NodeId};
 use model::node::NodeEvent;
 use model::{DrainStrategy, EvalStatus, Evaluation, JobType, Node, NodeStatus, Trigger};
 use scheduler::{Context, process};
+use sorting::{Inserted, SliceOrder};
 use state::{Command, Envelope, Operation, Outcome, State};
 
 use super::{App, Jobs};
@@ -127,7 +128,7 @@ impl Simulation<'_> {
         let allocs: Vec<_> =
             self.state.allocs_of_node(node_id).filter(|alloc| !alloc.terminal()).cloned().collect();
         let transitions = allocs.iter().map(|alloc| (alloc.id, transition)).collect();
-        let jobs: BTreeMap<_, _> = allocs.iter().map(|alloc| (alloc.job_key(), alloc.job.clone())).collect();
+        let jobs: BTreeMap<_, _> = allocs.iter().map(|alloc| (alloc.job_key(), alloc.job.clone())).inserted();
         let evals = jobs.iter().map(|(key, job)| {
             self.app.jobs().new_eval(key, JobType::clone(&job.kind), job.priority, Trigger::NodeDrain)
         });
@@ -165,7 +166,7 @@ impl Simulation<'_> {
                 eval.status == EvalStatus::Pending && eval.wait_until_ns <= self.now_ns
             };
             let mut evals: Vec<_> = self.state.evals().filter(due).cloned().collect();
-            evals.sort_by_key(|eval| (std::cmp::Reverse(eval.priority), eval.create_index, eval.id));
+            evals.order_by_key(|eval| (std::cmp::Reverse(eval.priority), eval.create_index, eval.id));
             if evals.is_empty() {
                 return Ok(());
             }
@@ -225,7 +226,7 @@ impl Simulation<'_> {
         // Group the moves by job, since id order means nothing to a reader.
         let mut moves: Vec<Move> = moves.into_values().collect();
         let place = |one: &Move| (one.namespace.clone(), one.job_id.clone(), one.name.clone());
-        moves.sort_by_cached_key(place);
+        moves.order_by_cached_key(place);
         WhatIf { evaluations: self.evaluations, index: before.index(), unplaced: unplaced.collect(), moves }
     }
 }

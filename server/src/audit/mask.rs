@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 use serde_json::Value;
+use sorting::Inserted;
 use state::State;
 
 use app::acl::secrets::hash_of;
@@ -39,7 +40,7 @@ impl Mask {
                 .map(|found| found.as_str())
                 .filter(is_secret)
                 .map(str::to_owned)
-                .collect(),
+                .inserted(),
         )
     }
 

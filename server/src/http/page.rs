@@ -6,6 +6,7 @@ use std::cmp::Ordering;
 
 use api::query::ReadOptions;
 use filter::Filter;
+use sorting::SliceOrder;
 
 use super::blocking::Found;
 use super::filter_types::FilterView;
@@ -122,7 +123,7 @@ impl std::fmt::Display for Token {
 
 /// Sorts items by token, descending if `reverse` is set.
 pub(super) fn in_order<T>(mut items: Vec<T>, reverse: bool, token_of: impl Fn(&T) -> Token) -> Vec<T> {
-    items.sort_by_cached_key(&token_of);
+    items.order_by_cached_key(&token_of);
     if reverse {
         items.reverse();
     }

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand};
 
-/// The crates that each crate may depend on. `tests`, `simulation`, `stories` and `bench` may depend on any.
+/// The crates that each crate may depend on, beside `sorting`. `tests`, `simulation`, `stories` and `bench` may depend on any.
 const ARROWS: &[(&str, &[&str])] = &[
     ("acl", &["gotext", "hcl1", "model"]),
     ("hcl1", &[]),
+    ("sorting", &[]),
     ("memory", &[]),
     ("eventually", &[]),
     ("require", &[]),
@@ -154,7 +155,8 @@ fn crates_depend_only_on_the_allowed_crates() {
     assert_eq!(members, known, "every crate has a line in the list of arrows");
     for (member, allowed) in ARROWS.iter().copied() {
         let inside = dependencies[member].iter().filter(|name| members.contains(name.as_str()));
-        let forbidden: Vec<_> = inside.filter(|name| !allowed.contains(&name.as_str())).collect();
+        let forbidden: Vec<_> =
+            inside.filter(|name| *name != "sorting" && !allowed.contains(&name.as_str())).collect();
         assert!(forbidden.is_empty(), "{member} must not depend on {forbidden:?}");
     }
 }

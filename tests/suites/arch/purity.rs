@@ -9,6 +9,7 @@ const PURE: &[&str] = &[
     "acl",
     "hcl1",
     "gotext",
+    "sorting",
     "model",
     "filter",
     "jobspec",

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::allocations::{AllocStub, TaskState};
+use sorting::{Inserted, SliceOrder};
 
 use super::run::{Run, Stage};
 use crate::console::Failure;
@@ -14,11 +15,11 @@ const ENDED_BY_ITS_GROUP: [&str; 3] = ["Leader Task Dead", "Main Tasks Dead", "S
 /// Fails with the status of the task that failed first. An allocation that was replaced does not count.
 pub(super) fn of(run: &Run, id: &str, verbose: bool) -> Result<(), Failure> {
     let mut oldest_first: Vec<_> = run.allocs().collect();
-    oldest_first.sort_by_key(|alloc| alloc.create_index);
+    oldest_first.order_by_key(|alloc| alloc.create_index);
     let by_place = oldest_first
         .into_iter()
         .map(|alloc| ((&alloc.name, run.on_every_node.then_some(&alloc.node_id)), alloc));
-    let last: BTreeMap<_, _> = by_place.collect();
+    let last: BTreeMap<_, _> = by_place.inserted();
     let faults = last.values().flat_map(|alloc| faults(alloc, output::id(&alloc.id, verbose)));
     if let Some((_, failure)) = faults.min_by_key(|(order, _)| *order) {
         return Err(failure);

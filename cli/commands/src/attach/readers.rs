@@ -8,6 +8,7 @@ use api::allocations::AllocStub;
 use futures::future::LocalBoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
+use sorting::SliceOrder;
 
 use super::log::{self, Source};
 use super::run::has_ended;
@@ -55,7 +56,7 @@ impl<'a> Readers<'a> {
                 }
             }
         }
-        self.unread.sort_by_key(|(started, _)| std::cmp::Reverse(*started));
+        self.unread.order_by_key(|(started, _)| std::cmp::Reverse(*started));
     }
 
     /// Goes on reading until `work` is done.

@@ -1,5 +1,7 @@
 //! `fmt`: rewrite job and configuration files in the canonical format.
 
+use sorting::SliceOrder;
+
 use crate::args::PROGRAM;
 use crate::command::shared::usage_error;
 use crate::console::{Console, Failure};
@@ -123,7 +125,7 @@ impl Formatter {
             let is_dir = entry.file_type().map_err(failed)?.is_dir();
             entries.push((entry.file_name().to_string_lossy().into_owned(), is_dir));
         }
-        entries.sort();
+        entries.order();
         for (name, is_dir) in entries {
             let at = if path == Path::new(".") { PathBuf::from(&name) } else { path.join(&name) };
             let hidden = name.starts_with('.');

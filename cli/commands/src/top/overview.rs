@@ -7,6 +7,7 @@ use crate::view::bytes;
 use api::allocations::AllocStub;
 use api::jobs::JobStub;
 use api::nodes::NodeStub;
+use sorting::SliceOrder;
 use std::collections::BTreeMap;
 
 const MIB: u64 = 1024 * 1024;
@@ -42,10 +43,10 @@ pub(super) async fn fetch(client: &ApiClient) -> Result<Overview, Failure> {
         refresh_error: String::new(),
         now_ns: runtime::Clock::system().now_ns(),
     };
-    overview.nodes.sort_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
-    overview.jobs.sort_by(|a, b| (&a.namespace, &a.id).cmp(&(&b.namespace, &b.id)));
+    overview.nodes.order_by(|a, b| (&a.name, &a.id).cmp(&(&b.name, &b.id)));
+    overview.jobs.order_by(|a, b| (&a.namespace, &a.id).cmp(&(&b.namespace, &b.id)));
     // Sort the most recently changed first.
-    overview.allocs.sort_by(|a, b| (b.modify_index, &a.id).cmp(&(a.modify_index, &b.id)));
+    overview.allocs.order_by(|a, b| (b.modify_index, &a.id).cmp(&(a.modify_index, &b.id)));
     Ok(overview)
 }
 

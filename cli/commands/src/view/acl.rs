@@ -6,6 +6,7 @@ pub use login::{auth_method, auth_methods, binding_rule, binding_rules};
 
 use crate::output::{key_values, list};
 use api::acl::{Policy, PolicyStub, Role, Token, TokenStub};
+use sorting::SliceOrder;
 
 pub fn token(token: &Token) -> String {
     let mut pairs = vec![
@@ -105,7 +106,7 @@ pub fn roles(all: &[Role]) -> String {
 
 fn policy_names(role: &Role) -> String {
     let mut names: Vec<_> = role.policies.iter().map(|link| link.name.as_str()).collect();
-    names.sort_unstable();
+    names.order();
     names.join(",")
 }
 

@@ -6,6 +6,7 @@ pub use task::{Usage, section};
 
 use crate::output;
 use api::allocations::{AllocStub, Allocation};
+use sorting::SliceOrder;
 
 /// The table of allocations, the newest first.
 pub fn list(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> String {
@@ -13,7 +14,7 @@ pub fn list(allocs: &[AllocStub], verbose: bool, now_ns: i64) -> String {
         return "No allocations placed".to_owned();
     }
     let mut allocs: Vec<&AllocStub> = allocs.iter().collect();
-    allocs.sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
+    allocs.order_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
     let heading: &[&str] = if verbose {
         &[
             "ID",

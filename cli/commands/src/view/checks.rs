@@ -2,13 +2,14 @@
 
 use crate::output;
 use serde_json::{Map, Value, json};
+use sorting::SliceOrder;
 
 /// Heading and blocks, sorted by group, task, service and name.
 pub fn list(checks: &Map<String, Value>) -> String {
     let mut text = format!("Status of {} Nomad Service Checks\n\n", checks.len());
     let mut sorted: Vec<&Value> = checks.values().collect();
     let word = |check: &Value, name: &str| check[name].as_str().unwrap_or_default().to_owned();
-    sorted.sort_by_cached_key(|check| ["Group", "Task", "Service", "Check"].map(|name| word(check, name)));
+    sorted.order_by_cached_key(|check| ["Group", "Task", "Service", "Check"].map(|name| word(check, name)));
     for check in sorted {
         let task = word(check, "Task");
         let mut pairs = vec![

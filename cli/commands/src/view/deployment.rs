@@ -4,6 +4,7 @@ use crate::console::Console;
 use crate::http::HttpError;
 use crate::output::{self, absolute_text};
 use api::deployments::{Deployment, GroupDeployment};
+use sorting::SliceOrder;
 
 /// One region's deployment of a multiregion job. `Ok(None)` if the region has none of that version.
 #[derive(Debug)]
@@ -18,7 +19,7 @@ pub fn list(deployments: &[Deployment], verbose: bool) -> String {
         return "No deployments found".to_owned();
     }
     let mut deployments: Vec<&Deployment> = deployments.iter().collect();
-    deployments.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+    deployments.order_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
     let mut rows = vec![["ID", "Job ID", "Job Version", "Status", "Description"].map(str::to_owned)];
     for deployment in deployments {
         rows.push([

@@ -3,11 +3,12 @@
 use crate::output;
 use api::allocations::AllocStub;
 use api::evaluations::Evaluation;
+use sorting::SliceOrder;
 
 /// The table of a job's evaluations, the newest first.
 pub fn list(evals: &[Evaluation], verbose: bool) -> String {
     let mut evals: Vec<&Evaluation> = evals.iter().collect();
-    evals.sort_by_key(|eval| std::cmp::Reverse(eval.create_index));
+    evals.order_by_key(|eval| std::cmp::Reverse(eval.create_index));
     let mut rows =
         vec![["ID", "Priority", "Triggered By", "Status", "Placement Failures"].map(str::to_owned)];
     for eval in evals {

@@ -5,6 +5,7 @@ use crate::output;
 use api::evaluations::{Metric, Score};
 use api::explain::{FailedDeployment, Failure, GroupExplanation, JobExplanation};
 use api::whatif::WhatIf;
+use sorting::SliceOrder;
 
 pub fn job(job: &JobExplanation, verbose: bool) -> String {
     let head = output::key_values(&[
@@ -94,9 +95,9 @@ fn group(group: &GroupExplanation, verbose: bool) -> String {
 /// The scored nodes, best first, with the components of each score.
 pub fn scores(metric: &Metric, verbose: bool) -> String {
     let mut all: Vec<&Score> = metric.score_meta_data.iter().flatten().collect();
-    all.sort_by(|a, b| b.norm_score.total_cmp(&a.norm_score));
+    all.order_by(|a, b| b.norm_score.total_cmp(&a.norm_score));
     let mut names: Vec<&str> = all.iter().flat_map(|s| s.scores.keys()).map(String::as_str).collect();
-    names.sort_unstable();
+    names.order();
     names.dedup();
     let heading = ["Node"].into_iter().chain(names.iter().copied()).chain(["final score"]);
     let mut rows: Vec<Vec<String>> = vec![heading.map(str::to_owned).collect()];

@@ -5,6 +5,7 @@ use crate::output;
 use api::allocations::Allocation;
 use api::nodes::{Node, NodeStub};
 use serde_json::Value;
+use sorting::SliceOrder;
 use std::collections::BTreeMap;
 
 const MIB: u64 = 1024 * 1024;
@@ -34,7 +35,7 @@ pub fn rows(nodes: &[NodeStub], columns: Columns) -> Vec<Vec<String>> {
     }
     let mut rows: Vec<Vec<String>> = vec![heading.into_iter().map(str::to_owned).collect()];
     let mut nodes: Vec<&NodeStub> = nodes.iter().collect();
-    nodes.sort_by_key(|node| std::cmp::Reverse(node.create_index));
+    nodes.order_by_key(|node| std::cmp::Reverse(node.create_index));
     for node in nodes {
         let mut row = vec![
             output::id(&node.id, columns.verbose).to_owned(),

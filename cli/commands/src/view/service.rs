@@ -2,6 +2,7 @@
 
 use crate::output;
 use api::services::{NamespaceServices, ServiceRegistration};
+use sorting::SliceOrder;
 
 fn tags(tags: &[String]) -> String {
     format!("[{}]", tags.join(","))
@@ -26,7 +27,7 @@ pub fn list(all: &[NamespaceServices], all_namespaces: bool) -> String {
         }
     }
     // The heading stays where it is.
-    rows[1..].sort();
+    rows[1..].order();
     output::list(&rows)
 }
 
@@ -42,7 +43,7 @@ pub fn table(registrations: &[ServiceRegistration]) -> String {
             output::id(&one.alloc_id, false).to_owned(),
         ]
     }));
-    rows[1..].sort_by(|a, b| a[0].cmp(&b[0]));
+    rows[1..].order_by(|a, b| a[0].cmp(&b[0]));
     output::list(&rows)
 }
 

@@ -3,6 +3,7 @@
 use crate::output;
 use api::variables::VariableDecrypted;
 use serde::Serialize;
+use sorting::Inserted;
 use std::collections::BTreeMap;
 
 /// Column at which a conflict message wraps, before indentation.
@@ -54,7 +55,7 @@ pub fn json(variable: &VariableDecrypted) -> String {
         modify_index: variable.modify_index,
         create_time: variable.create_time,
         modify_time: variable.modify_time,
-        items: variable.items.iter().flatten().collect(),
+        items: variable.items.iter().flatten().inserted(),
         lock: &variable.lock,
     };
     // Serializing a variable cannot fail.

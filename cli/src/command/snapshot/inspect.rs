@@ -9,6 +9,7 @@ use commands::flags;
 use commands::output;
 use serde_json::{Value, json};
 use server::SnapshotInfo;
+use sorting::SliceOrder;
 
 flags! {
     #[derive(Debug)]
@@ -59,7 +60,7 @@ fn text(info: &SnapshotInfo) -> String {
         ("Version", info.version.to_string()),
     ]);
     let mut tables: Vec<_> = info.tables.iter().collect();
-    tables.sort_by_key(|table| std::cmp::Reverse(table.bytes));
+    tables.order_by_key(|table| std::cmp::Reverse(table.bytes));
     let mut rows = vec![["Type", "Count", "Size"].map(str::to_owned)];
     rows.extend(
         tables.iter().map(|table| [table.name.to_owned(), table.rows.to_string(), size(table.bytes)]),

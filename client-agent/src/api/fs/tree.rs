@@ -9,6 +9,7 @@ use std::path::Path;
 
 use proto::fs_request::FsError;
 use serde_json::{Value, json};
+use sorting::SliceOrder;
 use workdir::{AllocDir, Found, clean};
 
 use super::{content_type, mode};
@@ -114,7 +115,7 @@ impl Tree {
                 entries.push(Entry::of(&name.to_string_lossy(), found.metadata()));
             }
         }
-        entries.sort_by(|a, b| a.name.cmp(&b.name));
+        entries.order_by(|a, b| a.name.cmp(&b.name));
         Ok(entries)
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use runtime::metrics::{Labels, Scrape};
 use serde_json::Value;
+use sorting::Inserted;
 
 use crate::api::http::responder::Responder;
 
@@ -57,5 +58,5 @@ pub(super) fn gauges(table: Table, answer: &Value, labels: &Labels, scrape: &mut
 
 /// Each name once: a device may be mounted in several places, and Prometheus refuses a series that comes twice.
 fn by_name<'a>(list: &'a Value, key: &str) -> BTreeMap<&'a str, &'a Value> {
-    list.as_array().into_iter().flatten().filter_map(|item| Some((item[key].as_str()?, item))).collect()
+    list.as_array().into_iter().flatten().filter_map(|item| Some((item[key].as_str()?, item))).inserted()
 }

@@ -8,6 +8,7 @@ use model::{AllocId, TaskRunState};
 use nix::unistd::{SysconfVar, sysconf};
 use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
+use sorting::Inserted;
 use supervisor::cgroups::Cgroups;
 use supervisor::files;
 use workdir::AllocDir;
@@ -229,7 +230,7 @@ async fn driver_usage(
         let consumption = driver.consumption(id, name).await?;
         Some((name.clone(), DriverUsage { consumption, started_at_ns: state.started_at_ns }))
     });
-    futures::future::join_all(asked).await.into_iter().flatten().collect()
+    futures::future::join_all(asked).await.into_iter().flatten().inserted()
 }
 
 fn read(

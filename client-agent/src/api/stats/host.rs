@@ -9,6 +9,7 @@ use std::sync::Arc;
 use nix::sys::statvfs::statvfs;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use sorting::Inserted;
 use sysinfo::{DiskRefreshKind, Disks};
 
 use super::history::Reading;
@@ -142,7 +143,7 @@ fn times(stat: &str) -> BTreeMap<String, Times> {
         let times = Times { user: sum(&[0, 1]), system: sum(&[2, 5, 6, 7]), idle: sum(&[3, 4]) };
         Some((name.to_owned(), times))
     };
-    stat.lines().filter_map(line).collect()
+    stat.lines().filter_map(line).inserted()
 }
 
 fn uptime() -> u64 {

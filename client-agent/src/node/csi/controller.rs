@@ -5,6 +5,7 @@ use model::csi::{ControllerInfo, Volume};
 use model::job::MountOptions;
 use proto::csi as wire;
 use proto::csi::controller_client::ControllerClient;
+use sorting::SliceOrder;
 use tonic::transport::Channel;
 
 use super::connection::Attempt;
@@ -160,7 +161,7 @@ async fn validate(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -
 async fn expand(attempt: &Attempt<'_>, volume: Volume, counts_writers: bool) -> Answer {
     // By the capability a plugin tells whether a file system has to grow too. With both forms it must assume so.
     let mut capabilities = messages::capabilities(&volume, counts_writers);
-    capabilities.sort_by_key(|one| matches!(one.form, Some(wire::capability::Form::Block(_))));
+    capabilities.order_by_key(|one| matches!(one.form, Some(wire::capability::Form::Block(_))));
     let expand = wire::Expand {
         volume_id: volume.external_id,
         capacity_range: messages::size(volume.capacity_min, volume.capacity_max),

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use model::AllocId;
 use model::csi::{PluginInfo, Trouble};
 use parking_lot::Mutex;
+use sorting::{Inserted, SliceOrder};
 use tokio::sync::watch;
 
 use super::connection::Socket;
@@ -112,7 +113,7 @@ impl Instances {
         let described =
             self.by_number.values().filter_map(|instance| Some((instance, instance.plugin.as_ref()?)));
         let mut serving: Vec<_> = described.filter(|(_, plugin)| serves(&plugin.about)).collect();
-        serving.sort_by_key(|(instance, _)| (instance.fault.is_none(), !instance.leaving));
+        serving.order_by_key(|(instance, _)| (instance.fault.is_none(), !instance.leaving));
         let mut best = BTreeMap::new();
         best.extend(serving.into_iter().map(|(instance, plugin)| (plugin.id.as_str(), (instance, plugin))));
         best
@@ -132,7 +133,7 @@ impl Instances {
             requires_topologies: about.requires_topologies,
         };
         let best = self.best(serves).into_iter();
-        best.map(|(id, (instance, plugin))| (id.to_owned(), info(instance, plugin))).collect()
+        best.map(|(id, (instance, plugin))| (id.to_owned(), info(instance, plugin))).inserted()
     }
 }
 

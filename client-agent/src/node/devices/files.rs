@@ -7,6 +7,8 @@ use std::fs::{self, Metadata};
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
+use sorting::{Inserted, SliceOrder};
+
 use super::spec::Spec;
 
 const FILE_BYTES_MAX: u64 = 4 << 20;
@@ -44,7 +46,7 @@ pub(super) fn is_device(path: &Path) -> bool {
 }
 
 fn scan(known: Vec<SpecFile>, dirs: &[PathBuf]) -> Vec<SpecFile> {
-    let mut known: BTreeMap<_, _> = known.into_iter().map(|file| (file.path.clone(), file)).collect();
+    let mut known: BTreeMap<_, _> = known.into_iter().map(|file| (file.path.clone(), file)).inserted();
     let current = |path: PathBuf| {
         let found = fs::metadata(&path).ok().filter(Metadata::is_file)?;
         let version = (found.ino(), found.len(), found.ctime(), found.ctime_nsec());
@@ -63,7 +65,7 @@ fn list(dir: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let mut paths: Vec<_> =
         paths.filter(|path| path.extension().is_some_and(|end| end == "json" || end == "yaml")).collect();
-    paths.sort();
+    paths.order();
     paths.truncate(FILES_MAX);
     paths
 }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use drivers::RuntimeEdit;
 use model::node::{DeviceInstance, NodeDevice};
+use sorting::Inserted;
 
 use super::nvidia::{self, Card, Cards};
 use super::spec::{self, Edits, Spec, SpecDevice};
@@ -113,7 +114,7 @@ impl Device {
             self.model.clone_from(&card.model);
         }
         self.attributes =
-            card.attributes.clone().into_iter().chain(std::mem::take(&mut self.attributes)).collect();
+            card.attributes.clone().into_iter().chain(std::mem::take(&mut self.attributes)).inserted();
         Some(card.uuid.clone())
     }
 
@@ -146,7 +147,7 @@ fn listed<'a>(specs: impl Iterator<Item = (&'a Path, &'a Spec)>) -> Vec<Device> 
         for (name, device) in devices {
             let own = &device.edits.1;
             let nodes: BTreeSet<_> =
-                own.nodes.iter().map(|node| (node.source.clone(), node.target.clone())).collect();
+                own.nodes.iter().map(|node| (node.source.clone(), node.target.clone())).inserted();
             // Without a device file, nothing shows that two names mean the same hardware.
             let key = (kind, nodes.is_empty().then_some(name), nodes, own.env.clone());
             distinct.entry(key).and_modify(|first| first.names.push(name.to_owned())).or_insert(device);

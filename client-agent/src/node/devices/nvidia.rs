@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::process::Stdio;
 use std::time::Duration;
 
+use sorting::Inserted;
 use tokio::process::Command;
 use tokio::time::Instant;
 
@@ -113,7 +114,7 @@ fn card(line: &str) -> Option<Card> {
         index: (*index).to_owned(),
         uuid: (*uuid).to_owned(),
         model: (*model).to_owned(),
-        attributes: attributes.collect(),
+        attributes: attributes.inserted(),
         answers: true,
     })
 }

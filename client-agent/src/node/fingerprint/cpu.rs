@@ -3,6 +3,7 @@
 use std::fs;
 
 use model::node::{NodeResources, ReservedResources};
+use sorting::Inserted;
 
 use super::{Attributes, put};
 use crate::options::Options;
@@ -39,7 +40,7 @@ pub(super) fn reserve(
 ) {
     let allowed = |core: &u16| options.reservable_cores.is_empty() || options.reservable_cores.contains(core);
     let all = 0..u16::try_from(resources.cpu_cores).unwrap_or(u16::MAX);
-    reserved.cores = all.filter(|core| options.reserved.cores.contains(core) || !allowed(core)).collect();
+    reserved.cores = all.filter(|core| options.reserved.cores.contains(core) || !allowed(core)).inserted();
     let kept = reserved.cores.len() as i64;
     reserved.cpu_shares += kept * resources.cpu_shares / resources.cpu_cores.max(1);
     put(attributes, "cpu.reservablecores", resources.cpu_cores - kept);

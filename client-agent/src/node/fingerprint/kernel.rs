@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use nix::sys::signal::Signal;
+use sorting::Inserted;
 
 use super::{Attributes, put};
 
@@ -33,7 +34,7 @@ pub(super) fn fingerprint(attributes: &mut Attributes) -> String {
 fn signals() -> String {
     // SIGIOT is an alias of SIGABRT; jobs may use either.
     let named = Signal::iterator().map(Signal::as_str).chain(["SIGIOT"]);
-    named.collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(",")
+    named.inserted::<BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(",")
 }
 
 fn release_field(release: &str, key: &str) -> String {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use model::node::NodeResources;
+use sorting::Inserted;
 
 use super::{Attributes, put};
 use crate::options::Options;
@@ -19,7 +20,7 @@ fn parse(text: &str) -> BTreeMap<String, u64> {
         let kib: u64 = rest.split_whitespace().next()?.parse().ok()?;
         Some((key.to_owned(), kib.saturating_mul(1024)))
     };
-    text.lines().filter_map(line).collect()
+    text.lines().filter_map(line).inserted()
 }
 
 pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resources: &mut NodeResources) {

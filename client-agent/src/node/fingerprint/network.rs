@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use model::node::{HostNetwork, NodeNetwork, NodeResources};
 use model::resources::ports::DEFAULT_HOST_NETWORK;
 use runtime::network::{default_device, is_local_device};
+use sorting::SliceOrder;
 use sysinfo::{IpNetwork, Networks};
 
 use super::{Attributes, put};
@@ -17,7 +18,7 @@ pub(super) fn fingerprint(options: &Options, attributes: &mut Attributes, resour
     let networks = Networks::new_with_refreshed_list();
     let mut devices: Vec<(String, Vec<IpNetwork>)> =
         networks.list().iter().map(|(name, data)| (name.clone(), data.ip_networks().to_vec())).collect();
-    devices.sort_by(|a, b| a.0.cmp(&b.0));
+    devices.order_by(|a, b| a.0.cmp(&b.0));
     let mut chosen = choose(options, devices.clone(), default_device().as_deref());
     if chosen.is_empty() {
         tracing::warn!("no network interface with an address: jobs that ask for ports cannot be placed here");
@@ -99,7 +100,7 @@ fn choose(
         None if options.dev => devices.retain(|(_, addresses)| loopback(addresses)),
         None => {
             // One device is taken; `lo` only on a host that has no other.
-            devices.sort_by_key(|(device, addresses)| {
+            devices.order_by_key(|(device, addresses)| {
                 (loopback(addresses), Some(device.as_str()) != default_device, is_local_device(device))
             });
         }
@@ -109,7 +110,7 @@ fn choose(
         return Vec::new();
     };
     addresses.retain(usable);
-    addresses.sort_by_key(|address| {
+    addresses.order_by_key(|address| {
         (address.addr.is_ipv6(), address.addr.is_loopback() && !options.dev, address.addr)
     });
     addresses.iter().map(|address| network(&device, address, DEFAULT_HOST_NETWORK)).collect()

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use config::Consul as Settings;
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use super::{Api, segment};
 
@@ -67,7 +68,7 @@ impl ServerDirectory {
             let (host, port) = (own["ServiceAddress"].as_str()?, own["ServicePort"].as_u64()?);
             Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
         };
-        Ok(ours.filter_map(address).take(SERVERS_MAX).collect())
+        Ok(ours.filter_map(address).take(SERVERS_MAX).inserted())
     }
 
     /// Registers the server with this RPC address, unless Consul's agent has the same entry.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use sorting::SliceOrder;
+
 use crate::task::interpolate::{Variables, named};
 
 /// A value that still needs interpolation, and the variables that will hold it.
@@ -54,7 +56,7 @@ pub(super) fn settle(env: &mut BTreeMap<String, String>, waiting: Vec<Waiting<'_
                 ready.extend((awaited[reader] == 0).then_some(reader));
             }
         }
-        ready.sort_unstable();
+        ready.order();
     }
     assign(&(0..waiting.len()).filter(|at| awaited[*at] > 0).collect::<Vec<_>>());
 }

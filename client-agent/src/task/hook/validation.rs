@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use drivers::Driver;
+use sorting::Inserted;
 
 use super::{HookFailure, Preparation};
 use crate::clock::now_ns;
@@ -44,9 +45,9 @@ pub(super) fn services_within_budget(
         (site.task.name.clone(), Arc::new(scope))
     });
     let tasks = site.alloc.group().into_iter().flat_map(|group| &group.tasks);
-    let tasks = tasks.filter(|task| !task.services.is_empty()).map(|task| task.name.clone()).collect();
+    let tasks = tasks.filter(|task| !task.services.is_empty()).map(|task| task.name.clone()).inserted();
     let (all, budget) =
-        (Up { group: true, tasks, scopes: own.into_iter().collect(), ..Up::default() }, Budget::default());
+        (Up { group: true, tasks, scopes: own.into_iter().inserted(), ..Up::default() }, Budget::default());
     active_services(
         &site.alloc,
         &context.node.now(),

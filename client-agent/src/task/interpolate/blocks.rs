@@ -2,6 +2,7 @@
 
 use model::job::{Artifact, ChangeScript, Service, ServiceCheck, VolumeMount};
 use model::wire::{Dict, List, Map};
+use sorting::Inserted;
 
 use super::Variables;
 
@@ -35,7 +36,7 @@ impl Variables<'_> {
             initial_status: self.text(&check.initial_status),
             tls_server_name: self.text(&check.tls_server_name),
             grpc_service: self.text(&check.grpc_service),
-            header: Map(header.collect()),
+            header: Map(header.inserted()),
             ..check.clone()
         }
     }
@@ -69,6 +70,6 @@ impl Variables<'_> {
     }
 
     pub(crate) fn map(&self, texts: &Dict) -> Dict {
-        Map(texts.0.iter().map(|(key, value)| (self.text(key), self.text(value))).collect())
+        Map(texts.0.iter().map(|(key, value)| (self.text(key), self.text(value))).inserted())
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::job::Template;
 use serde_json::json;
+use sorting::Inserted;
 use x509_parser::pem::parse_x509_pem;
 
 use super::site::Site;
@@ -13,7 +14,7 @@ use crate::peers::vault::held::Held;
 pub(super) fn in_files(templates: &[Template], site: &Site) -> Option<Held> {
     let using = || templates.iter().filter(|template| template.embedded_tmpl.contains("pkiCert"));
     let source: String = using().map(|template| template.embedded_tmpl.as_str()).collect();
-    let calls: BTreeSet<_> = source.split("pkiCert").skip(1).map(|call| call.split("}}").next()).collect();
+    let calls: BTreeSet<_> = source.split("pkiCert").skip(1).map(|call| call.split("}}").next()).inserted();
     if calls.len() != 1 || source.contains(".CAChain") {
         return None;
     }

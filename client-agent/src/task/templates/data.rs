@@ -9,6 +9,7 @@ use ::template::{Backends, Instance, Query, Remote, Source, Variable};
 use jiff::Timestamp;
 use proto::v1::{self, Told};
 use sha2::{Digest, Sha256};
+use sorting::{Inserted, SliceOrder};
 use workdir::Dir;
 
 use super::remote::RemoteData;
@@ -116,7 +117,7 @@ impl Source for Data<'_> {
         let found = &self.told.get(&query)?.instances;
         let known = |name: &String| found.iter().any(|found| found.name == *name);
         let complete = !self.expects || self.site.services.iter().all(known);
-        complete.then(|| found.iter().map(|found| (found.name.clone(), found.tags.clone())).collect())
+        complete.then(|| found.iter().map(|found| (found.name.clone(), found.tags.clone())).inserted())
     }
 }
 
@@ -128,14 +129,14 @@ fn variable(namespace: &str, found: &v1::VariableFound) -> Variable {
         modify_index: found.modify_index,
         create_time: found.create_time,
         modify_time: found.modify_time,
-        items: found.items.clone().into_iter().collect(),
+        items: found.items.clone().into_iter().inserted(),
     }
 }
 
 fn instance(found: &v1::Instance) -> Instance {
     let mut found = found.clone();
     // Templates always see sorted tags.
-    found.tags.sort();
+    found.tags.order();
     Instance {
         id: found.id,
         name: found.name,
@@ -146,7 +147,7 @@ fn instance(found: &v1::Instance) -> Instance {
         address: found.address,
         port: found.port,
         tags: found.tags,
-        meta: found.meta.into_iter().collect(),
+        meta: found.meta.into_iter().inserted(),
         job: found.job_id,
         alloc: found.alloc_id,
         status: found.status,
@@ -156,7 +157,7 @@ fn instance(found: &v1::Instance) -> Instance {
             .tagged_addresses
             .into_iter()
             .map(|one| (one.tag, (one.host, one.port)))
-            .collect(),
+            .inserted(),
         ..Instance::default()
     }
 }

@@ -11,6 +11,7 @@ use config::Template as Settings;
 use futures::FutureExt;
 use model::TaskEvent;
 use model::job::{ChangeMode, ChangeScript, Template};
+use sorting::Inserted;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
@@ -220,7 +221,7 @@ impl Templates {
                 Err(fault) => {
                     let super::Site { job, alloc, task, .. } = &*self.site;
                     let secrets = self.site.scope.secrets.values().filter(|value| !value.is_empty());
-                    let fault = ::template::redacted(&fault.to_string(), &secrets.cloned().collect());
+                    let fault = ::template::redacted(&fault.to_string(), &secrets.cloned().inserted());
                     tracing::warn!(job, %alloc, task, %fault, "cannot write the rendered template; retrying");
                     let later = now + TRY_AGAIN;
                     unsettled[at] = Some(Debounce { first: later, last: later });
@@ -266,8 +267,8 @@ impl Templates {
                 }
             }
             self.queries[at] = (outcome.queries.clone(), outcome.remotes.clone());
-            self.subscription.follow(self.queries.iter().flat_map(|(own, _)| own).cloned().collect());
-            let remotes: BTreeSet<_> = self.queries.iter().flat_map(|(_, remote)| remote).collect();
+            self.subscription.follow(self.queries.iter().flat_map(|(own, _)| own).cloned().inserted());
+            let remotes: BTreeSet<_> = self.queries.iter().flat_map(|(_, remote)| remote).inserted();
             self.remotes
                 .follow(&remotes)
                 .map_err(|why| Fault::Permanent(format!("Template failed: {why}")))?;

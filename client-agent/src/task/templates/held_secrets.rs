@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use ::template::VaultRead;
 use serde_json::json;
 use sha2::{Digest, Sha256};
+use sorting::Inserted;
 use workdir::TaskDirs;
 
 use crate::peers::vault::held::Held;
@@ -35,7 +36,7 @@ impl HeldSecrets {
 
     /// Removes all others.
     pub(super) fn retain<'a>(&self, reads: impl Iterator<Item = &'a VaultRead>) {
-        let used: BTreeSet<String> = reads.map(name).collect();
+        let used: BTreeSet<String> = reads.map(name).inserted();
         let Ok(held) = self.0.open_control().and_then(|control| control.dir(kept::OF_START)) else { return };
         let found: Vec<_> = held.names().into_iter().flatten().collect();
         for file in found {

@@ -7,6 +7,7 @@ use ::template::{Backends, ConsulRead, Remote, Secrets, VaultRead};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use parking_lot::Mutex;
+use sorting::Inserted;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -196,7 +197,7 @@ impl Remotes {
             });
         RemoteData {
             backends: Backends { consul: self.sources.consul.api().is_some(), secrets },
-            answers: answers.collect(),
+            answers: answers.inserted(),
         }
     }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use model::Node;
+use sorting::Inserted;
 
 use config::Template as Settings;
 use workdir::{AllocDir, TaskDirs, clean};
@@ -54,7 +55,7 @@ impl Site {
             task: site.task.name.clone(),
             dirs: site.dirs.clone(),
             scope,
-            token_files: token_files.filter_map(|path| site.dirs.place("", &path).ok()).collect(),
+            token_files: token_files.filter_map(|path| site.dirs.place("", &path).ok()).inserted(),
             node: node.now(),
             namespace: site.alloc.namespace.clone(),
             region: region.to_owned(),

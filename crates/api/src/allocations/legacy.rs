@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use model::job::{Cni, Dns, Numa, RequestedDevice};
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use crate::shape::shape;
 
@@ -116,5 +117,5 @@ pub(super) fn shared(alloc: &model::Allocation) -> Resources {
 }
 
 pub(super) fn by_task(alloc: &model::Allocation) -> BTreeMap<String, Resources> {
-    alloc.resources.tasks.iter().map(|(name, given)| (name.clone(), of_task(given))).collect()
+    alloc.resources.tasks.iter().map(|(name, given)| (name.clone(), of_task(given))).inserted()
 }

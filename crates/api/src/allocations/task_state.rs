@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use sorting::Inserted;
+
 use crate::shape::shape;
 use crate::time::rfc3339_or_null;
 
@@ -126,7 +128,7 @@ impl From<&model::TaskEvent> for TaskEvent {
             task_signal_reason: detail("task_signal_reason"),
             validation_error: detail("validation_error"),
             vault_error: detail("vault_error"),
-            details: event.details.iter().map(|(key, text)| (key.clone(), text.clone())).collect(),
+            details: event.details.iter().map(|(key, text)| (key.clone(), text.clone())).inserted(),
         }
     }
 }

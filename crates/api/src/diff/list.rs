@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde_json::Value;
+use sorting::{Inserted, SliceOrder};
 
 use super::block::Block;
 use super::{ADDED, DELETED, EDITED, FieldDiff, NONE, ObjectDiff, object};
@@ -43,7 +44,7 @@ pub(super) fn texts(
     new: Option<&Value>,
     context: bool,
 ) -> Option<ObjectDiff> {
-    let set = |value: Option<&Value>| items(value).iter().map(text).collect::<BTreeSet<_>>();
+    let set = |value: Option<&Value>| items(value).iter().map(text).inserted::<BTreeSet<_>>();
     let (old, new) = (set(old), set(new));
     if old == new && (old.is_empty() || !context) {
         return None;
@@ -83,12 +84,12 @@ fn all(name: &str, block: &Block, pairs: Vec<Pair<'_>>) -> Vec<ObjectDiff> {
 /// Matches elements by equality, so an edit appears as one deletion and one addition.
 pub(super) fn set(name: &str, block: &Block, old: Option<&Value>, new: Option<&Value>) -> Vec<ObjectDiff> {
     let (old, new) = (items(old), items(new));
-    let [was, is] = [old, new].map(|list| list.iter().map(Value::to_string).collect::<BTreeSet<_>>());
+    let [was, is] = [old, new].map(|list| list.iter().map(Value::to_string).inserted::<BTreeSet<_>>());
     let added = new.iter().filter(|item| !was.contains(&item.to_string())).map(|item| (None, Some(item)));
     let deleted = old.iter().filter(|item| !is.contains(&item.to_string())).map(|item| (Some(item), None));
     let sorted = |pairs: Vec<Pair<'_>>| {
         let mut found = all(name, block, pairs);
-        found.sort_by_cached_key(|object| format!("{:?}", object.fields));
+        found.order_by_cached_key(|object| format!("{:?}", object.fields));
         found
     };
     let mut found = sorted(added.collect());
@@ -106,7 +107,7 @@ pub(super) fn keyed(
 ) -> Vec<ObjectDiff> {
     let mut found = all(name, block, by_key(items(old), items(new), key).into_values().collect());
     if block.added_first {
-        found.sort_by(|a, b| a.kind.cmp(&b.kind));
+        found.order_by(|a, b| a.kind.cmp(&b.kind));
     }
     found
 }
@@ -144,7 +145,7 @@ pub(super) fn named(name: &str, block: &Block, old: Option<&Value>, new: Option<
     let map = |value: Option<&'_ Value>| value.and_then(Value::as_object).cloned().unwrap_or_default();
     let (old, new) = (map(old), map(new));
     let mut keys: Vec<&String> = old.keys().chain(new.keys()).collect();
-    keys.sort();
+    keys.order();
     keys.dedup();
     keys.into_iter().filter_map(|key| object(name, block, old.get(key), new.get(key), true)).collect()
 }

@@ -1,6 +1,7 @@
 //! Finds the free-form values in the OpenAPI document, so that a test can keep new ones from going unnoticed.
 
 use serde_json::Value;
+use sorting::SliceOrder;
 
 /// Every free-form value, with the reason that it has no type.
 pub const FREE: &[(&str, &str)] = &[
@@ -33,7 +34,7 @@ pub fn free_form(document: &Value) -> Vec<String> {
             in_operation(operation, &format!("{method} {path}"), &mut found);
         }
     }
-    found.sort();
+    found.order();
     found.dedup();
     found
 }

@@ -3,6 +3,7 @@
 use model::quota::{
     Amounts, CORES, COUNT, CPU, DEVICE, HOST_VOLUMES, MEMORY, MEMORY_MAX, Quota, RegionLimits, VARIABLES,
 };
+use sorting::Inserted;
 
 use super::{QuotaDevice, QuotaLimit, QuotaResources, QuotaSpec, QuotaStorage};
 
@@ -69,7 +70,7 @@ impl QuotaResources {
         ];
         let set =
             fields.into_iter().filter_map(|(name, limit)| Some((name, limit.filter(|limit| *limit != 0)?)));
-        let mut limits: Amounts = set.map(|(name, limit)| (name.to_owned(), limit.max(0))).collect();
+        let mut limits: Amounts = set.map(|(name, limit)| (name.to_owned(), limit.max(0))).inserted();
         let devices = self.devices.as_deref().unwrap_or_default();
         if devices.len() > ENTRIES_MAX {
             faults.push(format!("limits for more than {ENTRIES_MAX} devices"));
@@ -88,7 +89,7 @@ impl QuotaResources {
 pub(super) fn as_written(limits: &Amounts) -> Amounts {
     let written =
         |dimension: &str, limit| if limit == 0 && !dimension.starts_with(DEVICE) { -1 } else { limit };
-    limits.iter().map(|(dimension, limit)| (dimension.clone(), written(dimension, *limit))).collect()
+    limits.iter().map(|(dimension, limit)| (dimension.clone(), written(dimension, *limit))).inserted()
 }
 
 impl From<&Amounts> for QuotaResources {

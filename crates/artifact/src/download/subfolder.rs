@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use glob::Pattern;
+use sorting::SliceOrder;
 
 use crate::{FetchError, staging};
 
@@ -14,7 +15,7 @@ pub(super) fn find(tree: &Path, folder: &str) -> Result<PathBuf, FetchError> {
     for name in staging::entry(Path::new(""), Path::new(folder))?.iter() {
         let mut dirs: Vec<PathBuf> = found.into_iter().filter_map(|path| resolved(tree, path)).collect();
         // Links to one directory would otherwise multiply the matches at each step.
-        dirs.sort();
+        dirs.order();
         dirs.dedup();
         found = dirs.iter().flat_map(|dir| matches(dir, name)).collect();
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use sorting::Inserted;
 
 /// What is wrong with a policy or with one of its checks.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -30,7 +31,7 @@ fn objects(value: &Value) -> impl Iterator<Item = (&String, &Value)> {
 impl<'a> Block<'a> {
     pub(super) fn new(keys: impl IntoIterator<Item = (&'a String, &'a Value)>) -> Block<'a> {
         let set = keys.into_iter().filter(|(_, value)| !value.is_null());
-        Block(set.map(|(key, value)| (key.as_str(), value)).collect())
+        Block(set.map(|(key, value)| (key.as_str(), value)).inserted())
     }
 
     /// The inner block without a label.

@@ -1,6 +1,7 @@
 //! Which servers of other regions count as alive, and which of them gets a request.
 
 use model::region::{Departure, RegionServer};
+use sorting::SliceOrder;
 
 use super::{Directory, Known, Place};
 
@@ -29,7 +30,7 @@ impl Directory {
     pub fn routes(&self, region: &str, now_ms: u64) -> Vec<String> {
         let Some(known) = self.regions.get(region) else { return Vec::new() };
         let mut alive: Vec<_> = known.within(FAILED_MS, now_ms).collect();
-        alive.sort_by_key(|(address, silent_ms)| {
+        alive.order_by_key(|(address, silent_ms)| {
             (*silent_ms >= PROMPT_MS, **address != known.leader, *silent_ms)
         });
         alive.into_iter().map(|(address, _)| address.clone()).collect()

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::id::AllocId;
 use model::job::MigrateStrategy;
 use model::{Allocation, ClientStatus, DeploymentStatus, Job, TaskGroup};
+use sorting::Inserted;
 use state::State;
 
 use super::health::health;
@@ -57,7 +58,7 @@ fn filled(group: &TaskGroup, allocs: &[&Allocation], judged: &BTreeSet<u64>) -> 
     let count = u64::try_from(group.count).unwrap_or(0);
     let live = allocs.iter().filter(|alloc| !alloc.terminal() && !alloc.is_canary());
     let taken: BTreeSet<u64> =
-        live.filter_map(|alloc| alloc.index()).filter(|index| *index < count).collect();
+        live.filter_map(|alloc| alloc.index()).filter(|index| *index < count).inserted();
     judged.range(..count).count() + judged.range(count..).count().min(count as usize - taken.len())
 }
 
@@ -83,7 +84,7 @@ fn expected(state: &State, job: &Job, group: &TaskGroup, allocs: &[&Allocation])
             )
     };
     let placed = allocs.iter().filter(|alloc| !alloc.is_canary() && (!alloc.terminal() || taken_away(alloc)));
-    count.min(placed.map(|alloc| &alloc.name).collect::<BTreeSet<_>>().len())
+    count.min(placed.map(|alloc| &alloc.name).inserted::<BTreeSet<_>>().len())
 }
 
 /// True if the allocation has come back with its node, after a drain that still goes on has moved its healthy stand-in.

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::{fmt, io};
 
 use parking_lot::Mutex;
+use sorting::Inserted;
 
 use super::draws::Draws;
 use super::process::{current_process_is_dead, draw, spend_step, spend_sync};
@@ -133,7 +134,7 @@ impl SimulatedDisk {
             content.keep_some(loss, draws, &mut contents.counts);
             content.now = content.durable.clone();
         }
-        let named: BTreeSet<u64> = contents.names.values().copied().collect();
+        let named: BTreeSet<u64> = contents.names.values().copied().inserted();
         contents.contents.retain(|id, _| named.contains(id));
     }
 

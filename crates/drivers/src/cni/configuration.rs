@@ -6,6 +6,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
+use sorting::SliceOrder;
 
 use super::{Settings, forwarding};
 
@@ -50,7 +51,7 @@ fn version() -> String {
 pub fn read(directory: &Path) -> Vec<Network> {
     let mut files: Vec<_> =
         std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path()).collect();
-    files.sort();
+    files.order();
     let mut networks: Vec<Network> = Vec::new();
     for file in files {
         let kind = file.extension().and_then(|kind| kind.to_str());

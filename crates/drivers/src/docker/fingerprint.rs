@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bollard::errors::Error;
 use model::node::DriverInfo;
+use sorting::SliceOrder;
 
 use super::NAME;
 use super::engine::{Engine, explain};
@@ -42,7 +43,7 @@ async fn ask(engine: &Engine, settings: &Settings) -> Result<BTreeMap<String, St
         return Ok(super::podman::attributes(version.version.unwrap_or_default(), &info));
     }
     let mut runtimes: Vec<String> = info.runtimes.unwrap_or_default().into_keys().collect();
-    runtimes.sort();
+    runtimes.order();
     let mut attributes = BTreeMap::from([
         (format!("driver.{NAME}"), "true".to_owned()),
         (format!("driver.{NAME}.version"), version.version.unwrap_or_default()),

@@ -12,6 +12,7 @@ use std::time::Duration;
 use bollard::errors::Error;
 use bollard::query_parameters::{ListContainersOptions, RemoveImageOptions};
 use parking_lot::Mutex;
+use sorting::Inserted;
 use workdir::{Dir, Owner};
 
 use super::engine::{Engine, explain, status};
@@ -51,7 +52,7 @@ impl ImageGc {
         let images = names.into_iter().map(|(id, name)| (id, Downloaded { name, needed_at_ns }));
         ImageGc {
             state_dir: state_dir.to_owned(),
-            images: Mutex::new(images.collect()),
+            images: Mutex::new(images.inserted()),
             removing: Default::default(),
         }
     }
@@ -83,7 +84,7 @@ impl ImageGc {
     fn keep(&self) {
         // The lock is held to the end, so that an older list cannot replace a newer one.
         let images = self.images.lock();
-        let names: BTreeMap<&String, &String> = images.iter().map(|(id, image)| (id, &image.name)).collect();
+        let names: BTreeMap<&String, &String> = images.iter().map(|(id, image)| (id, &image.name)).inserted();
         let written = Dir::open_trusted(&self.state_dir)
             .and_then(|dir| dir.write(FILE, &serde_json::to_vec(&names)?, Owner::agent(0o644)));
         if let Err(error) = written {

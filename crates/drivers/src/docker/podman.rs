@@ -9,6 +9,7 @@ pub(super) mod task_options;
 use std::collections::BTreeMap;
 
 use bollard::models::{ContainerCreateBody, DeviceRequest, SystemInfo};
+use sorting::Inserted;
 
 use super::create_request::{ContainerError, refused, some};
 use super::names;
@@ -126,7 +127,7 @@ pub(super) fn attributes(version: String, info: &SystemInfo) -> BTreeMap<String,
         (".rootless", rootless.to_string()),
         (".cgroupVersion", cgroups),
     ];
-    own.into_iter().map(|(key, value)| (format!("driver.{NAME}{key}"), value)).collect()
+    own.into_iter().map(|(key, value)| (format!("driver.{NAME}{key}"), value)).inserted()
 }
 
 /// Puts Podman's names into a message of the shared code.

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use bollard::models::{EndpointIpamConfig, EndpointSettings, NetworkingConfig, PortBinding};
 use model::resources::AllocatedPort;
+use sorting::Inserted;
 
 use super::create_request::{ContainerError, refused, some};
 use super::names;
@@ -40,7 +41,7 @@ pub(super) fn publish(task: &TaskConfig, options: &Options) -> Result<PortBindin
     if task.network != TaskNetwork::Host || options.reader.text("network_mode")? == "host" {
         return Ok(published);
     }
-    let mut wanted: BTreeSet<String> = options.reader.texts("ports")?.into_iter().collect();
+    let mut wanted: BTreeSet<String> = options.reader.texts("ports")?.into_iter().inserted();
     if wanted.is_empty() {
         // Older job files ask for a port in the task and expect it to be published.
         wanted.extend(task.own_ports.iter().map(|port| port.label.clone()));

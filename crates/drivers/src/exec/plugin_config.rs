@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use caps::Capability;
 use serde_json::Value;
+use sorting::Inserted;
 use supervisor::launch::{DEFAULT_USER, ISOLATED_GID};
 
 use crate::capabilities::{allowed, usual};
@@ -49,7 +50,7 @@ impl Default for Settings {
             allow_host_namespaces: false,
             own_pids: true,
             own_ipc: true,
-            fill: FILL.iter().map(|path| (PathBuf::from(path), PathBuf::from(path))).collect(),
+            fill: FILL.iter().map(|path| (PathBuf::from(path), PathBuf::from(path))).inserted(),
             hidden: Vec::new(),
             denied_ids: DeniedIds::default(),
         }
@@ -72,7 +73,7 @@ impl Settings {
         // Accepted but ignored: the launcher falls back by itself when `pivot_root` fails.
         reader.flag("no_pivot_root")?;
         if !fill.is_empty() {
-            settings.fill = fill.iter().map(|(from, to)| (PathBuf::from(from), PathBuf::from(to))).collect();
+            settings.fill = fill.iter().map(|(from, to)| (PathBuf::from(from), PathBuf::from(to))).inserted();
         }
         Ok(settings)
     }

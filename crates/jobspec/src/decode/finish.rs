@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use gotext::budget;
 use serde_json::{Value as Json, json};
+use sorting::Inserted;
 
 use crate::output;
 use crate::schema::group::GROUP;
@@ -96,7 +97,7 @@ fn inherit_secrets(tasks: Option<&mut Json>, secrets: Option<&Json>) {
         default(task, "Secrets", json!([]));
         let Some(Json::Array(own)) = task.get_mut("Secrets") else { continue };
         let name = |secret: &Json| secret["Name"].as_str().map(str::to_owned);
-        let taken: BTreeSet<_> = own.iter().map(name).collect();
+        let taken: BTreeSet<_> = own.iter().map(name).inserted();
         let inherited = secrets.iter().take_while(|_| budget::steps(1).is_ok());
         own.extend(inherited.filter(|secret| !taken.contains(&name(secret))).map(output::copy));
     }

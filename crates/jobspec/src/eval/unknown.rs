@@ -4,6 +4,7 @@
 //! wrong too, it is reported as a separate error.
 
 use gotext::budget;
+use sorting::Inserted;
 
 use crate::syntax::tree::{Expression, Kind, Operator};
 use crate::value::Value;
@@ -55,7 +56,7 @@ pub(super) fn placeholder(kind: &Type) -> Value {
         Type::Number => Value::integer(0),
         Type::String => Value::text(""),
         Type::Object(attributes) => {
-            Value::object(attributes.iter().map(|(name, kind)| (name.clone(), placeholder(kind))).collect())
+            Value::object(attributes.iter().map(|(name, kind)| (name.clone(), placeholder(kind))).inserted())
         }
         // An empty collection as placeholder would cause spurious errors.
         _ => Value::Unknown,

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use sorting::Inserted;
 
 use super::{CallResult, Failure, text};
 use crate::options::Options;
@@ -137,8 +138,8 @@ pub(super) fn csvdecode(values: &[Value], _: &Options<'_>) -> CallResult {
             return Err(Failure::Call(format!("CSV parse error on line {line}: wrong number of fields")));
         }
         let fields = header.fields.iter().zip(&record.fields);
-        rows.push(Value::object(fields.map(|(name, field)| (name.clone(), Value::text(field))).collect()));
+        rows.push(Value::object(fields.map(|(name, field)| (name.clone(), Value::text(field))).inserted()));
     }
-    let attributes = header.fields.into_iter().map(|name| (name, Type::String)).collect();
+    let attributes = header.fields.into_iter().map(|name| (name, Type::String)).inserted();
     Ok(Value::list(Type::Object(attributes), rows))
 }

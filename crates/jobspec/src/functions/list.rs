@@ -1,5 +1,7 @@
 //! Lists and tuples.
 
+use sorting::SliceOrder;
+
 use super::{CallResult, Failure, number, whole};
 use crate::options::Options;
 use crate::value::Value;
@@ -73,9 +75,9 @@ pub(super) fn concat(values: &[Value], _: &Options<'_>) -> CallResult {
 
 pub(super) fn distinct(values: &[Value], _: &Options<'_>) -> CallResult {
     let mut order: Vec<(usize, &Value)> = items(values, 0).iter().enumerate().collect();
-    order.sort_by(|left, right| compare(left.1, right.1).then(left.0.cmp(&right.0)));
+    order.order_by(|left, right| compare(left.1, right.1).then(left.0.cmp(&right.0)));
     order.dedup_by(|later, earlier| equal(later.1, earlier.1));
-    order.sort_by_key(|(index, _)| *index);
+    order.order_by_key(|(index, _)| *index);
     let unique = order.into_iter().map(|(_, item)| item.clone()).collect();
     Ok(Value::list(element_type(values.first()), unique))
 }
@@ -160,6 +162,6 @@ pub(super) fn sort(values: &[Value], _: &Options<'_>) -> CallResult {
         let why = format!("given list element {at} is null; a null string cannot be sorted");
         return Err(Failure::Call(why));
     }
-    list.sort_by(compare);
+    list.order_by(compare);
     Ok(Value::list(Type::String, list))
 }

@@ -9,6 +9,7 @@ use super::size::ELEMENT_BYTES;
 use super::types::Type;
 use super::unify::unify;
 use gotext::{budget, quote};
+use sorting::Inserted;
 
 /// Whether a conversion exists. It may still fail for a particular value.
 pub(crate) fn convertible(got: &Type, want: &Type) -> bool {
@@ -138,7 +139,7 @@ fn apply(value: &Value, want: &Type) -> Result<Value, String> {
             budget::room(entries.keys().map(String::len).sum())?;
             let values: Vec<Value> = entries.values().cloned().collect();
             let (element, items) = all(&values, element_of(value, element))?;
-            Ok(Value::map(element, entries.keys().cloned().zip(items).collect()))
+            Ok(Value::map(element, entries.keys().cloned().zip(items).inserted()))
         }
         (_, Type::Tuple(wanted)) => {
             let items = value.elements().unwrap_or_default();

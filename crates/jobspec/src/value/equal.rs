@@ -6,6 +6,7 @@ use super::Value;
 use super::size::Size;
 use gotext::budget::Reading;
 use gotext::quote;
+use sorting::SliceOrder;
 
 /// Whether two values have the same type and content.
 pub(crate) fn equal(left: &Value, right: &Value) -> bool {
@@ -72,9 +73,9 @@ pub(crate) fn sorted_unique(mut items: Vec<Value>) -> Option<Vec<Value>> {
     items.iter().for_each(|item| size.hold("", item.size()));
     Reading::Piecewise.admit(size.bytes, size.items).ok()?;
     if items.iter().any(|item| item.elements().is_some() || item.entries().is_some()) {
-        items.sort_by_cached_key(order_text);
+        items.order_by_cached_key(order_text);
     } else {
-        items.sort_by(compare);
+        items.order_by(compare);
     }
     items.dedup_by(|left, right| equal(left, right));
     Some(items)

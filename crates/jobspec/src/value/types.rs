@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use gotext::budget::{self, Amount};
+use sorting::Inserted;
 
 use super::size::Size;
 
@@ -49,7 +50,7 @@ impl Type {
 
     pub(crate) fn object<T>(items: &BTreeMap<String, T>, kind: fn(&T) -> Self) -> Self {
         let attributes = items.iter().map(|(name, item)| (budget::copy(name), kind(item)));
-        Self::counted(items.len().max(6) * 112, || Self::Object(attributes.collect()))
+        Self::counted(items.len().max(6) * 112, || Self::Object(attributes.inserted()))
     }
 
     fn counted(bytes: usize, build: impl FnOnce() -> Self) -> Self {

@@ -1,5 +1,7 @@
 //! The fields of a cron expression: their ranges, value names and entries.
 
+use sorting::Inserted;
+
 /// The values that a field accepts.
 #[derive(Debug)]
 pub(super) struct Field {
@@ -70,7 +72,7 @@ impl Entry {
 impl Field {
     /// All values matched by plain entries.
     pub(super) fn values(&self, entries: &[Entry]) -> std::collections::BTreeSet<i16> {
-        (self.first..=self.last).filter(|value| entries.iter().any(|entry| entry.names(*value))).collect()
+        (self.first..=self.last).filter(|value| entries.iter().any(|entry| entry.names(*value))).inserted()
     }
 
     /// Parses a number or a lower-case name.

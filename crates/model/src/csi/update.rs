@@ -1,5 +1,7 @@
 //! What a second definition may change about a volume.
 
+use sorting::Inserted;
+
 use super::Volume;
 
 /// Which of a volume's maps a definition replaces as a whole, also with an empty one.
@@ -59,7 +61,7 @@ impl Volume {
                 .into_iter()
                 .filter(|_| !replaced.context)
                 .chain(new.context)
-                .collect(),
+                .inserted(),
             capacity_min: new.capacity_min,
             capacity_max: new.capacity_max,
             ..self.clone()

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use sorting::Inserted;
+
 use super::identity::{DEFAULT_AUDIENCE, DEFAULT_IDENTITY};
 use super::{ChangeMode, Constraint, Job, Service, ServiceProvider, TaskGroup};
 use crate::FeatureLevel;
@@ -52,7 +54,7 @@ fn implied_by(group: &TaskGroup) -> Vec<Constraint> {
         wanted.push(constraint("${attr.consul.partition}", "=", partition.as_str()));
     }
     let providers: BTreeSet<_> =
-        group.tasks.iter().flat_map(|task| &task.secrets).map(|secret| secret.provider.as_str()).collect();
+        group.tasks.iter().flat_map(|task| &task.secrets).map(|secret| secret.provider.as_str()).inserted();
     for provider in providers {
         wanted.push(constraint(format!("${{attr.plugins.secrets.{provider}.version}}"), "is_set", ""));
     }

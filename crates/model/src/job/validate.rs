@@ -21,6 +21,7 @@ use super::limits::CANARIES_MAX;
 use super::{Job, JobType, Task, TaskGroup};
 use constraint::Place;
 pub use faults::Faults;
+use sorting::Inserted;
 
 /// Default for `job_max_count`, the maximum number of allocations per job.
 pub const JOB_MAX_COUNT: i64 = 50_000;
@@ -126,7 +127,7 @@ impl Job {
             if !["optional", "required", "forbidden"].contains(&payload.as_str()) {
                 inner.add(format!("Unknown payload requirement: \"{payload}\""));
             }
-            let optional: BTreeSet<_> = parameterized.meta_optional.iter().collect();
+            let optional: BTreeSet<_> = parameterized.meta_optional.iter().inserted();
             let both = parameterized.meta_required.iter().filter(|key| optional.contains(key));
             let both: Vec<_> = both.map(String::as_str).collect();
             if !both.is_empty() {

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use sorting::Inserted;
+
 /// The port of the gRPC service.
 const RPC_PORT: u16 = 4647;
 /// Nomad's gossip port. A seed with this port means the same host's RPC port.
@@ -38,7 +40,7 @@ pub async fn resolve(seeds: &[String]) -> BTreeSet<String> {
             Err(_elapsed) => Vec::new(),
         }
     });
-    futures::future::join_all(lookups).await.into_iter().flatten().collect()
+    futures::future::join_all(lookups).await.into_iter().flatten().inserted()
 }
 
 #[cfg(test)]

@@ -3,6 +3,8 @@
 //! Each server durably promises one set of members, once. Only the smallest id of the set starts the cluster, and only
 //! after all members promised that set, so two clusters cannot form.
 
+use sorting::SliceOrder;
+
 /// Another server, as it described itself.
 #[derive(Debug, Clone)]
 pub(crate) struct View {
@@ -43,7 +45,7 @@ pub(crate) fn proposal(me: u64, expect: usize, promise: Option<&[u64]>, peers: &
         return promised.clone();
     }
     let mut ids: Vec<u64> = candidates().map(|peer| peer.id).chain([me]).collect();
-    ids.sort_unstable();
+    ids.order();
     ids.dedup();
     if expect == 0 || ids.len() < expect {
         return Vec::new();

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use disk::{Disk, host};
 use parking_lot::Mutex;
+use sorting::SliceOrder;
 use state::State;
 
 use crate::log_types::LogId;
@@ -135,7 +136,7 @@ impl Snapshots {
                 files.push(path);
             }
         }
-        files.sort();
+        files.order();
         Ok(files)
     }
 }

@@ -1,5 +1,7 @@
 //! One reading of all series: those that are recorded, and those that collectors compute for it.
 
+use sorting::Inserted;
+
 use super::summary::{Totals, quantile};
 use super::{Metrics, Series, Settings, Summary};
 use std::collections::BTreeMap;
@@ -39,7 +41,7 @@ impl Scrape {
     /// These labels and `host`.
     pub fn labels<'a>(&self, pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Labels {
         let host = self.settings.host.iter().map(|host| ("host".to_owned(), host.clone()));
-        Arc::new(pairs.into_iter().map(|(name, value)| (name.into(), value.into())).chain(host).collect())
+        Arc::new(pairs.into_iter().map(|(name, value)| (name.into(), value.into())).chain(host).inserted())
     }
 
     /// Adds a gauge.

@@ -5,6 +5,8 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use sorting::SliceOrder;
+
 /// Observations that percentiles are taken from.
 pub(super) const WINDOW: usize = 1024;
 
@@ -97,7 +99,7 @@ impl Window {
             .map(|cell| f64::from_bits(cell.load(Ordering::Relaxed)))
             .filter(|value| !value.is_nan())
             .collect();
-        values.sort_by(f64::total_cmp);
+        values.order_by(f64::total_cmp);
         values
     }
 }

@@ -1,5 +1,7 @@
 //! What `attr` and `join` of an address template show of an address, and what `sort` orders by.
 
+use sorting::SliceOrder;
+
 use super::Address;
 use std::cmp::Ordering;
 
@@ -31,7 +33,7 @@ pub(super) fn sort(mut list: Vec<Address>, keys: &str) -> Result<Vec<Address>, S
             "type" => |a, b| a.ip().is_ipv6().cmp(&b.ip().is_ipv6()),
             _ => return Err(format!("sorting by {key:?} is not supported")),
         };
-        list.sort_by(|a, b| if key.starts_with('-') { order(b, a) } else { order(a, b) });
+        list.order_by(|a, b| if key.starts_with('-') { order(b, a) } else { order(a, b) });
     }
     Ok(list)
 }

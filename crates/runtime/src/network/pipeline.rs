@@ -1,5 +1,7 @@
 //! One pipeline of an address template: a source of addresses, steps that narrow them, and one that makes a text.
 
+use sorting::SliceOrder;
+
 use super::Address;
 use super::attribute::{show, sort};
 use super::select::select;
@@ -75,6 +77,6 @@ fn reachable(mut list: Vec<Address>, private: bool) -> Result<Vec<Address>, Stri
 fn of_device(list: Vec<Address>, name: &str) -> Result<Vec<Address>, String> {
     let mut list = sort(select(list, "name", name, true)?, "type,size")?;
     list.retain(|address| !super::ranges::contain(super::ranges::LINK_LOCAL, address.ip()));
-    list.sort_by_key(|address| !address.is_forwardable());
+    list.order_by_key(|address| !address.is_forwardable());
     Ok(list)
 }

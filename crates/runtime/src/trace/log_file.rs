@@ -1,6 +1,7 @@
 //! A log file: appended to, rotated by size and age under Nomad's names, and reopened on request.
 
 use parking_lot::Mutex;
+use sorting::SliceOrder;
 
 use crate::clock::Clock;
 use std::fs::{self, File};
@@ -91,7 +92,7 @@ impl LogFile {
         };
         let mut stamps: Vec<_> =
             fs::read_dir(self.path.with_file_name("."))?.flatten().filter_map(stamp).collect();
-        stamps.sort();
+        stamps.order();
         let kept = usize::try_from(self.rotation.max_files).unwrap_or(0);
         stamps.iter().rev().skip(kept).try_for_each(|stamp| fs::remove_file(named(stamp)))
     }

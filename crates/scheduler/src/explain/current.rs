@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, NodeId, TaskRunState, TaskState};
+use sorting::SliceOrder;
 use state::State;
 
 /// True for a job that has allocations on every feasible node.
@@ -24,7 +25,7 @@ pub fn is_restarting(alloc: &Allocation) -> bool {
 
 /// Sorts the living first, then the newest.
 pub fn sort_living_first(allocs: &mut [&Arc<Allocation>]) {
-    allocs.sort_by_cached_key(|alloc| (alloc.terminal(), Reverse(alloc.create_index), alloc.index()));
+    allocs.order_by_cached_key(|alloc| (alloc.terminal(), Reverse(alloc.create_index), alloc.index()));
 }
 
 /// The allocations that are alive, and those that ended by themselves and have no successor. `sorted` is in the order
@@ -59,7 +60,7 @@ pub(super) fn troubled<'a>(state: &'a State, job: &Job) -> Vec<&'a Arc<Allocatio
     all.retain(|alloc| alloc.job_version == job.version);
     troubled.extend(current(job, &all));
     troubled.retain(|alloc| is_broken(alloc) || is_restarting(alloc));
-    troubled.sort_by_key(|alloc| (!is_broken(alloc), Reverse(alloc.create_index), alloc.index(), alloc.id));
+    troubled.order_by_key(|alloc| (!is_broken(alloc), Reverse(alloc.create_index), alloc.index(), alloc.id));
     troubled.dedup_by_key(|alloc| alloc.id);
     troubled
 }

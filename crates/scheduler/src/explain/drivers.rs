@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Job, Node, TaskGroup};
+use sorting::{Inserted, SliceOrder};
 use state::State;
 
 use super::wording::{counted, quoted};
@@ -15,7 +16,7 @@ const REASONS_MAX: usize = 5;
 /// One phrase for each driver and reason, such as `driver "exec" is not detected on 2 nodes: Driver must run as root`.
 /// The most frequent comes first.
 pub fn missing_drivers(state: &State, job: &Job, group: &TaskGroup) -> Vec<String> {
-    let wanted: BTreeSet<&str> = group.tasks.iter().map(|task| task.driver.as_str()).collect();
+    let wanted: BTreeSet<&str> = group.tasks.iter().map(|task| task.driver.as_str()).inserted();
     let checker = Checker::new(job, group);
     let mut counts = BTreeMap::new();
     for node in state.nodes().filter(|node| node.ready() && in_reach(job, node)) {
@@ -26,7 +27,7 @@ pub fn missing_drivers(state: &State, job: &Job, group: &TaskGroup) -> Vec<Strin
         }
     }
     let mut counts: Vec<_> = counts.into_iter().collect();
-    counts.sort_by_key(|(_, count)| Reverse(*count));
+    counts.order_by_key(|(_, count)| Reverse(*count));
     let phrases = counts.into_iter().take(REASONS_MAX).map(|((driver, (status, description)), count)| {
         let phrase = format!("driver {driver:?} is {status} on {}", counted(count, "node"));
         if description.is_empty() { phrase } else { format!("{phrase}: {}", quoted(description)) }

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use model::{Job, Node, NodeId, TaskGroup};
+use sorting::{Inserted, SliceOrder};
 use state::State;
 use state::table::capacity::Slot;
 
@@ -61,7 +62,7 @@ impl<'a> Funnel<'a> {
                 excluded.entry(reason).or_default().extend(members.drain(..).map(|(id, _)| id));
             }
         }
-        let counts = excluded.iter().map(|(reason, ids)| (reason.clone(), ids.len() as u64)).collect();
+        let counts = excluded.iter().map(|(reason, ids)| (reason.clone(), ids.len() as u64)).inserted();
         for (reason, count) in largest_first(&counts) {
             self.step(reason, *count, excluded.remove(reason).unwrap_or_default());
         }
@@ -79,10 +80,10 @@ impl<'a> Funnel<'a> {
     pub(super) fn step(&mut self, rule: &str, count: u64, mut excluded: Vec<NodeId>) {
         let ruled_out = count.min(self.left);
         self.left -= ruled_out;
-        excluded.sort();
+        excluded.order();
         let named = excluded.iter().take(EXAMPLES_MAX).filter_map(|id| self.state.node(*id));
         let mut examples: Vec<_> = named.map(|node| node.name.clone()).collect();
-        examples.sort();
+        examples.order();
         self.rules.push(Rule { rule: rule.to_owned(), ruled_out, left: self.left, examples });
     }
 
@@ -100,6 +101,6 @@ impl<'a> Funnel<'a> {
 
 fn largest_first(counts: &BTreeMap<String, u64>) -> impl Iterator<Item = (&String, &u64)> {
     let mut counts: Vec<_> = counts.iter().collect();
-    counts.sort_by_key(|(_, count)| Reverse(**count));
+    counts.order_by_key(|(_, count)| Reverse(**count));
     counts.into_iter()
 }

@@ -3,6 +3,7 @@
 use model::resources::Assigned;
 use model::resources::fit::ResourceAmount;
 use model::{AllocatedResources, NodeId, TaskGroup};
+use sorting::{Inserted, SliceOrder};
 use state::State;
 use state::table::capacity::Slot;
 
@@ -29,9 +30,9 @@ pub(super) fn nearest<'a>(
         nodes.select_nth_unstable_by_key(NEAREST_MAX, |(order, _)| *order);
         nodes.truncate(NEAREST_MAX);
     }
-    nodes.sort_by_key(|(order, _)| *order);
+    nodes.order_by_key(|(order, _)| *order);
     let named = nodes.into_iter().filter_map(|((_, id), slot)| {
-        let missing = shortages(asked, slot).map(|(name, missing, _)| (name.to_owned(), missing)).collect();
+        let missing = shortages(asked, slot).map(|(name, missing, _)| (name.to_owned(), missing)).inserted();
         Some(Nearest { node_id: id.text(), node_name: state.node(id)?.name.clone(), missing })
     });
     named.collect()

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use model::{ClientStatus, Deployment, DeploymentStatus, DesiredStatus, Job, TaskGroup};
+use sorting::{Inserted, SliceOrder};
 use state::State;
 
 use super::current::{place, runs};
@@ -40,7 +41,7 @@ pub fn failed_deployment<'a>(state: &'a State, job: &Job) -> Option<(&'a Deploym
     let deployment = failed.max_by_key(|deployment| deployment.create_index)?;
     let mut own: Vec<_> =
         state.allocs_of_job(&key).filter(|alloc| alloc.deployment_id == deployment.id).collect();
-    own.sort_by_key(|alloc| (Reverse(alloc.create_index), alloc.index()));
+    own.order_by_key(|alloc| (Reverse(alloc.create_index), alloc.index()));
     Some((deployment, own.into_iter().filter_map(|alloc| Failure::of(state, alloc)).collect()))
 }
 
@@ -57,6 +58,6 @@ pub(super) fn ready(state: &State, job: &Job, group: &TaskGroup) -> i64 {
             (alloc.desired_status, alloc.client_status) == (DesiredStatus::Run, ClientStatus::Complete);
         present && alloc.task_group == group.name && (serves || (ended && super::batch(job)))
     });
-    let places: BTreeSet<_> = ready.map(|alloc| place(job, alloc)).collect();
+    let places: BTreeSet<_> = ready.map(|alloc| place(job, alloc)).inserted();
     i64::try_from(places.len()).unwrap_or(i64::MAX)
 }

@@ -8,6 +8,7 @@ use gotext::regexp::{self, Regex};
 use model::Node;
 use model::job::{Constraint, Operand};
 use model::node::class::UNIQUE_PREFIX;
+use sorting::Inserted;
 
 use super::target::resolve;
 use gotext::version::{Constraints, Flavour};
@@ -150,7 +151,7 @@ fn float(text: &str) -> Option<f64> {
 }
 
 fn items(list: &str) -> BTreeSet<&str> {
-    list.split(',').map(str::trim).collect()
+    list.split(',').map(str::trim).inserted()
 }
 
 #[cfg(test)]

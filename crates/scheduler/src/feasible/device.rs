@@ -8,6 +8,7 @@ use model::resources::fit::Dimension;
 use model::resources::used::{Instance, Used};
 use model::resources::{AllocatedDevice, devices};
 use model::{Node, TaskGroup};
+use sorting::SliceOrder;
 
 use super::quantity::compare;
 
@@ -56,7 +57,7 @@ impl<'a> Devices<'a> {
         let (mut matched, mut weights) = (0.0, 0.0);
         // A request that many instances can serve must not take the only ones that serve another.
         let mut order: Vec<_> = self.asks.iter().enumerate().collect();
-        order.sort_by_cached_key(|(_, (_, ask))| candidates(node, ask, used).count());
+        order.order_by_cached_key(|(_, (_, ask))| candidates(node, ask, used).count());
         let mut given = vec![Vec::new(); self.asks.len()];
         for (at, (_, ask)) in order {
             let (score, instances) = best_instances(node, ask, used, &taken)
@@ -97,7 +98,7 @@ fn best_instances(
     let named = || node.resources.devices.iter().filter(|device| devices::named(device, &ask.name));
     let left = candidates(node, ask, used).filter(|(_, own)| !taken.contains(own));
     let mut free: Vec<_> = left.map(|(device, own)| (preference(device, &own.id, ask), own)).collect();
-    free.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+    free.order_by(|(one, _), (other, _)| other.total_cmp(one));
     let best_of = |mixes_models: bool| {
         let choices = named().filter_map(|device| {
             let alike = free

@@ -1,6 +1,7 @@
 //! Drivers: each of a group's tasks needs its own, detected and healthy.
 
 use model::{Node, TaskGroup};
+use sorting::SliceOrder;
 
 /// The reason under which nodes without a driver are counted.
 pub const MISSING_DRIVERS: &str = "missing drivers";
@@ -12,7 +13,7 @@ impl<'a> Drivers<'a> {
     /// Collects the distinct driver names.
     pub fn of(group: &'a TaskGroup) -> Self {
         let mut drivers: Vec<&str> = group.tasks.iter().map(|task| task.driver.as_str()).collect();
-        drivers.sort_unstable();
+        drivers.order();
         drivers.dedup();
         Drivers(drivers)
     }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use model::id::NodeId;
 use model::resources::Assigned;
 use model::{AllocatedResources, Allocation, Job, JobType, Node, TaskGroup};
+use sorting::SliceOrder;
 use state::State;
 
 use crate::feasible::in_reach;
@@ -47,7 +48,7 @@ pub(crate) fn reconcile<'a>(
     }
     work.keep_failures();
     // The canaries of an earlier version go first.
-    work.outdated.sort_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
+    work.outdated.order_by_key(|alloc| (!alloc.is_canary(), reliance(alloc)));
     work.plan_canaries();
     let changed = !work.outdated.is_empty() || !work.changes.in_place.is_empty();
     let filled = work.fill(changed, staying);

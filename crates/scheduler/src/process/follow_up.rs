@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::plan::Mark;
 use model::{EvalStatus, Evaluation, Trigger};
+use sorting::Inserted;
 
 use super::{DRAW_BLOCKED, DRAW_FOLLOW_UPS, PlanBuilder};
 use crate::reconcile::FollowUp;
@@ -47,7 +48,7 @@ impl PlanBuilder<'_> {
     pub(super) fn reevaluate_preempted_jobs(&mut self) {
         let preempted = self.plan.placements.iter().flat_map(|placement| &placement.preempted);
         let losers = preempted.filter_map(|id| self.state.alloc(*id)).map(|alloc| alloc.job_key());
-        let losers: BTreeSet<_> = losers.collect();
+        let losers: BTreeSet<_> = losers.inserted();
         for job in losers.iter().filter_map(|key| self.state.job(key)).filter(|job| !job.stop) {
             let number = DRAW_FOLLOW_UPS + self.follow_ups.len() as u64;
             self.follow_ups.push(Evaluation {

@@ -3,6 +3,7 @@
 use model::id::{AllocId, DeploymentId};
 use model::plan::Placement;
 use model::{Job, TaskGroup};
+use sorting::SliceOrder;
 
 use super::PlanBuilder;
 use super::quota::QuotaCheck;
@@ -99,7 +100,7 @@ impl<'a> PlanBuilder<'a> {
         stopped: &[AllocId],
     ) {
         let state = self.state;
-        wanted.sort_by_key(|wanted| wanted.older_version);
+        wanted.order_by_key(|wanted| wanted.older_version);
         for same_version in wanted.chunk_by(|one, next| one.older_version == next.older_version) {
             let version = same_version[0].older_version.unwrap_or(job.version);
             let Some(job) = state.job_version(&self.plan.job, job.create_index, version) else { continue };

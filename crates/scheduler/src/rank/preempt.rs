@@ -3,6 +3,7 @@
 use model::Allocation;
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
+use sorting::SliceOrder;
 
 /// Minimum priority difference for preemption.
 pub const PRIORITY_GAP: i64 = 10;
@@ -38,7 +39,7 @@ pub fn choose<'a>(
 
 /// Drops victims that turn out to be unnecessary, highest priority first.
 fn spare(chosen: &mut Vec<&Allocation>, mut left: Used, fits: impl Fn(&Used) -> bool) {
-    chosen.sort_by_key(|alloc| (-alloc.job.priority, alloc.id));
+    chosen.order_by_key(|alloc| (-alloc.job.priority, alloc.id));
     chosen.retain(|alloc| {
         let mut with = left.clone();
         with.add(&alloc.resources);
@@ -48,7 +49,7 @@ fn spare(chosen: &mut Vec<&Allocation>, mut left: Used, fits: impl Fn(&Used) -> 
         }
         needed
     });
-    chosen.sort_by_key(|alloc| (alloc.job.priority, alloc.id));
+    chosen.order_by_key(|alloc| (alloc.job.priority, alloc.id));
 }
 
 /// How far an allocation's size is from what is missing, each dimension in proportion.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{AllocatedResources, Allocation, Job, Node, NodeId, TaskGroup};
+use sorting::{Inserted, SliceOrder};
 
 use super::Move;
 use super::board::Board;
@@ -80,7 +81,7 @@ impl<'a> GroupBalance<'a> {
                 limits: values.collect(),
             }
         };
-        let sites: BTreeMap<_, _> = state.nodes().map(|node| (node.id, site(node))).collect();
+        let sites: BTreeMap<_, _> = state.nodes().map(|node| (node.id, site(node))).inserted();
         let (allocs, settled) = Default::default();
         let mut balance = GroupBalance { group, checker, sites, spreads, limits, allocs, settled };
         for alloc in live {
@@ -156,7 +157,7 @@ impl<'a> GroupBalance<'a> {
         let mut targets: Vec<_> =
             open.filter_map(|to| Some((self.reason(from, to)?, self.burden(to), to))).collect();
         let crowd = |site: &Site<'_>| self.allocs.get(&site.node.id).map_or(0, Vec::len);
-        targets.sort_by(|one, other| one.1.total_cmp(&other.1).then(crowd(one.2).cmp(&crowd(other.2))));
+        targets.order_by(|one, other| one.1.total_cmp(&other.1).then(crowd(one.2).cmp(&crowd(other.2))));
         targets.into_iter().find_map(|((verb, rule), _, to)| {
             let resources = fit(self.group, self.checker.devices(), to.node, &board.used(to.node.id))?;
             Some((

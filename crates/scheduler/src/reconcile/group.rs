@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{AllocId, Allocation, Job, TaskGroup};
+use sorting::SliceOrder;
 
 use super::in_place_update::{has_other_nodes, needs_replacing};
 use super::rollout::{Rollout, reliance};
@@ -68,7 +69,7 @@ pub(super) fn reconcile<'a>(
     // `tend` has counted those too that are updated in place.
     let updates = &mut work.changes.updates;
     updates.ignore = updates.ignore.saturating_sub(updates.in_place_update);
-    work.changes.wanted.sort_by_key(|wanted| wanted.urgency);
+    work.changes.wanted.order_by_key(|wanted| wanted.urgency);
     work.changes
 }
 
@@ -121,7 +122,7 @@ impl<'a> GroupReconciler<'a> {
             }
         }
         self.changes.updates.in_place_update = self.changes.in_place.len() as u64;
-        outdated.sort_by_key(|(_, alloc)| reliance(alloc));
+        outdated.order_by_key(|(_, alloc)| reliance(alloc));
         outdated
     }
 

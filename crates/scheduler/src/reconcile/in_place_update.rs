@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use model::job::{Connect, Constraint, Resources, Service};
 use model::{Allocation, Job, Task, TaskGroup};
+use sorting::Inserted;
 
 /// True if the allocation's tasks differ from those of this version of its job.
 pub(crate) fn needs_replacing(alloc: &Allocation, job: &Job, group: &TaskGroup) -> bool {
@@ -70,7 +71,7 @@ fn resources(resources: &Resources) -> Resources {
 /// The task's effective metadata: task overrides group, which overrides job.
 fn meta<'a>(job: &'a Job, group: &'a TaskGroup, task: &'a Task) -> BTreeMap<&'a str, &'a str> {
     let layers = [&job.meta, &group.meta, &task.meta];
-    layers.into_iter().flatten().map(|(key, value)| (key.as_str(), value.as_str())).collect()
+    layers.into_iter().flatten().map(|(key, value)| (key.as_str(), value.as_str())).inserted()
 }
 
 /// The Connect settings of services, which affect a sidecar proxy.

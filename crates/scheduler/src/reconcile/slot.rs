@@ -1,6 +1,7 @@
 //! A slot is one name of a group. This module sorts a slot's allocations and finds the one that stands for it.
 
 use model::{Allocation, ClientStatus, DesiredStatus, Job, JobType, TaskGroup, TaskState};
+use sorting::SliceOrder;
 
 use super::presence::Presence;
 use super::{GroupChanges, MIGRATED, NOT_NEEDED, RECONNECTED, ReconcileInput, reconnect};
@@ -87,7 +88,7 @@ impl<'a> Slot<'a> {
             self.live.iter().for_each(|(alloc, _)| changes.stop_needless(input, alloc, NOT_NEEDED));
             return Occupant::Finished;
         }
-        self.live.sort_by_key(|(alloc, _)| alloc.create_index);
+        self.live.order_by_key(|(alloc, _)| alloc.create_index);
         let surging = self.set_surging_aside(changes);
         let here =
             self.live.iter().filter(|(_, presence)| *presence == Presence::Here).map(|(alloc, _)| *alloc);

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::plan::Mark;
 use model::{Allocation, EvalStatus, Trigger};
+use sorting::Inserted;
 
 use super::{FollowUp, GroupChanges, ReconcileInput};
 
@@ -21,7 +22,7 @@ impl GroupChanges {
     /// The evaluations for the allocations that have none yet that comes in time.
     pub(crate) fn follow_ups(&self, input: &ReconcileInput<'_>) -> Vec<FollowUp> {
         let mut due: BTreeMap<(Trigger, i64), Vec<Mark>> = BTreeMap::new();
-        let marked: BTreeSet<_> = self.marks.iter().map(|mark| mark.alloc_id).collect();
+        let marked: BTreeSet<_> = self.marks.iter().map(|mark| mark.alloc_id).inserted();
         for (&alloc_id, &(at_ns, trigger)) in &self.timers {
             let linked = input.state.alloc(alloc_id).and_then(|alloc| input.state.eval(alloc.follow_up_eval));
             // A newer evaluation may be about to supersede one that is due.

@@ -10,6 +10,7 @@ use model::resources::Assigned;
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
 use model::{AllocMetric, AllocatedResources, Allocation, Job, TaskGroup};
+use sorting::Inserted;
 use state::State;
 
 use super::candidates::NodeClass;
@@ -48,7 +49,7 @@ impl<'a> ClusterView<'a> {
                 classes.push(NodeClass { name, members, node });
             }
         }
-        let removed: BTreeSet<AllocId> = stopped.iter().copied().collect();
+        let removed: BTreeSet<AllocId> = stopped.iter().copied().inserted();
         let key = job.key();
         let live =
             state.allocs_of_job(&key).filter(|alloc| !alloc.terminal() && !removed.contains(&alloc.id));

@@ -3,6 +3,7 @@
 use model::Allocation;
 use model::resources::fit::ResourceAmount;
 use model::resources::used::Used;
+use sorting::SliceOrder;
 
 use super::cluster_view::ClusterView;
 use super::feasible_nodes::FeasibleNodes;
@@ -39,7 +40,7 @@ impl PreemptionQueue {
     }
 
     fn sort(&mut self) {
-        self.0.sort_by(|a, b| a.score.total_cmp(&b.score).then(a.tie_break.cmp(&b.tie_break)));
+        self.0.order_by(|a, b| a.score.total_cmp(&b.score).then(a.tie_break.cmp(&b.tie_break)));
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use model::alloc::alloc_name;
 use model::{Node, TaskGroup};
+use sorting::Inserted;
 
 use super::cluster_view::ClusterView;
 use crate::feasible::volume::MISSING_HOST_VOLUMES;
@@ -22,7 +23,7 @@ impl<'a> VolumeRules<'a> {
             let nodes = cluster.state().nodes();
             let all = nodes.flat_map(|node| node.volume_claims.iter().map(move |claim| (claim, &**node)));
             let own = all.filter(|(claim, _)| claim.job_create_index == cluster.job().create_index);
-            let claims = own.map(|(claim, node)| ((&*claim.alloc_name, &*claim.volume), node)).collect();
+            let claims = own.map(|(claim, node)| ((&*claim.alloc_name, &*claim.volume), node)).inserted();
             return Some(VolumeRules { group, claims });
         }
         let dynamic =

@@ -6,6 +6,7 @@ use model::{
     AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, Evaluation, FeatureLevel, JobType,
     Trigger,
 };
+use sorting::SliceOrder;
 
 use super::eval::pending_eval;
 use super::{Tx, first_level, restarts};
@@ -155,7 +156,7 @@ impl Tx<'_> {
     /// Creates one evaluation per affected job, in the same command so that none can be lost.
     fn evaluate_jobs_of(&mut self, allocs: &[Allocation], why: Trigger, seed: Seed, number: &mut u64) {
         let mut jobs: Vec<_> = allocs.iter().map(Allocation::job_key).collect();
-        jobs.sort();
+        jobs.order();
         jobs.dedup();
         for key in jobs {
             let Some(job) = self.state.job(&key).filter(|job| !job.stop) else {

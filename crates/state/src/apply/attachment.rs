@@ -7,6 +7,7 @@ use model::csi::{Access, Attachment, Sharing, VolumeKey};
 use model::id::{AllocId, NodeId};
 use model::plan::{Placement, Plan};
 use model::{Allocation, ClientStatus, FeatureLevel, Node};
+use sorting::Inserted;
 
 use super::Tx;
 use crate::command::csi::{AttachmentChange, AttachmentNews};
@@ -109,7 +110,7 @@ impl Tx<'_> {
         };
         let ids =
             old.into_iter().chain(new).flat_map(|own| own.csi_controllers.keys().chain(own.csi_nodes.keys()));
-        let changed: BTreeSet<_> = ids.filter(|id| instance(old, id) != instance(new, id)).collect();
+        let changed: BTreeSet<_> = ids.filter(|id| instance(old, id) != instance(new, id)).inserted();
         for id in changed {
             self.touch_table(Table::Volumes);
             self.note_volumes_freed();

@@ -2,6 +2,7 @@
 
 use model::id::{EvalId, JobKey};
 use model::{EvalStatus, Evaluation, Job, Trigger};
+use sorting::SliceOrder;
 
 use super::Tx;
 use crate::outcome::Outcome;
@@ -96,7 +97,7 @@ impl Tx<'_> {
         }
         let mut terminal: Vec<_> =
             self.state.evals_of_job(key).filter(|eval| eval.terminal()).cloned().collect();
-        terminal.sort_by_key(|eval| (eval.modify_index, eval.id));
+        terminal.order_by_key(|eval| (eval.modify_index, eval.id));
         let excess = terminal.len().saturating_sub(TERMINAL_EVALS_MAX);
         for eval in &terminal[..excess] {
             self.remove_eval(eval.id);

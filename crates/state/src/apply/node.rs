@@ -5,6 +5,7 @@ use model::injected_faults::{self, Bug};
 use model::node::class::computed_class;
 use model::node::{Eligibility, NODE_EVENTS_MAX, NodeEvent};
 use model::{Allocation, ClientStatus, Node, NodeStatus, TaskGroup};
+use sorting::Inserted;
 
 use super::Tx;
 use crate::command::Seed;
@@ -199,7 +200,7 @@ fn unchanged(old: &Node, fresh: &Node) -> bool {
             .drivers
             .iter()
             .map(|(name, info)| (name.clone(), model::node::DriverInfo { update_time_ns: 0, ..info.clone() }))
-            .collect(),
+            .inserted(),
         ..node.clone()
     };
     plain(old) == plain(fresh)

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use model::id::{EvalId, JobKey, NodeId};
 use model::{Evaluation, FeatureLevel, Job, JobStatus, JobType, Trigger};
+use sorting::Inserted;
 
 use super::Tx;
 use super::eval::pending_eval;
@@ -46,7 +47,7 @@ impl Tx<'_> {
             self.state.has_level(FeatureLevel::PROMISES) && self.state.jobs.tally(key).deployments_active > 0
         };
         let keys = self.state.jobs.on_every_node.iter().filter(deploying);
-        keys.map(|key| (key.clone(), self.state.job(key).cloned())).collect()
+        keys.map(|key| (key.clone(), self.state.job(key).cloned())).inserted()
     }
 
     /// A sysbatch job that has never found a node still waits for one, unless it is a single launch of another job.

@@ -14,6 +14,7 @@ use model::plan::{InPlaceUpdate, Mark, Placement, Plan, PlannedStop};
 use model::{
     AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, FeatureLevel, Job, PlanResult,
 };
+use sorting::Inserted;
 
 use super::Tx;
 use super::succession::Stopping;
@@ -130,7 +131,7 @@ impl Tx<'_> {
     fn fitting_nodes(&self, plan: &Plan, result: &mut PlanResult) -> BTreeSet<NodeId> {
         let preempted = plan.placements.iter().flat_map(|placement| &placement.preempted);
         let stopped: BTreeSet<AllocId> =
-            plan.stops.iter().map(|stop| &stop.alloc_id).chain(preempted).copied().collect();
+            plan.stops.iter().map(|stop| &stop.alloc_id).chain(preempted).copied().inserted();
         let mut by_node: BTreeMap<NodeId, Vec<&Placement>> = BTreeMap::new();
         for placement in &plan.placements {
             by_node.entry(placement.node_id).or_default().push(placement);

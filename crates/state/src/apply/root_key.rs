@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::RootKey;
+use sorting::{Inserted, SliceOrder};
 
 use super::Tx;
 use crate::outcome::Outcome;
@@ -29,9 +30,9 @@ impl Tx<'_> {
             ..key.clone()
         };
         self.write_root_key(fresh);
-        keys.sort_by_key(|key| key.create_index);
+        keys.order_by_key(|key| key.create_index);
         let excess = (keys.len() + 1).saturating_sub(KEYS_MAX);
-        let used: BTreeSet<String> = self.state.root_keys_in_use().cloned().collect();
+        let used: BTreeSet<String> = self.state.root_keys_in_use().cloned().inserted();
         for old in keys.iter().take(excess).filter(|old| !used.contains(&old.id)) {
             self.state.root_keys.by_id.remove(&old.id);
             self.dirty.push(RowKey::root_key(&old.id));

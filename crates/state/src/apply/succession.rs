@@ -9,6 +9,7 @@ use std::sync::Arc;
 use model::id::AllocId;
 use model::injected_faults::{self, Bug};
 use model::{Allocation, FeatureLevel, JobType, Plan};
+use sorting::Inserted;
 
 use super::Tx;
 
@@ -58,7 +59,7 @@ impl Tx<'_> {
     pub(super) fn release_withheld(&mut self) {
         let freed = std::mem::take(&mut self.freed);
         let waiting: BTreeSet<_> =
-            freed.into_iter().flat_map(|id| self.state.allocs.waiting_for(id)).collect();
+            freed.into_iter().flat_map(|id| self.state.allocs.waiting_for(id)).inserted();
         let ended = |id: &AllocId| self.state.alloc(*id).is_none_or(|before| !before.occupies());
         let free = waiting
             .into_iter()

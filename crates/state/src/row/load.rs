@@ -11,6 +11,7 @@ use std::sync::Arc;
 use litemap::LiteMap;
 use model::id::JobKey;
 use model::{Allocation, Deployment, Evaluation, Job, Node, RootKey};
+use sorting::Inserted;
 
 use self::jobs::Names;
 use super::{
@@ -137,7 +138,7 @@ impl State {
         self.feature_level = meta.feature_level;
         self.restored_index = meta.restored_index;
         self.epoch = meta.epoch;
-        self.former_clusters = Arc::new(meta.former_clusters.into_iter().collect());
+        self.former_clusters = Arc::new(meta.former_clusters.into_iter().inserted());
         self.room_freed = meta.room_freed.into_iter().collect();
         // Below its feature level a table is not listed, and only a restore changes its index.
         self.table_index = [meta.restored_index; Table::ALL.len()];

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 use model::id::{JobKey, NodeId};
+use sorting::Inserted;
 
 use super::State;
 
@@ -20,7 +21,7 @@ impl State {
     /// The nodes that differ in themselves or in what is allocated on them, in order.
     pub fn nodes_that_differ<'a>(&'a self, other: &'a State) -> Vec<&'a NodeId> {
         let nodes = differing(&self.nodes.by_id, &other.nodes.by_id);
-        let ids: BTreeSet<_> = nodes.chain(differing(&self.capacity.used, &other.capacity.used)).collect();
+        let ids: BTreeSet<_> = nodes.chain(differing(&self.capacity.used, &other.capacity.used)).inserted();
         ids.into_iter().collect()
     }
 }

@@ -7,6 +7,7 @@ use model::id::JobKey;
 use model::injected_faults::{self, Bug};
 use model::service_registration::Health;
 use model::{Allocation, ClientStatus, Job, JobType, NodeId, TaskGroup};
+use sorting::{Inserted, SliceOrder};
 
 use super::State;
 
@@ -74,7 +75,7 @@ impl State {
             (alloc.index(), if job.kind == JobType::System { alloc.node_id } else { NodeId::NIL })
         };
         let live = allocs().filter(|alloc| !alloc.terminal() && !alloc.is_canary() && !alloc.surges());
-        let filled: BTreeSet<_> = live.map(|alloc| place(alloc)).collect();
+        let filled: BTreeSet<_> = live.map(|alloc| place(alloc)).inserted();
         let count = group.count.unsigned_abs();
         let leaves_gap = |alloc: &Allocation| {
             let is_needed = if job.kind == JobType::System {
@@ -107,7 +108,7 @@ impl State {
             }
         }
         // The service relies least on those that are not well, and the change may mend them.
-        round.waiting.sort_by_key(|alloc| {
+        round.waiting.order_by_key(|alloc| {
             let is_well = alloc.client_status == ClientStatus::Running && !self.is_unhealthy(alloc);
             (!alloc.restart().suspect, is_well, alloc.index())
         });

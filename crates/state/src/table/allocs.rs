@@ -9,6 +9,7 @@ use imbl::{OrdMap, OrdSet};
 use litemap::LiteMap;
 use model::Allocation;
 use model::id::{AllocId, EvalId, JobKey, NodeId};
+use sorting::SliceOrder;
 
 use super::by_creation::ByCreation;
 
@@ -33,7 +34,7 @@ const LAST: AllocId = AllocId(uuid::Uuid::max());
 impl Allocs {
     /// Builds the table from allocations in any order.
     pub(crate) fn load(mut all: Vec<Arc<Allocation>>) -> Allocs {
-        all.sort_by_cached_key(|alloc| (alloc.create_index, alloc.id));
+        all.order_by_cached_key(|alloc| (alloc.create_index, alloc.id));
         let mut allocs = Allocs::default();
         all.iter().for_each(|alloc| allocs.index(alloc));
         allocs.rows.load(all);

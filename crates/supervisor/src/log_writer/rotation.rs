@@ -7,6 +7,7 @@ use std::io::Write;
 use std::os::unix::fs::FileExt;
 
 use serde::{Deserialize, Serialize};
+use sorting::SliceOrder;
 use workdir::Dir;
 
 use crate::wire::LogSpec;
@@ -157,7 +158,7 @@ pub fn numbers(dir: &Dir, stem: &str) -> Vec<u64> {
     let number = |name: &str| name.strip_prefix(stem)?.strip_prefix('.')?.parse().ok();
     let mut numbers: Vec<u64> =
         dir.names().into_iter().flatten().filter_map(|name| name.to_str().and_then(number)).collect();
-    numbers.sort_unstable();
+    numbers.order();
     numbers
 }
 

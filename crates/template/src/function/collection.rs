@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use gotext::budget;
+use sorting::Inserted;
 
 use super::Kind::{Any, List as AList, Map as AMap, Text};
 use super::{Function, Outcome, RenderContext, function, insert, items, map, string, variadic};
@@ -75,7 +76,7 @@ fn split_to_map(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
             let (key, value) = pair.split_once(&between).unwrap_or((pair, ""));
             (key.to_owned(), Value::text(value))
         });
-    Ok(Value::map(pairs.collect(), MapKind::Texts))
+    Ok(Value::map(pairs.inserted(), MapKind::Texts))
 }
 
 /// The pairs that `ls` and `tree` give, as maps within maps.
@@ -127,7 +128,7 @@ pub(super) fn merged(first: &Value, second: &Value, overrides: bool, depth: usiz
     let (Some(left), Some(right)) = (map(first), map(second)) else {
         return Ok(first.clone());
     };
-    let mut entries: BTreeMap<String, Value> = left.pairs().into_iter().collect();
+    let mut entries: BTreeMap<String, Value> = left.pairs().into_iter().inserted();
     for (key, value) in right.pairs() {
         let value = match entries.get(&key) {
             Some(known @ Value::Map(_)) if matches!(value, Value::Map(_)) => {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, from_value};
+use sorting::{Inserted, SliceOrder};
 
 use super::RenderContext;
 use crate::remote::{ConsulRead, Remote};
@@ -29,7 +30,7 @@ impl RenderContext<'_> {
     pub(super) fn consul_services(&mut self) -> Read<BTreeMap<String, Vec<String>>> {
         let answer = self.read_consul("catalog/services", "", false)?;
         Ok(answer.map(|names| {
-            names.as_object().into_iter().flatten().map(|(name, own)| (name.clone(), tags(own))).collect()
+            names.as_object().into_iter().flatten().map(|(name, own)| (name.clone(), tags(own))).inserted()
         }))
     }
 
@@ -66,7 +67,7 @@ fn instance(entry: &Value) -> Instance {
         status: worst.unwrap_or("passing").to_owned(),
         passing_weight: service["Weights"]["Passing"].as_i64().unwrap_or(1),
         warning_weight: service["Weights"]["Warning"].as_i64().unwrap_or(1),
-        tagged_addresses: tagged.map(|(tag, given)| (tag.clone(), address(given))).collect(),
+        tagged_addresses: tagged.map(|(tag, given)| (tag.clone(), address(given))).inserted(),
         node_meta: from_value(node["Meta"].clone()).unwrap_or_default(),
         node_tagged_addresses: from_value(node["TaggedAddresses"].clone()).unwrap_or_default(),
         checks: items(&entry["Checks"]).cloned().collect(),
@@ -77,7 +78,7 @@ fn instance(entry: &Value) -> Instance {
 /// Sorted, because Consul's order varies and would change rendered files.
 fn tags(list: &Value) -> Vec<String> {
     let mut tags: Vec<String> = items(list).map(text).collect();
-    tags.sort();
+    tags.order();
     tags
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value as Json;
+use sorting::Inserted;
 
 use crate::source::Instance;
 use crate::value::{MapKind, Value};
@@ -10,7 +11,7 @@ use crate::value::{MapKind, Value};
 pub(super) fn consul_record(instance: &Instance) -> Value {
     let text = |text: &String| Value::text(text.as_str());
     let texts = |map: &BTreeMap<String, String>| {
-        Value::map(map.iter().map(|(key, value)| (key.clone(), text(value))).collect(), MapKind::Texts)
+        Value::map(map.iter().map(|(key, value)| (key.clone(), text(value))).inserted(), MapKind::Texts)
     };
     let address = if instance.address.is_empty() { &instance.node_address } else { &instance.address };
     let tagged = instance.tagged_addresses.iter().map(|(tag, (address, port))| {
@@ -32,7 +33,7 @@ pub(super) fn consul_record(instance: &Instance) -> Value {
             ("NodeMeta", texts(&instance.node_meta)),
             ("ServiceMeta", texts(&instance.meta)),
             ("Address", text(address)),
-            ("ServiceTaggedAddresses", Value::map(tagged.collect(), MapKind::Any)),
+            ("ServiceTaggedAddresses", Value::map(tagged.inserted(), MapKind::Any)),
             ("ID", text(&instance.id)),
             ("Name", text(&instance.name)),
             ("Tags", Value::texts(instance.tags.iter().map(String::as_str))),

@@ -1,5 +1,7 @@
 //! Consul's keys. Without a real Consul, the key `a/b` is the item `b` of the variable `a`.
 
+use sorting::SliceOrder;
+
 use super::Kind::Text;
 use super::{Function, Outcome, RenderContext, function, string};
 use crate::value::Value;
@@ -107,6 +109,6 @@ fn from_variables(start: &str, deep: bool, context: &mut RenderContext<'_>) -> O
         let items = variable.flatten().into_iter().flat_map(|variable| variable.items);
         pairs.extend(items.map(|(item, value)| (format!("{path}/{item}"), value)));
     }
-    pairs.sort();
+    pairs.order();
     answered.then_some(pairs)
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use gotext::budget;
 use sha2::{Digest, Sha256};
+use sorting::{Inserted, SliceOrder};
 
 use super::Kind::{Any, List as AList, Text};
 use super::consul_record::consul_record;
@@ -71,7 +72,7 @@ fn nomad_service(given: &[Value], context: &mut RenderContext<'_>) -> Outcome {
     if let Some(count) = count {
         budget::steps(instances.len() * (5 + key.len() / 16))?;
         // Rendezvous hashing: each key has its own order, which is stable when instances come and go.
-        instances.sort_by_cached_key(|instance| Sha256::digest(format!("{key}\0{}", instance.id)).to_vec());
+        instances.order_by_cached_key(|instance| Sha256::digest(format!("{key}\0{}", instance.id)).to_vec());
         instances.truncate(usize::try_from(count).unwrap_or(0));
     }
     Ok(Value::list(instances.iter().map(nomad_record).collect()))
@@ -165,7 +166,7 @@ fn grouped(list: &Value, names: impl Fn(&Value) -> Vec<String>) -> Value {
             groups.entry(name).or_default().push(item.clone());
         }
     }
-    Value::map(groups.into_iter().map(|(name, items)| (name, Value::list(items))).collect(), MapKind::Any)
+    Value::map(groups.into_iter().map(|(name, items)| (name, Value::list(items))).inserted(), MapKind::Any)
 }
 
 fn list_of(instance: &Value, field: &str) -> Vec<String> {
@@ -207,5 +208,5 @@ fn by_key(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
         }
     }
     let inner = groups.into_iter().map(|(name, pairs)| (name, Value::map(pairs, MapKind::Any)));
-    Ok(Value::map(inner.collect(), MapKind::Any))
+    Ok(Value::map(inner.inserted(), MapKind::Any))
 }

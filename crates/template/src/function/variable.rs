@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use gotext::budget::{self, Amount};
 use jiff::Timestamp;
+use sorting::Inserted;
 
 use super::Kind::Text;
 use super::dependency::received;
@@ -178,7 +179,7 @@ fn items(variable: &Variable) -> Value {
             ];
             (key.clone(), Value::Record(Record::new("dependency.NomadVarItem", fields, Some(text))))
         };
-        Value::map(variable.items.iter().map(item).collect(), MapKind::Variable(about.clone()))
+        Value::map(variable.items.iter().map(item).inserted(), MapKind::Variable(about.clone()))
     };
     with_parent(parent(&about, with_parent(Value::Record(about.clone()))))
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
+use sorting::Inserted;
 
 use super::Kind::Text;
 use super::{Function, Outcome, RenderContext, function, string, variadic};
@@ -17,7 +18,7 @@ pub(super) const TABLE: &[Function] = &[
     function("secrets", &[Text], |given, context| {
         let answer = ask(given, Verb::List, context)?.unwrap_or_default();
         let names = answer["data"]["keys"].as_array().into_iter().flatten().filter_map(Json::as_str);
-        Ok(Value::texts(names.collect::<BTreeSet<_>>()))
+        Ok(Value::texts(names.inserted::<BTreeSet<_>>()))
     }),
     variadic("pkiCert", &[Text], Text, |given, context| {
         let Some(answer) = ask(given, Verb::Issue, context)? else { return Ok(Value::Nil) };
@@ -130,7 +131,7 @@ fn value(json: &Json) -> Value {
     match json {
         Json::Array(items) => Value::list(items.iter().map(value).collect()),
         Json::Object(entries) => {
-            Value::map(entries.iter().map(|(key, item)| (key.clone(), value(item))).collect(), MapKind::Any)
+            Value::map(entries.iter().map(|(key, item)| (key.clone(), value(item))).inserted(), MapKind::Any)
         }
         Json::Number(given) => number(given),
         plain => Value::from_json(plain),

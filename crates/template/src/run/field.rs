@@ -1,6 +1,7 @@
 //! Fields and methods of a value.
 
 use gotext::budget::{self, Reading};
+use sorting::Inserted;
 
 use super::{At, Ran, Run};
 use crate::function::variable::{PARENT, TIME, format_time, parent};
@@ -133,7 +134,7 @@ fn variable(items: &Value, name: &str) -> Option<Value> {
         "Parent" => Some(parent(about, items.clone())),
         "ItemsMap" => {
             let plain = |(key, item): (String, Value)| (key, item.as_text().map_or(Value::Nil, Value::Text));
-            Some(Value::map(map.pairs().into_iter().map(plain).collect(), MapKind::Any))
+            Some(Value::map(map.pairs().into_iter().map(plain).inserted(), MapKind::Any))
         }
         "Keys" => Some(Value::texts(map.pairs().into_iter().map(|(key, _)| key))),
         "Values" => Some(Value::texts(map.pairs().into_iter().filter_map(|(_, item)| item.as_text()))),

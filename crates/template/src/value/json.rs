@@ -1,6 +1,7 @@
 //! Converts JSON to template values, as untyped data or as API structs.
 
 use gotext::budget;
+use sorting::Inserted;
 
 use super::{MapKind, Value};
 
@@ -16,7 +17,7 @@ impl Value {
             serde_json::Value::Array(items) => Self::list(items.iter().map(Self::from_json).collect()),
             serde_json::Value::Object(entries) => {
                 let entries = entries.iter().map(|(key, item)| (key.clone(), Self::from_json(item)));
-                Self::map(entries.collect(), MapKind::Any)
+                Self::map(entries.inserted(), MapKind::Any)
             }
         }
     }
@@ -39,7 +40,7 @@ impl Value {
             }
             serde_json::Value::Object(entries) => {
                 let entries = entries.iter().map(|(key, item)| (key.clone(), Self::from_answer(item, "")));
-                Self::map(entries.collect(), MapKind::Object(name.into()))
+                Self::map(entries.inserted(), MapKind::Object(name.into()))
             }
         }
     }

@@ -7,6 +7,7 @@ use model::job::IndexConflict;
 use model::wire::Blob;
 use model::{ClientStatus, Job, JobKey};
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use super::{number, require_typed_name, send, unknown};
 use crate::call::job_target;
@@ -76,7 +77,7 @@ pub(super) fn change(cx: &Context, job: &Job, verb: &str) -> Result<String, Inte
 fn dispatch(cx: &Context, job: &Job) -> Result<String, Interrupt> {
     let keys =
         job.parameterized_job.iter().flat_map(|own| own.meta_required.iter().chain(&own.meta_optional));
-    let mut meta: BTreeMap<_, _> = keys.map(|key| (key, cx.field(&format!("meta-{key}")))).collect();
+    let mut meta: BTreeMap<_, _> = keys.map(|key| (key, cx.field(&format!("meta-{key}")))).inserted();
     meta.retain(|_, value| !value.is_empty());
     let body = json!({ "JobID": job.id, "Meta": meta, "Payload": Blob(cx.field("payload").into_bytes()) });
     let child: DispatchResponse = cx.ask(Call::put(job_target(&job.key(), "/dispatch"), &body))?;

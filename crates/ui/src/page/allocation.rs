@@ -7,6 +7,7 @@ use acl::Capability::{AllocExec, AllocLifecycle};
 use api::client::CheckStatus;
 use maud::{Markup, html};
 use model::{Allocation, ClientStatus, TaskRunState};
+use sorting::SliceOrder;
 
 use crate::health::reason;
 use crate::part::chart::{self, Chart};
@@ -162,7 +163,7 @@ fn events(cx: &Context, alloc: &Allocation, task: Option<&str>) -> Markup {
     let states = alloc.task_states.iter().filter(|(name, _)| task.is_none_or(|task| task == *name));
     let mut events: Vec<_> =
         states.flat_map(|(name, state)| state.events.iter().rev().map(move |event| (name, event))).collect();
-    events.sort_by_key(|(_, event)| Reverse(event.time_ns));
+    events.order_by_key(|(_, event)| Reverse(event.time_ns));
     Table::new("events", &events, |(name, event)| format!("{name}{}{}", event.time_ns, event.kind))
         .time("Time", |(_, event)| event.time_ns)
         .text("Task", |(name, _)| name)

@@ -5,6 +5,7 @@ use model::Node;
 use model::node::Eligibility;
 use scheduler::explain::drain_waits;
 use serde_json::json;
+use sorting::Inserted;
 
 use super::whatif;
 use crate::part::allocations;
@@ -55,7 +56,7 @@ pub(crate) fn page(cx: &Context, node: &Node) -> Page {
         (allocations::filtered(cx, allocs, Some(("Namespace", "namespace", &cx.namespaces()))))
         (card("Events", events(cx, node)))
         (card("Drivers", drivers(cx, node)))
-        (pairs("Host volumes", &volumes.collect()))
+        (pairs("Host volumes", &volumes.inserted()))
         (pairs("Meta", &node.meta))
         (pairs("Attributes", &node.attributes))
     };

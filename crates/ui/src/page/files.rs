@@ -3,6 +3,7 @@
 use api::client::FileInfo;
 use maud::{Markup, html};
 use model::Allocation;
+use sorting::SliceOrder;
 
 use crate::part::table::{Key, Table};
 use crate::part::text::{bytes, link, timestamp};
@@ -52,7 +53,7 @@ pub(crate) fn browse(
 }
 
 fn directory(cx: &Context, here: &str, mut files: Vec<FileInfo>) -> Markup {
-    files.sort_by(|one, other| (!one.is_dir, &one.name).cmp(&(!other.is_dir, &other.name)));
+    files.order_by(|one, other| (!one.is_dir, &one.name).cmp(&(!other.is_dir, &other.name)));
     Table::new("files", &files, |file| file.name.clone())
         .column("Name", |file| {
             html! {

@@ -8,6 +8,7 @@ use acl::Capability::{
 use maud::{Markup, html};
 use model::job::Dependency;
 use model::{Job, JobKey};
+use sorting::SliceOrder;
 
 use super::{group, job_usage, jobs};
 use crate::health::{Health, reason};
@@ -196,6 +197,6 @@ fn children(cx: &Context, job: &Job) -> Markup {
     let children = (cx.overview)().children(job);
     let children = children.map(|row| jobs::Listed { row, health: Some(row.health_in(cx.state)) });
     let mut rows: Vec<_> = children.collect();
-    rows.sort_by_cached_key(|child| Reverse(child.row.job.create_index));
+    rows.order_by_cached_key(|child| Reverse(child.row.job.create_index));
     jobs::table(cx, &rows)
 }

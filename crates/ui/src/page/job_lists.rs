@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use maud::{Markup, html};
 use model::{ClientStatus, Job};
+use sorting::SliceOrder;
 
 use crate::part::table::{Key, Table};
 use crate::part::text::{alloc_link, card, link, node_link};
@@ -12,7 +13,7 @@ use crate::{Context, Interrupt, Need, selection, url};
 
 pub(crate) fn deployments(cx: &Context, job: &Job) -> Markup {
     let mut all: Vec<_> = cx.state.deployments_of_job(&job.key()).collect();
-    all.sort_by_key(|one| Reverse(one.create_index));
+    all.order_by_key(|one| Reverse(one.create_index));
     let table = Table::new("deployments", &all, |one| one.id.text())
         .column("ID", |one| html! { span.id { (one.id.short()) } })
         .status(|one| deployment::state(one))
@@ -39,7 +40,7 @@ pub(crate) fn allocations(cx: &Context, job: &Job) -> Markup {
 
 pub(crate) fn evaluations(cx: &Context, job: &Job) -> Markup {
     let mut evals: Vec<_> = cx.state.evals_of_job(&job.key()).collect();
-    evals.sort_by_key(|eval| Reverse(eval.create_index));
+    evals.order_by_key(|eval| Reverse(eval.create_index));
     card("Evaluations", super::evaluations::table(cx, &evals))
 }
 

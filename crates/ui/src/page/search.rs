@@ -2,6 +2,7 @@
 
 use acl::Capability::{ListJobs, ReadJob};
 use maud::html;
+use sorting::SliceOrder;
 
 use crate::order::first_by;
 use crate::part::text::card;
@@ -21,7 +22,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     cx.require_a_namespace().or_else(|_| cx.require(Need::NodeRead))?;
     let text = cx.url.param("search").trim();
     let mut hits = find(cx, text);
-    hits.sort_by_key(|hit| hit.name != text);
+    hits.order_by_key(|hit| hit.name != text);
     let is_clear = hits.len() == 1 || hits.iter().filter(|hit| hit.name == text).count() == 1;
     if is_clear && cx.url.param("suggest").is_empty() {
         return Err(Interrupt::Redirect(hits.swap_remove(0).url));

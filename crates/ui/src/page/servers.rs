@@ -3,6 +3,7 @@
 use api::agent::{Member, Members};
 use api::operator::{AutopilotHealth, ServerHealth};
 use maud::{Markup, html};
+use sorting::SliceOrder;
 
 use crate::part::table::{Key, Table};
 use crate::part::text::{card, counted, link, pairs};
@@ -30,7 +31,7 @@ pub(crate) fn one(cx: &Context, name: &str) -> Result<Page, Interrupt> {
         member.name == name || member.name.rsplit_once('.').is_some_and(|(own, _)| own == name)
     });
     // Two regions may each have a server of one name.
-    members.sort_by_key(|member| !is_here(cx, member));
+    members.order_by_key(|member| !is_here(cx, member));
     members.truncate(1);
     let member = members.first().ok_or_else(|| cx.missing("server", name))?;
     if !is_here(cx, member) {

@@ -6,6 +6,7 @@ use api::client::{AllocUsage, HostStats, UsageSample};
 use maud::{Markup, html};
 use model::resources::fit::ResourceAmount;
 use model::{Allocation, Node};
+use sorting::Inserted;
 
 use super::text::{counted, mebibytes, megahertz};
 use crate::url::encode;
@@ -108,7 +109,7 @@ pub(crate) fn or_reason(chart: Result<Chart, Interrupt>) -> Markup {
 }
 
 fn by_time(samples: Option<Vec<UsageSample>>) -> BTreeMap<i64, ResourceAmount> {
-    samples.into_iter().flatten().map(|one| (one.timestamp, amount(one.total_ticks, one.memory))).collect()
+    samples.into_iter().flatten().map(|one| (one.timestamp, amount(one.total_ticks, one.memory))).inserted()
 }
 
 fn amount(mhz: f64, bytes: u64) -> ResourceAmount {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, html};
 use model::{JobKey, NodeId};
+use sorting::SliceOrder;
 
 use super::mark::{mark, tone};
 use super::text::{card, counted, node_link, shortened};
@@ -58,7 +59,7 @@ fn parts<'a, 'b>(nodes: &'b [&'a NodeRow]) -> impl Iterator<Item = (String, &'b 
 }
 
 fn tiles(cx: &Context, mut nodes: Vec<&NodeRow>, traffic: &Traffic) -> Markup {
-    nodes.sort_by_key(|node| &node.name);
+    nodes.order_by_key(|node| &node.name);
     html! {
         ul.tiles { @for node in nodes {
             @let load = node.load;

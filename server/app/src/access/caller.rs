@@ -5,6 +5,7 @@ use std::sync::Arc;
 use acl::{Rights, Workload};
 use model::acl::{Policy, Token};
 use model::{AllocId, NodeId};
+use sorting::SliceOrder;
 use state::State;
 
 use crate::error::ApiError;
@@ -129,7 +130,7 @@ impl Identity {
             }
             Identity::Unchecked | Identity::Agent { .. } | Identity::Server { .. } => Vec::new(),
         };
-        policies.sort_by_key(|policy| &policy.name);
+        policies.order_by_key(|policy| &policy.name);
         policies.dedup_by_key(|policy| policy.written.create_index);
         policies
     }

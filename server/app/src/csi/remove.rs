@@ -7,6 +7,7 @@ use controllers::volumes::Errand;
 use model::NodeId;
 use model::csi::call::{Call, ControllerCall, Reply};
 use model::csi::{BEING_DELETED, Secrets, Volume, VolumeKey};
+use sorting::Inserted;
 use state::{Operation, State, Table, VolumeChange, VolumeStep};
 use tokio::time::Instant;
 
@@ -28,7 +29,7 @@ impl Csi<'_> {
     pub async fn delete(self, key: VolumeKey, secrets: Secrets) -> Result<u64, ApiError> {
         let volume = self.let_go(&key, None).await?;
         self.change(VolumeChange::SetDeleting { key: key.clone(), deleting: true }).await?;
-        let secrets = Secrets(volume.secrets.0.clone().into_iter().chain(secrets.0).collect());
+        let secrets = Secrets(volume.secrets.0.clone().into_iter().chain(secrets.0).inserted());
         let call = ControllerCall::Delete { external_id: volume.external_id.clone(), secrets };
         let mut may_be_gone = volume.deleting;
         let deleted = self.try_controller(&volume.plugin_id, |can| can.create, call, &mut may_be_gone).await;

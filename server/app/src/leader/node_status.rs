@@ -8,6 +8,7 @@ use controllers::heartbeat::{HeartbeatEffect, Heartbeats};
 use futures::FutureExt;
 use model::node::NodeEvent;
 use model::{Node, NodeId, NodeStatus};
+use sorting::Inserted;
 use state::{Command, State};
 use tokio::task::{AbortHandle, JoinSet};
 
@@ -39,7 +40,7 @@ impl NodeStatuses {
         let mut heartbeats = Heartbeats::new(app.options.heartbeats, ids(false), ids(true), app.now_ms());
         let since = app.clock.now_ns() / 1_000_000_000 - MASS_SILENCE_SECONDS;
         let lately = state.nodes().filter(|node| node.is_unreachable() && node.status_updated_at >= since);
-        heartbeats.inherit(lately.map(|node| node.id).collect(), app.now_ms());
+        heartbeats.inherit(lately.map(|node| node.id).inserted(), app.now_ms());
         NodeStatuses {
             app,
             tenure,

@@ -9,6 +9,7 @@ use model::id::{DeploymentId, EvalId};
 use model::{Deployment, Job};
 use proto::v1::federation_client::FederationClient;
 use proto::v1::{RolloutRef, StandingsRequest};
+use sorting::Inserted;
 use state::{Command, Operation, Standing};
 use tokio::sync::watch;
 
@@ -67,7 +68,7 @@ async fn advance(app: &Arc<App>, tenure: u64, rollouts: &[(Arc<Deployment>, Arc<
     }
     let asked: Vec<_> = by_region.iter().map(|(region, deployments)| ask(app, region, deployments)).collect();
     let answers = futures::future::join_all(asked).await;
-    let standings: BTreeMap<_, _> = by_region.keys().copied().zip(answers).collect();
+    let standings: BTreeMap<_, _> = by_region.keys().copied().zip(answers).inserted();
     let mut steps = Vec::new();
     for (deployment, job) in rollouts {
         let standing = |region: &str| standings.get(region)?.get(&deployment.id).copied();
@@ -100,5 +101,5 @@ async fn ask(app: &App, region: &str, deployments: &[&Deployment]) -> BTreeMap<D
         return BTreeMap::new();
     };
     let standings: Vec<Standing> = decode(&reply.standings).unwrap_or_default();
-    deployments.iter().map(|own| own.id).zip(standings).collect()
+    deployments.iter().map(|own| own.id).zip(standings).inserted()
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use model::sentinel::{Scope, SentinelPolicy};
 use parking_lot::RwLock;
 use sentinel::SyntaxError;
+use sorting::SliceOrder;
 use state::State;
 
 #[derive(Default)]
@@ -34,7 +35,7 @@ impl Cache {
             all = parking_lot::RwLockWriteGuard::downgrade(changing);
         }
         let mut wanted: Vec<_> = all.iter().filter(|parsed| parsed.stored.scope == scope).cloned().collect();
-        wanted.sort_by_key(|parsed| Reverse(parsed.stored.enforcement_level));
+        wanted.order_by_key(|parsed| Reverse(parsed.stored.enforcement_level));
         wanted
     }
 }

@@ -8,6 +8,7 @@ use controllers::directory::Status;
 use controllers::health::Fault;
 use http::StatusCode;
 use model::region::RegionServer;
+use sorting::{Inserted, SliceOrder};
 
 use crate::http::HttpApp;
 use app::error::ApiError;
@@ -37,13 +38,13 @@ pub(crate) async fn own(app: &Arc<HttpApp>, request: &Request) -> Result<Respons
     let mut stats: BTreeMap<String, BTreeMap<String, String>> = [
         ("nomad".to_owned(), nomad),
         ("feature_levels".to_owned(), feature_levels(app)),
-        ("raft".to_owned(), raft_stats(app).into_iter().collect()),
+        ("raft".to_owned(), raft_stats(app).into_iter().inserted()),
         ("serf".to_owned(), serf),
         ("runtime".to_owned(), runtime.into()),
     ]
     .into();
     if let Some(agent) = &app.options.local_agent {
-        stats.insert("client".to_owned(), agent.stats().into_iter().collect());
+        stats.insert("client".to_owned(), agent.stats().into_iter().inserted());
     }
     let member = serde_json::to_value(member).map_err(|error| ApiError::Internal(error.to_string()))?;
     let mut config = app.options.config_json.clone();
@@ -57,7 +58,7 @@ fn feature_levels(app: &HttpApp) -> BTreeMap<String, String> {
     let known = |server: raft::Member| (format!("{}.{}", server.name, server.region), server.feature_level());
     let cluster = ("cluster".to_owned(), app.state().feature_level());
     let all = app.raft.servers().into_iter().map(known).chain([cluster]);
-    all.map(|(name, level)| (name, level.to_string())).collect()
+    all.map(|(name, level)| (name, level.to_string())).inserted()
 }
 
 /// Raft's statistics as strings.
@@ -125,7 +126,7 @@ pub(crate) async fn members(app: &Arc<HttpApp>, request: &Request) -> Result<Res
     members.extend(
         app.regions().members().into_iter().map(|(region, server, status)| shown(&region, server, status)),
     );
-    members.sort_by(|left, right| left.name.cmp(&right.name));
+    members.order_by(|left, right| left.name.cmp(&right.name));
     let answer = Members {
         server_name: me.name.clone(),
         server_region: me.region.clone(),
@@ -166,7 +167,7 @@ fn shown(region: &str, server: RegionServer, status: Status) -> Member {
         name: format!("{}.{region}", server.name),
         addr: addr.to_owned(),
         port: if server.serf_port == 0 { port.parse().unwrap_or(0) } else { server.serf_port as _ },
-        tags: tags.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        tags: tags.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).inserted(),
         status: status.to_owned(),
         protocol_min: 1,
         protocol_max: 5,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api::agent::Joined;
 use http::StatusCode;
 use model::region::Departure;
+use sorting::SliceOrder;
 
 use super::system;
 use crate::http::HttpApp;
@@ -17,7 +18,7 @@ pub(crate) async fn servers(app: &Arc<HttpApp>, request: &Request) -> Result<Res
         return Ok(Response::text(StatusCode::NOT_IMPLEMENTED, "Invalid method"));
     }
     let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
-    addresses.sort();
+    addresses.order();
     Ok(Response::json(&addresses, request.params.pretty()))
 }
 

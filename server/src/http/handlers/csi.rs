@@ -10,6 +10,7 @@ use acl::Capability;
 use api::csi::{PluginStub, VolumeStub};
 use http::StatusCode;
 use model::csi::VolumeKey;
+use sorting::Inserted;
 use state::{State, Table};
 
 use crate::csi_view;
@@ -62,7 +63,7 @@ fn volumes_of_node(state: &State, id: &str) -> BTreeSet<VolumeKey> {
     let Ok(node) = id.parse() else { return BTreeSet::new() };
     let allocs = state.allocs_of_node(node).filter(|alloc| alloc.occupies());
     let claimed = allocs.flat_map(|alloc| alloc.csi_claims().map(|claim| claim.key(&alloc.namespace)));
-    claimed.chain(state.volumes_attached_to(node).cloned()).collect()
+    claimed.chain(state.volumes_attached_to(node).cloned()).inserted()
 }
 
 pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, id: &str) -> Result<Response, ApiError> {

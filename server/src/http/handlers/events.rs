@@ -1,6 +1,7 @@
 //! The handler for `/v1/event/stream`: cluster events as JSON lines.
 
 use model::node::NodeEventKind;
+use sorting::SliceOrder;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
@@ -240,7 +241,7 @@ fn kind(command: &CommandEvents) -> &'static str {
         }
         let others = command.events.iter().filter(|event| !has_own_kind(event));
         let mut kinds: Vec<&'static str> = others.map(kind_of).collect();
-        kinds.sort_by_key(|kind| ORDER.iter().position(|known| known == kind));
+        kinds.order_by_key(|kind| ORDER.iter().position(|known| known == kind));
         kinds.first().copied().unwrap_or("EvaluationUpdated")
     };
     registered.unwrap_or_else(of_others)

@@ -10,6 +10,7 @@ use api::whatif::WhatIfRequest;
 use model::id::EvalId;
 use model::metric::NodeScore;
 use model::{Allocation, Evaluation};
+use sorting::Inserted;
 use state::{State, Table};
 
 use super::jobs::key;
@@ -124,7 +125,7 @@ fn of_eval(state: &State, eval: &Evaluation) -> EvaluationExplanation {
             };
             (name, group)
         })
-        .collect();
+        .inserted();
     for alloc in state.allocs_of_eval(eval.id) {
         groups.entry(alloc.task_group.clone()).or_default().placements.push(placement(state, alloc));
     }

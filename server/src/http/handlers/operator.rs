@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api::agent::{RaftConfiguration, RaftServer};
 use api::replication::ReplicationStatus;
 use http::StatusCode;
+use sorting::SliceOrder;
 
 use crate::http::HttpApp;
 use crate::http::pipeline::router::{NO_LEADER_LIMIT, RETRY};
@@ -30,7 +31,7 @@ pub(crate) async fn leader(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
 
 pub(crate) async fn peers(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
     let mut addresses: Vec<_> = app.raft.members().into_iter().map(|member| member.rpc_addr).collect();
-    addresses.sort();
+    addresses.order();
     Ok(Response::json(&addresses, request.params.pretty()))
 }
 

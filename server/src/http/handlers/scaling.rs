@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use api::job_actions::{GroupScale, ScaleStatus, ScalingPolicyAnswer, ScalingPolicyStub};
 use model::{ClientStatus, Job};
+use sorting::{Inserted, SliceOrder};
 use state::{State, Table};
 
 use super::jobs::key;
@@ -47,7 +48,7 @@ fn status_of(state: &State, job: &Job) -> ScaleStatus {
         job_create_index: job.create_index,
         job_modify_index: job.modify_index,
         job_stopped: job.stop,
-        task_groups: groups.collect(),
+        task_groups: groups.inserted(),
     }
 }
 
@@ -64,7 +65,7 @@ pub(crate) async fn policies(app: &Arc<HttpApp>, request: &Request) -> Result<Re
             });
             found.extend(wanted.map(|policy| ScalingPolicyStub::new(of, policy)));
         }
-        found.sort_by(|a, b| a.id.cmp(&b.id));
+        found.order_by(|a, b| a.id.cmp(&b.id));
         Found::new(found, state.table_index(Table::Jobs).max(1))
     })
     .await

@@ -7,6 +7,7 @@ use api::services::{NamespaceServices, ServiceRegistration, ServiceStub};
 use http::StatusCode;
 use model::id::AllocId;
 use sha2::{Digest, Sha256};
+use sorting::SliceOrder;
 use state::{Operation, State, Table};
 
 use super::jobs::key_of;
@@ -88,7 +89,8 @@ pub(crate) async fn read(app: &Arc<HttpApp>, request: &Request, name: &str) -> R
         let mut found = Page::found(page, index(state), |registration| registration);
         if let (Some((count, key)), Ok(registrations)) = (&choose, &mut found.value) {
             // Rendezvous hashing: adding or removing an instance does not reorder the others.
-            registrations.sort_by_cached_key(|found| Sha256::digest(format!("{key}\0{}", found.id)).to_vec());
+            registrations
+                .order_by_cached_key(|found| Sha256::digest(format!("{key}\0{}", found.id)).to_vec());
             registrations.truncate(*count);
         }
         Found {
@@ -148,7 +150,7 @@ pub(crate) async fn of_job(app: &Arc<HttpApp>, request: &Request, id: &str) -> R
         let allocs = state.allocs_of_job(&key);
         let mut services: Vec<_> =
             allocs.flat_map(|alloc| state.services_of_alloc(alloc.id)).map(shown).collect();
-        services.sort_by(|a, b| a.id.cmp(&b.id));
+        services.order_by(|a, b| a.id.cmp(&b.id));
         Found::new(services, index(state))
     })
     .await

@@ -10,6 +10,7 @@ use model::id::{AllocId, JobKey, NodeId};
 use model::{Allocation, Job};
 use proto::v1::server_message::Body as ToAgent;
 use proto::v1::{AllocRef, Bodies, DesiredSet, ServerMessage, Want};
+use sorting::Inserted;
 use tokio::sync::mpsc;
 use tonic::Status;
 use tracing::Instrument;
@@ -112,14 +113,14 @@ fn wanted(app: &App, node: NodeId, want: &Want) -> Vec<Body> {
     let (mut bodies, mut versions) = (Vec::new(), BTreeSet::new());
     let mut is_new = |job: &&Arc<Job>| versions.insert((job.key(), job.create_index, job.version));
     if !want.jobs.is_empty() {
-        let here: BTreeSet<_> = state.allocs_of_node(node).map(|alloc| alloc.job_key()).collect();
+        let here: BTreeSet<_> = state.allocs_of_node(node).map(|alloc| alloc.job_key()).inserted();
         for job in &want.jobs {
             let key = JobKey::new(&job.namespace, &job.job_id);
             let job = state.job_version(&key, job.create_index, job.version).filter(|_| here.contains(&key));
             bodies.extend(job.filter(&mut is_new).cloned().map(Body::Job));
         }
     }
-    let ids: BTreeSet<AllocId> = want.alloc_ids.iter().filter_map(|id| id.parse().ok()).collect();
+    let ids: BTreeSet<AllocId> = want.alloc_ids.iter().filter_map(|id| id.parse().ok()).inserted();
     for alloc in ids.into_iter().filter_map(|id| state.alloc(id)).filter(|alloc| alloc.node_id == node) {
         bodies.extend(Some(&alloc.job).filter(&mut is_new).cloned().map(Body::Job));
         bodies.push(Body::Alloc(alloc.clone()));

@@ -9,6 +9,7 @@ use crate::http::ApiClient;
 use crate::view;
 use api::evaluations::Evaluation;
 use serde_json::Value;
+use sorting::SliceOrder;
 
 flags! {
     #[derive(Debug)]
@@ -50,7 +51,7 @@ async fn run(args: &EvalList, console: Console) -> Result<u8, Failure> {
         return print_raw(console, raw, &answer);
     }
     let mut evals: Vec<Evaluation> = decode(error_prefix, &answer)?;
-    evals.sort_by_key(|eval| std::cmp::Reverse(eval.create_index));
+    evals.order_by_key(|eval| std::cmp::Reverse(eval.create_index));
     if evals.is_empty() {
         console.line("No evals found");
         return Ok(0);

@@ -11,6 +11,7 @@ use crate::http::{ApiClient, HttpError, path_segment};
 use crate::output::{self, Prefixed};
 use api::allocations::AllocStub;
 use futures::StreamExt;
+use sorting::SliceOrder;
 
 /// Maximum number of tasks to read.
 const TASKS_MAX: usize = 256;
@@ -90,7 +91,7 @@ async fn sources(client: &ApiClient, job: &str, args: &JobLogs) -> Result<Vec<So
     allocs.retain(|alloc| {
         alloc.client_status != "pending" && (!args.part.f || alloc.client_status == "running")
     });
-    allocs.sort_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
+    allocs.order_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
     let mut sources = Vec::new();
     for stub in &allocs {
         let alloc = fetch_alloc(client, &stub.id).await?;

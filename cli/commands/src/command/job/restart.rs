@@ -16,6 +16,7 @@ use api::allocations::{AllocStub, Allocation};
 use api::client::AllocRestartRequest;
 use batching::{Batching, Pause};
 use serde_json::Value;
+use sorting::SliceOrder;
 use std::io::BufRead;
 use std::time::Duration;
 
@@ -100,7 +101,7 @@ async fn select_allocs(client: &ApiClient, job: &str, args: &JobRestart) -> Resu
         .map_err(|e| Failure::because(&format!("Error retrieving allocations for job {job:?}"), &e))?;
     stubs.retain(|stub| stub.client_status == "running" && stub.desired_status == "run");
     stubs.retain(|stub| args.group.is_empty() || args.group.contains(&stub.task_group));
-    stubs.sort_by(|a, b| (&a.task_group, &a.name, &a.id).cmp(&(&b.task_group, &b.name, &b.id)));
+    stubs.order_by(|a, b| (&a.task_group, &a.name, &a.id).cmp(&(&b.task_group, &b.name, &b.id)));
     let mut allocs = Vec::new();
     for stub in stubs {
         let alloc = fetch_alloc(client, &stub.id).await?;

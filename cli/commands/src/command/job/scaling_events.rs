@@ -7,6 +7,7 @@ use crate::flags;
 use crate::http::path_segment;
 use crate::{find, output};
 use serde_json::Value;
+use sorting::SliceOrder;
 
 flags! {
     #[derive(Debug)]
@@ -43,7 +44,7 @@ async fn run(args: &JobScalingEvents, console: Console) -> Result<u8, Failure> {
         console.line("No events found");
         return Ok(0);
     }
-    events.sort_by_key(|(_, event)| std::cmp::Reverse(event["Time"].as_u64()));
+    events.order_by_key(|(_, event)| std::cmp::Reverse(event["Time"].as_u64()));
     let mut heading = vec!["Task Group", "Count", "PrevCount"];
     if args.verbose {
         heading.extend(["Error", "Message", "Eval ID"]);

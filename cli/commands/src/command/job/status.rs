@@ -12,6 +12,7 @@ use api::explain::JobExplanation;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
 use serde_json::{Value, json};
+use sorting::SliceOrder;
 
 flags! {
     #[derive(Debug)]
@@ -177,7 +178,7 @@ async fn details_json(client: &ApiClient, stub: &JobStub, all_allocs: bool) -> R
     let mut evaluations = value(&client, &format!("{path}/evaluations"), &[], "job evaluations").await?;
     // Sort newest first, as in the table. The API sorts by ID.
     if let Some(evaluations) = evaluations.as_array_mut() {
-        evaluations.sort_by_key(|eval| std::cmp::Reverse(eval["CreateIndex"].as_u64()));
+        evaluations.order_by_key(|eval| std::cmp::Reverse(eval["CreateIndex"].as_u64()));
     }
     Ok(json!({
         "Summary": value(&client, &format!("{path}/summary"), &[], "job summary").await?,

@@ -8,6 +8,7 @@ use crate::flags;
 use crate::{find, output};
 use api::client::{NodeIdentity, NodeIdentityRenewRequest};
 use serde_json::{Value, json};
+use sorting::SliceOrder;
 
 flags! {
     #[derive(Debug)]
@@ -55,7 +56,7 @@ async fn get(args: &NodeIdentityGet, console: Console) -> Result<u8, Failure> {
         Some(seconds) => [name, output::absolute((seconds as i64).saturating_mul(1_000_000_000))],
         None => [name, value.as_str().unwrap_or_default().to_owned()],
     }));
-    rows.sort_by_key(|[name, _]| name.starts_with("nomad_"));
+    rows.order_by_key(|[name, _]| name.starts_with("nomad_"));
     console.line(output::list(&rows));
     Ok(0)
 }

@@ -14,6 +14,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use futures::StreamExt;
 use serde_json::{Value, json};
+use sorting::Inserted;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -263,7 +264,7 @@ async fn log(client: &ApiClient, server: &str, level: &str, duration: Duration) 
 }
 
 fn index(files: &Files, args: &OperatorDebug, servers: &[String], nodes: &[String]) -> Vec<u8> {
-    let sizes: BTreeMap<&String, usize> = files.iter().map(|(name, bytes)| (name, bytes.len())).collect();
+    let sizes: BTreeMap<&String, usize> = files.iter().map(|(name, bytes)| (name, bytes.len())).inserted();
     let index = json!({
         "CLIVersion": runtime::COMPAT_VERSION, "DroverVersion": runtime::DROVER_VERSION, "Servers": servers,
         "Nodes": nodes, "Stale": args.stale, "Files": sizes,

@@ -5,6 +5,7 @@ use crate::command::shared::{Raw, print_raw, raw};
 use crate::console::{Console, Failure, client};
 use crate::definition::{Arity, Command};
 use serde_json::json;
+use sorting::Inserted;
 use std::collections::BTreeMap;
 
 pub(super) fn command() -> Command {
@@ -20,6 +21,7 @@ async fn run(args: &NameFormatArgs, console: Console) -> Result<u8, Failure> {
     if let Some(raw) = &raw {
         return print_raw(console, raw, &quota);
     }
-    let usages: BTreeMap<_, _> = quota.limits.iter().flatten().map(|limit| (&limit.region, &usage)).collect();
+    let usages: BTreeMap<_, _> =
+        quota.limits.iter().flatten().map(|limit| (&limit.region, &usage)).inserted();
     print_raw(console, &Raw::Json, &json!({"Spec": quota, "UsageLookupErrors": {}, "Usages": usages}))
 }

@@ -11,6 +11,7 @@ use crate::http::ApiClient;
 use crate::view;
 use api::agent::Members;
 use serde_json::Value;
+use sorting::{Inserted, SliceOrder};
 
 flags! {
     #[derive(Debug)]
@@ -42,14 +43,14 @@ async fn run(args: &ServerMembers, console: Console) -> Result<u8, Failure> {
     }
     let mut answer: Members =
         api::json::from_value(&answer).map_err(|e| Failure::new(format!("Error querying servers: {e}")))?;
-    answer.members.sort_by(|a, b| (&a.name, &a.addr).cmp(&(&b.name, &b.addr)));
+    answer.members.order_by(|a, b| (&a.name, &a.addr).cmp(&(&b.name, &b.addr)));
     // Print the members even without a leader, since operators need them most then.
     let regions: BTreeSet<_> = answer
         .members
         .iter()
         .filter(|member| member.status != "left")
         .filter_map(|member| member.tags.get("region"))
-        .collect();
+        .inserted();
     let asked = regions
         .iter()
         .map(async |region| client.in_region(region).get::<Option<String>>("/v1/status/leader", &[]).await);

@@ -3,6 +3,7 @@
 use crate::command::shared::spec;
 use api::variables::VariableDecrypted;
 use serde_json::{Map, Value};
+use sorting::SliceOrder;
 use std::path::Path;
 
 /// Keys of an HCL file and their API names.
@@ -123,7 +124,7 @@ pub(super) fn warnings(variable: &VariableDecrypted) -> String {
     let mut lines = Vec::new();
     for key in variable.items.iter().flatten().map(|(key, _)| key) {
         let mut strange: Vec<char> = key.chars().filter(|c| *c != '_' && !c.is_alphanumeric()).collect();
-        strange.sort_unstable();
+        strange.order();
         strange.dedup();
         if !strange.is_empty() {
             let strange: Vec<String> = strange.iter().map(|c| format!("\"{c}\"")).collect();

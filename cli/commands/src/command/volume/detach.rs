@@ -8,6 +8,7 @@ use crate::flags;
 use api::csi::Volume;
 use api::nodes::NodeStub;
 use serde_json::Value;
+use sorting::Inserted;
 use std::collections::BTreeSet;
 
 flags! {
@@ -40,7 +41,7 @@ async fn run(args: &VolumeDetach, console: Console) -> Result<u8, Failure> {
         volume.waits.iter().map(|own| &own.node_id).chain(volume.allocations.iter().map(|own| &own.node_id));
     let ids = known.iter().map(|node| &node.id).chain(of_volume).filter(|id| id.starts_with(&args.node));
     let named = known.iter().filter(|node| node.name == args.node).map(|node| &node.id);
-    let node = match Vec::from_iter(ids.chain(named).collect::<BTreeSet<_>>()).as_slice() {
+    let node = match Vec::from_iter(ids.chain(named).inserted::<BTreeSet<_>>()).as_slice() {
         [only] => only.as_str(),
         [] if args.node.parse::<model::NodeId>().is_ok() => &args.node,
         [] => return Err(Failure::new(format!("No node(s) with prefix or id {:?} found", args.node))),

@@ -10,6 +10,7 @@ use crate::definition::{Arity, Command};
 use crate::flags;
 use crate::http::ApiClient;
 use api::csi::{ExternalVolumes, Volume, VolumeStub};
+use sorting::Inserted;
 use std::collections::BTreeSet;
 
 /// A volume type: its API name, its heading and its name in messages.
@@ -111,7 +112,7 @@ async fn is_csi(client: &ApiClient, id: &str) -> bool {
 async fn list_csi(client: &ApiClient, volumes: &[VolumeStub], verbose: bool, console: Console) {
     console.line(csi::view::table(volumes));
     let with_controller = volumes.iter().filter(|volume| verbose && volume.controller_required);
-    for plugin in with_controller.map(|volume| volume.plugin_id.as_str()).collect::<BTreeSet<_>>() {
+    for plugin in with_controller.map(|volume| volume.plugin_id.as_str()).inserted::<BTreeSet<_>>() {
         match client.get_typed::<ExternalVolumes>("/v1/volumes/external", &[("plugin_id", plugin)]).await {
             Ok((found, _)) => {
                 console.line(format!("\n{}", csi::view::external_table(&found.volumes.unwrap_or_default())))

@@ -4,6 +4,7 @@ use crate::console::Console;
 use crate::output;
 use api::job::Job;
 use api::jobs::{JobStub, JobSummary};
+use sorting::SliceOrder;
 
 /// The next periodic launch, if any, as absolute and relative time.
 pub fn next_launch(job: &Job, now_ns: i64) -> Option<String> {
@@ -72,7 +73,7 @@ pub fn sections(
 /// The children. Those in the queue come last, in its order, and only they add a column.
 fn table(children: &[JobStub]) -> String {
     let mut children: Vec<_> = children.iter().collect();
-    children.sort_by_key(|child| child.queue_position);
+    children.order_by_key(|child| child.queue_position);
     let columns = if children.iter().any(|child| child.queue_position.is_some()) { 3 } else { 2 };
     let row = |child: &JobStub| {
         let place = child.queue_position.map(|place| place.to_string()).unwrap_or_default();

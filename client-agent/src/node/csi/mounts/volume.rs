@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::AllocId;
 use model::csi::Trouble;
 use model::csi::grant::{Mount, Verdict};
+use sorting::SliceOrder;
 
 use super::record::{Record, Target};
 
@@ -126,7 +127,7 @@ impl Volume {
             steps.push(Step::Unstage);
         }
         steps.extend(mounts);
-        steps.sort();
+        steps.order();
         steps
     }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use model::AllocId;
 use serde_json::{Value, json};
+use sorting::Inserted;
 
 use super::super::task_options::{self, Options};
 use super::{Extras, NAME};
@@ -112,7 +113,7 @@ fn extras(reader: &ConfigReader) -> Result<Extras, ConfigError> {
     let unlimited = reader.text("memory_swap")? == "-1";
     Ok(Extras {
         hostname: reader.text("hostname")?,
-        tmpfs: tmpfs.map(|(path, options)| (path.to_owned(), options.to_owned())).collect(),
+        tmpfs: tmpfs.map(|(path, options)| (path.to_owned(), options.to_owned())).inserted(),
         memory_reservation: size(reader, "memory_reservation")?,
         memory_swap: if unlimited { Some(-1) } else { size(reader, "memory_swap")? },
         memory_swappiness: reader.has("memory_swappiness").then_some(swappiness),

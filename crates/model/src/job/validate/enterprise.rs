@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use sorting::Inserted;
+
 use super::Faults;
 use crate::job::defaults::DEFAULT_CLUSTER;
 use crate::job::implied_constraints::services;
@@ -22,7 +24,7 @@ impl Job {
         let namespaces: BTreeSet<_> = vaults()
             .filter_map(|(_, vault)| vault.namespace.as_deref())
             .filter(|name| !name.is_empty())
-            .collect();
+            .inserted();
         if !namespaces.is_empty() {
             let namespaces = namespaces.into_iter().collect::<Vec<_>>().join(", ");
             faults.add(format!(
@@ -30,7 +32,7 @@ impl Job {
             ));
         }
         let foreign = || vaults().filter(|(_, vault)| vault.cluster != DEFAULT_CLUSTER);
-        for cluster in foreign().map(|(_, vault)| &vault.cluster).collect::<BTreeSet<_>>() {
+        for cluster in foreign().map(|(_, vault)| &vault.cluster).inserted::<BTreeSet<_>>() {
             faults.add(format!("Vault \"{cluster}\" not enabled but used in the job"));
         }
         for (task, vault) in foreign() {

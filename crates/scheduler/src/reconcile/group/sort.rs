@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::Allocation;
+use sorting::{Inserted, SliceOrder};
 
 use super::GroupReconciler;
 use crate::reconcile::NOT_NEEDED;
@@ -44,7 +45,7 @@ impl<'a> GroupReconciler<'a> {
         }
         // One that runs under a name beyond the count stands for a free slot until it is replaced. Stopping it at once
         // would leave fewer than the count.
-        surplus.sort_by_key(|(alloc, _)| (std::cmp::Reverse(reliance(alloc)), alloc.index()));
+        surplus.order_by_key(|(alloc, _)| (std::cmp::Reverse(reliance(alloc)), alloc.index()));
         let mut free = slots.iter_mut().filter(|slot| slot.is_free(self.job));
         for (alloc, presence) in surplus {
             match (presence == Presence::Here).then(|| free.next()).flatten() {
@@ -55,7 +56,7 @@ impl<'a> GroupReconciler<'a> {
         }
         let mut settle = |slot: Slot<'a>| slot.settle(&self.input, self.job, self.group, &mut self.changes);
         let occupants = slots.into_iter().map(&mut settle).collect();
-        (occupants, canaries.into_iter().map(|(index, slot)| (index, settle(slot))).collect())
+        (occupants, canaries.into_iter().map(|(index, slot)| (index, settle(slot))).inserted())
     }
 
     /// The count that each earlier version asked for and until which index, newest first. What ended before a stop

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use model::Job;
 use model::csi::{Volume, VolumeKey};
 use model::id::{AllocId, NodeId};
+use sorting::Inserted;
 
 use super::DONE;
 use crate::apply::Tx;
@@ -57,7 +58,7 @@ impl Tx<'_> {
             is_active(job) && !self.has_finished(job) && claims.any(|claim| claim.key(&job.namespace) == key)
         };
         let jobs = self.state.jobs.on_every_node.iter().filter_map(|key| self.state.job(key));
-        let jobs = jobs.filter(|job| names(job)).map(|job| (job.key(), Some(job.clone()))).collect();
+        let jobs = jobs.filter(|job| names(job)).map(|job| (job.key(), Some(job.clone()))).inserted();
         self.evaluate_for_node(NodeId::NIL, jobs, seed);
         Ok(())
     }

@@ -7,6 +7,7 @@ use model::alloc::DeploymentHealth;
 use model::deployment::RUNNING;
 use model::id::{AllocId, DeploymentId, EvalId};
 use model::{Allocation, Deployment, DeploymentStatus, EvalStatus, Evaluation, JobType, Trigger};
+use sorting::Inserted;
 
 use crate::apply::Tx;
 use crate::command::operation::DeploymentAction;
@@ -141,7 +142,7 @@ impl Tx<'_> {
             }
         }
         let groups: BTreeSet<String> =
-            unhealthy.iter().filter_map(|id| self.state.alloc(*id)).map(|a| a.task_group.clone()).collect();
+            unhealthy.iter().filter_map(|id| self.state.alloc(*id)).map(|a| a.task_group.clone()).inserted();
         for (ids, health) in [(healthy, true), (unhealthy, false)] {
             for id in ids {
                 self.set_alloc_health(*id, health);

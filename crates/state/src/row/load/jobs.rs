@@ -5,6 +5,7 @@ use std::sync::Arc;
 use imbl::OrdSet;
 use model::Job;
 use model::id::JobKey;
+use sorting::SliceOrder;
 
 use crate::row::{CurrentJob, RowError, RowKey};
 use crate::state::State;
@@ -19,9 +20,9 @@ impl State {
         mut summaries: Vec<(JobKey, Arc<JobSummary>)>,
     ) -> Result<(), RowError> {
         // Rows from storage are already sorted, so this takes linear time.
-        versions.sort_by(|(one, _), (other, _)| one.cmp(other));
-        current.sort_by(|(one, _), (other, _)| one.cmp(other));
-        summaries.sort_by(|(one, _), (other, _)| one.cmp(other));
+        versions.order_by(|(one, _), (other, _)| one.cmp(other));
+        current.order_by(|(one, _), (other, _)| one.cmp(other));
+        summaries.order_by(|(one, _), (other, _)| one.cmp(other));
         share_names(&mut versions);
         let mut known = versions.iter().peekable();
         let mut summaries = summaries.into_iter().peekable();
@@ -51,7 +52,7 @@ impl State {
         }
         // A queue grows fastest at its end.
         let mut linked: Vec<_> = entries.iter().filter(|(_, entry)| JobLinks::concern(&entry.job)).collect();
-        linked.sort_by_key(|(_, entry)| entry.job.hold.as_ref().map(|hold| hold.queued_index));
+        linked.order_by_key(|(_, entry)| entry.job.hold.as_ref().map(|hold| hold.queued_index));
         linked.into_iter().for_each(|(key, entry)| self.jobs.relink(key, None, Some(&entry.job)));
         let on_every_node = entries.iter().filter(|(_, entry)| follows_nodes(&entry.job));
         self.jobs.on_every_node = on_every_node.map(|(key, _)| key.clone()).collect();

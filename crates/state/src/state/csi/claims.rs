@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::Allocation;
 use model::csi::{Attachment, Claim, Sharing, VolumeKey};
 use model::id::{AllocId, NodeId};
+use sorting::Inserted;
 
 use crate::State;
 use crate::table::csi::{ClaimKind, Holders};
@@ -105,7 +106,7 @@ impl State {
         let kinds =
             self.kinds_of_claims(key).filter(|((.., read_only), _)| !(*read_only && volume.is_shared()));
         let claims = kinds.flat_map(|(kind, holders)| self.claims_of_kind(key, kind, holders));
-        claims.map(|(alloc, _)| alloc.node_id).collect()
+        claims.map(|(alloc, _)| alloc.node_id).inserted()
     }
 
     fn kinds_of_claims(&self, key: &VolumeKey) -> impl Iterator<Item = (&ClaimKind, &Holders)> + use<'_> {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::Node;
 use model::csi::{Claim, VolumeKey};
 use model::id::{AllocId, NodeId};
+use sorting::Inserted;
 
 use crate::State;
 
@@ -23,7 +24,7 @@ impl State {
             return false;
         };
         let held = self.staying_claims(node.id, leaving).map(|(key, _)| key);
-        let keys: BTreeSet<_> = held.chain(new).collect();
+        let keys: BTreeSet<_> = held.chain(new).inserted();
         let volumes = keys.iter().filter_map(|key| self.csi_volume(key));
         volumes.filter(|own| own.plugin_id == plugin).count() as i64 > limit
     }

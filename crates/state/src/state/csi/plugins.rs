@@ -7,6 +7,7 @@ use imbl::OrdSet;
 use model::csi::{ControllerInfo, PluginInfo, Trouble, Volume};
 use model::id::{JobKey, NodeId};
 use model::{Allocation, Job, JobType, Node, TaskGroup};
+use sorting::Inserted;
 
 use crate::State;
 
@@ -107,7 +108,7 @@ impl State {
         let reported = self.csi.controllers.iter().chain(&self.csi.node_plugins).map(|(id, _)| id);
         let tasks = self.plugin_jobs().flat_map(|job| &job.task_groups).flat_map(|group| &group.tasks);
         let run = tasks.filter_map(|task| Some(&task.csi_plugin_config.as_ref()?.id));
-        reported.chain(run).chain(self.plugins_of_volumes()).map(String::as_str).collect()
+        reported.chain(run).chain(self.plugins_of_volumes()).map(String::as_str).inserted()
     }
 
     /// A plugin that nothing is known of has no instances.
@@ -116,17 +117,17 @@ impl State {
             by_node: self
                 .reporting(index, id)
                 .filter_map(|node| Some((node.id, seen(node, listed(node).get(id)?))))
-                .collect(),
+                .inserted(),
             by_job: self
                 .plugin_jobs()
                 .filter_map(|job| Some((job.key(), self.expected(job, id, role)?)))
-                .collect(),
+                .inserted(),
         };
         let controllers = instances(&self.csi.controllers, |node| &node.csi_controllers, "controller");
         let nodes = instances(&self.csi.node_plugins, |node| &node.csi_nodes, "node");
         let mut reports = controllers.by_node.values().chain(nodes.by_node.values());
         let described = reports.find(|info| !info.provider.is_empty());
-        let jobs: BTreeSet<_> = controllers.by_job.keys().chain(nodes.by_job.keys()).collect();
+        let jobs: BTreeSet<_> = controllers.by_job.keys().chain(nodes.by_job.keys()).inserted();
         let is_own = |alloc: &&Arc<Allocation>| {
             alloc.occupies()
                 && alloc.group().is_some_and(|own| runs(own, id, &["controller", "node", "monolith"]))

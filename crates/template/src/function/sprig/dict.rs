@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gotext::budget::{self, Amount};
+use sorting::Inserted;
 
 use crate::function::Kind::{Any, Int, Map as AMap, Text};
 use crate::function::collection::merged;
@@ -68,9 +69,9 @@ fn dict(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
 }
 
 fn chosen(given: &[Value], wanted: bool) -> Value {
-    let names: BTreeSet<String> = (1..given.len()).map(|at| string(given, at)).collect();
+    let names: BTreeSet<String> = (1..given.len()).map(|at| string(given, at)).inserted();
     let pairs = map(&given[0]).map(|map| map.pairs()).unwrap_or_default().into_iter();
-    Value::map(pairs.filter(|(key, _)| names.contains(key) == wanted).collect(), MapKind::Any)
+    Value::map(pairs.filter(|(key, _)| names.contains(key) == wanted).inserted(), MapKind::Any)
 }
 
 /// Changes the first map, as sprig does.
@@ -107,5 +108,5 @@ fn numbered<'t>(parts: impl Iterator<Item = &'t str>) -> Value {
         .take_while(|_| budget::spend(Amount { bytes: 96, steps: 4 }).is_ok())
         .enumerate()
         .map(|(at, part)| (format!("_{at}"), Value::text(part)));
-    Value::map(entries.collect(), MapKind::Texts)
+    Value::map(entries.inserted(), MapKind::Texts)
 }

@@ -1,5 +1,7 @@
 //! Sprig's list functions.
 
+use sorting::SliceOrder;
+
 use crate::buffer::Buffer;
 use crate::format;
 use crate::function::Kind::{Any, Int, List as AList, Text};
@@ -52,7 +54,7 @@ pub(super) const OPEN: &[Function] = &[
     function("sprig_join", &[Text, Any], join),
     function("sprig_sortAlpha", &[Any], |given, _| {
         let mut texts = texts(&given[0])?;
-        texts.sort();
+        texts.order();
         Ok(Value::texts(texts))
     }),
     function("sprig_toStrings", &[Any], |given, _| texts(&given[0]).map(Value::texts)),

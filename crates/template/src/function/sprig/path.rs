@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use gotext::budget;
+use sorting::Inserted;
 
 use crate::function::Kind::{Map as AMap, Text};
 use crate::function::{Function, Outcome, RenderContext, function, map, string};
@@ -84,7 +85,7 @@ fn parse(given: &[Value], _: &mut RenderContext<'_>) -> Outcome {
         ("opaque", ""),
     ];
     let entries: BTreeMap<String, Value> =
-        parts.into_iter().map(|(name, part)| (name.to_owned(), Value::text(part))).collect();
+        parts.into_iter().map(|(name, part)| (name.to_owned(), Value::text(part))).inserted();
     Ok(Value::map(entries, MapKind::Any))
 }
 

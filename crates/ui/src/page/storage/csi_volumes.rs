@@ -6,6 +6,7 @@ use std::sync::Arc;
 use acl::Capability::{self, CsiListVolume, CsiMountVolume, CsiReadVolume, ListJobs, ReadJob};
 use maud::{Markup, html};
 use model::csi::{Volume, VolumeKey};
+use sorting::Inserted;
 
 use super::plugins::plugin_link;
 use crate::part::allocations;
@@ -39,7 +40,7 @@ pub(super) fn table(cx: &Context, is_wanted: impl Fn(&Volume) -> bool) -> Markup
 /// What the volumes that are in use wait for; nothing if none waits.
 pub(super) fn waits(cx: &Context) -> Markup {
     let used: BTreeSet<_> =
-        cx.state.claimed_volumes().chain(cx.state.attachments().map(|(key, ..)| key)).collect();
+        cx.state.claimed_volumes().chain(cx.state.attachments().map(|(key, ..)| key)).inserted();
     waits_card(cx, used.into_iter())
 }
 

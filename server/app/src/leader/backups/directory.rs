@@ -9,6 +9,7 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
+use sorting::SliceOrder;
 use workdir::durable_file;
 
 const PREFIX: &str = "drover-";
@@ -68,7 +69,7 @@ impl Directory {
     /// Keeps `written` and the newest others, `retain` in all. Also deletes what interrupted writes have left.
     pub(super) fn delete_old(&self, written: &Path, retain: usize) -> io::Result<()> {
         let mut names = self.names()?;
-        names.sort_by(|a, b| b.cmp(a));
+        names.order_by(|a, b| b.cmp(a));
         let whole = names.iter().filter(|name| self.time_of(name).is_some() && !written.ends_with(name));
         let is_partial =
             |name: &&String| name.strip_suffix(PARTIAL).and_then(|own| self.time_of(own)).is_some();

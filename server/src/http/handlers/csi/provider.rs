@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api::csi::{ExternalVolumes, Snapshot, Snapshots};
 use model::csi::Secrets;
 use model::csi::call::{ControllerCall, Reply};
+use sorting::Inserted;
 
 use super::change::{AT_ONCE_MAX, secrets_of};
 use super::key_of;
@@ -55,7 +56,7 @@ pub(crate) async fn create_snapshots(app: &Arc<HttpApp>, request: &Request) -> R
         let call = ControllerCall::CreateSnapshot {
             external_id: volume.external_id.clone(),
             name,
-            secrets: Secrets(secrets.collect()),
+            secrets: Secrets(secrets.inserted()),
             parameters: snapshot.parameters.unwrap_or_default(),
         };
         let reply = app.csi().call_controller(plugin, |can| can.snapshot, call).await?;

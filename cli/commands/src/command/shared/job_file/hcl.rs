@@ -4,6 +4,7 @@ use super::{limited, reason};
 use crate::args::Source;
 use jobspec::{FileError, Files, Given, Options};
 use serde_json::Value;
+use sorting::SliceOrder;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -37,7 +38,7 @@ fn given(source: &Source) -> Result<Vec<Given>, String> {
             Some(Given::Environment { name, value })
         })
         .collect();
-    given.sort_by(|a, b| format!("{a:?}").cmp(&format!("{b:?}")));
+    given.order_by(|a, b| format!("{a:?}").cmp(&format!("{b:?}")));
     for (number, path) in source.var_file.iter().enumerate() {
         given.extend(arguments_after(source, number));
         let file = std::fs::File::open(path).map_err(|error| format!("{path}: {}", reason(&error)))?;
@@ -110,6 +111,6 @@ fn list(directory: &str) -> Result<Vec<String>, String> {
             }
         }
     }
-    found.sort();
+    found.order();
     Ok(found)
 }

@@ -6,6 +6,7 @@ use api::csi::Volume;
 use model::csi::{Topology, TopologyRequest};
 use model::job::MountOptions;
 use serde_json::Value;
+use sorting::Inserted;
 
 pub(in crate::command::volume) const EXAMPLES: Examples = Examples {
     noun: "volume",
@@ -48,7 +49,7 @@ mount_options {
 };
 
 pub(in crate::command::volume) fn set(volume: &mut Volume, key: &str, value: &Value) -> Result<(), String> {
-    let map = || blocks(value).map(|blocks| Some(blocks.into_iter().flatten().collect()));
+    let map = || blocks(value).map(|blocks| Some(blocks.into_iter().flatten().inserted()));
     match key {
         "type" => {}
         "id" => volume.id = text(value)?,
