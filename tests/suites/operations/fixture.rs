@@ -5,6 +5,7 @@
 
 mod later;
 mod replay;
+mod third;
 mod write;
 
 use std::fs::{self, File};
@@ -50,6 +51,8 @@ async fn contents(cluster: &Cluster) -> Value {
         "Pools": list("/v1/node/pools", &["Name", "Description"]).await,
         "Quotas": list("/v1/quotas", &["Name", "Limits"]).await,
         "Volumes": list("/v1/volumes?type=host", &["ID", "Name", "NodeID"]).await,
+        "CSIVolumes": list("/v1/volumes?type=csi", &["ID", "PluginID", "ExternalID"]).await,
+        "ScalingPolicies": list("/v1/scaling/policies", &["ID", "Target"]).await,
         "Deployments": list("/v1/deployments", &["ID", "JobID", "JobVersion", "Status"]).await,
         "Variables": list("/v1/vars?namespace=*", &["Namespace", "Path", "ModifyIndex"]).await,
         "Versions": cluster.get(0, "/v1/job/waits/versions").await.unwrap()["Versions"].as_array().unwrap().len(),
@@ -111,6 +114,9 @@ async fn open(fixture: &Path) {
         if job["Status"] == "dead" { Ok(()) } else { Err(cluster.log(client)) }
     })
     .await;
+    if expected.get(third::MARK).is_some() {
+        third::check(&cluster).await;
+    }
     if has_later_contents {
         later::check(&mut cluster).await;
     }
