@@ -8,7 +8,7 @@ use std::process::Command;
 
 const ARCHIVED: &str = "commit.txt";
 
-fn main() {
+pub(crate) fn pass() {
     println!("cargo::rerun-if-env-changed=DROVER_COMMIT");
     let given = std::env::var("DROVER_COMMIT").ok().filter(|commit| !commit.is_empty());
     let commit = given.or_else(of_checkout).or_else(of_archive);
