@@ -47,3 +47,18 @@ fn no_page_bypasses_escaping() {
         assert!(!fs::read_to_string(&path).unwrap().contains("PreEscaped"), "{}", path.display());
     }
 }
+
+/// Each use of the stable sort is compiled by itself; see `docs/design/build.md`.
+#[test]
+fn the_program_has_one_stable_sort() {
+    let sorts = regex::Regex::new(r"\.sort(_by|_by_key|_by_cached_key)\(").unwrap();
+    let mut sorting = sources();
+    sorting.retain(|path| {
+        let name = path.strip_prefix(root()).unwrap().to_string_lossy();
+        let exempt = ["tests", "bench/", "key_walk", "crates/sorting", "command/reference.rs"];
+        let text = fs::read_to_string(path).unwrap();
+        let outside_tests = text.split("\nmod tests {").next().unwrap();
+        !exempt.iter().any(|part| name.contains(part)) && sorts.is_match(outside_tests)
+    });
+    assert!(sorting.is_empty(), "use sorting::SliceOrder in {sorting:#?}");
+}
