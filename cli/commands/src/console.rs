@@ -97,10 +97,15 @@ impl Console {
         }
     }
 
+    /// Like [`Console::write`], for a command that has to clean up before it ends.
+    pub fn try_write(self, bytes: &[u8]) -> std::io::Result<()> {
+        let mut stdout = std::io::stdout().lock();
+        stdout.write_all(bytes).and_then(|()| stdout.flush())
+    }
+
     /// Returns false if the reader has closed the pipe. Any other failure, such as a full disk, ends the command.
     fn put(self, bytes: &[u8]) -> bool {
-        let mut stdout = std::io::stdout().lock();
-        match stdout.write_all(bytes).and_then(|()| stdout.flush()) {
+        match self.try_write(bytes) {
             Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
                 self.error(format!("Error writing the output: {error}"));
                 std::process::exit(1)

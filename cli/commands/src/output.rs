@@ -10,7 +10,7 @@ mod omitted_fields;
 mod paint;
 mod prefixed;
 mod screened;
-pub(crate) mod shell;
+pub mod shell;
 mod table;
 mod time;
 

@@ -80,7 +80,8 @@ impl Cluster {
 
     /// `None` while no server answers.
     pub(super) fn hints(&self, overview: &Overview) -> Option<Hints> {
-        let address = format!("http://{}", overview.address()?);
+        let (server, address) = overview.contact()?;
+        let address = format!("http://{address}");
         let program = program();
         let mut hints = vec![
             format!("{program} job status -address {address} {}", super::jobs::SERVICE),
@@ -98,7 +99,7 @@ impl Cluster {
                 "kill -9 {pid}    # a client agent: its part of the service moves to the other node"
             ));
         }
-        Some(Hints { commands: hints, link: format!("{address}/ui") })
+        Some(Hints { commands: hints, server: server.to_owned(), link: format!("{address}/ui") })
     }
 
     /// The tails of all logs, for a cluster that failed to start.
@@ -165,8 +166,8 @@ fn free_ports(agents: usize) -> io::Result<Vec<Ports>> {
     Ok(ports.chunks_exact(3).map(|three| Ports { http: three[0], rpc: three[1], serf: three[2] }).collect())
 }
 
-/// The name under which the user ran this program, if known.
+/// The name under which the user ran this program, quoted for a shell.
 fn program() -> String {
     let called = std::env::args().next().filter(|word| !word.is_empty());
-    called.unwrap_or_else(|| commands::args::PROGRAM.to_owned())
+    commands::output::shell::word(called.as_deref().unwrap_or(commands::args::PROGRAM))
 }

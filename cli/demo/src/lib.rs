@@ -9,6 +9,7 @@ mod cluster;
 mod command;
 mod jobs;
 mod overview;
+mod printer;
 mod process;
 mod screen;
 mod service;
@@ -22,6 +23,7 @@ use cluster::Cluster;
 use commands::console::{Console, Failure};
 use commands::http::ApiClient;
 use overview::Overview;
+use printer::Printer;
 use runtime::shutdown::{self, Reason};
 use runtime::{Clock, Shutdown};
 use screen::Screen;
@@ -58,8 +60,9 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
             return 1;
         }
     };
+    let printer = Printer { console, shutdown: shutdown.clone() };
     let shown = tokio::select! {
-        shown = show(&mut cluster, Screen::new(console, args.verbose), args.exit) => shown,
+        shown = show(&mut cluster, Screen::new(printer.clone(), args.verbose), args.exit) => shown,
         // An interrupt is the normal end of the demo, except with `-exit`.
         reason = shutdown.triggered() => match args.exit {
             true => Err(Failure::new(format!("Interrupted ({reason:?}) before the demo had ended."))),
@@ -74,7 +77,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
             failure.exit
         }
     };
-    console.line("\nEnding the cluster: tasks, agents, directories.");
+    printer.line("\nEnding the cluster: tasks, agents, directories.");
     cluster.stop().await;
     status
 }

@@ -126,10 +126,15 @@ impl Overview {
         Some((follower.name.clone(), follower.http.clone()))
     }
 
-    /// HTTP address of a server that answers.
-    pub(super) fn address(&self) -> Option<&str> {
-        let answering = self.servers.iter().find(|server| server.answers)?;
-        Some(&answering.http)
+    /// Name and HTTP address of a server that answers. A follower comes first, because the user may kill the leader.
+    pub(super) fn contact(&self) -> Option<(&str, &str)> {
+        let server = self.servers.iter().filter(|server| server.answers).min_by_key(|server| server.leads)?;
+        Some((&server.name, &server.http))
+    }
+
+    /// Whether the process of the server with this name has ended.
+    pub(super) fn has_stopped(&self, name: &str) -> bool {
+        self.servers.iter().any(|server| server.name == name && server.pid.is_none())
     }
 
     /// Process ID of the leader, if the other servers have a quorum without it.

@@ -1,13 +1,15 @@
 //! The demo's output: its story in sentences, which ends with what to try and the link.
 
 use super::overview::Overview;
+use super::printer::Printer;
 use super::tables::Tables;
-use commands::console::Console;
 use std::collections::BTreeMap;
 
 /// What the user can do with the running cluster.
 pub(super) struct Hints {
     pub(super) commands: Vec<String>,
+    /// The name of the server that the commands and the link ask.
+    pub(super) server: String,
     /// The address of the web interface.
     pub(super) link: String,
 }
@@ -24,7 +26,7 @@ impl Hints {
 }
 
 pub(super) struct Screen {
-    console: Console,
+    printer: Printer,
     /// Only with `-verbose`.
     tables: Option<Tables>,
     stage: Stage,
@@ -33,19 +35,24 @@ pub(super) struct Screen {
 enum Stage {
     Story,
     HintsDue,
-    /// The user may break the cluster now. Holds what was last known of each subject.
-    Exploring(BTreeMap<String, String>),
+    /// The user may break the cluster now.
+    Exploring {
+        /// The last sentence about each subject.
+        known: BTreeMap<String, String>,
+        /// The server of the last hints.
+        server: String,
+    },
 }
 
 impl Screen {
-    pub(super) fn new(console: Console, verbose: bool) -> Screen {
-        Screen { console, tables: verbose.then(|| Tables::new(console)), stage: Stage::Story }
+    pub(super) fn new(printer: Printer, verbose: bool) -> Screen {
+        Screen { tables: verbose.then(|| Tables::new(printer.clone())), printer, stage: Stage::Story }
     }
 
     /// Prints a sentence of the story.
     pub(super) fn say(&mut self, sentence: &str) {
         let line = format!("==> {sentence}");
-        self.console.line(&line);
+        self.printer.line(&line);
         if let Some(tables) = &mut self.tables {
             tables.keep_above(line);
         }
@@ -59,20 +66,23 @@ impl Screen {
     /// Prints what is new in the overview.
     pub(super) fn show(&mut self, overview: &Overview, hints: Option<&Hints>) {
         match &mut self.tables {
-            Some(tables) if self.console.terminal() => return tables.redraw(overview, hints),
+            Some(tables) if self.printer.console.terminal() => return tables.redraw(overview, hints),
             Some(tables) => tables.print_changes(overview),
             None => {}
         }
         match (&mut self.stage, hints) {
             (Stage::HintsDue, Some(hints)) => {
-                self.console.line(hints.text());
-                self.stage = Stage::Exploring(overview.facts());
+                self.printer.line(&hints.text());
+                self.stage = Stage::Exploring { known: overview.facts(), server: hints.server.clone() };
             }
-            (Stage::Exploring(known), _) => {
+            (Stage::Exploring { known, server }, _) => {
                 for (subject, sentence) in overview.facts() {
                     if known.insert(subject, sentence.clone()).as_ref() != Some(&sentence) {
-                        self.console.line(format!("--> {sentence}"));
+                        self.printer.line(&format!("--> {sentence}"));
                     }
+                }
+                if overview.has_stopped(server) {
+                    self.stage = Stage::HintsDue;
                 }
             }
             (Stage::Story | Stage::HintsDue, _) => {}

@@ -1,8 +1,8 @@
 //! What `-verbose` adds: tables that are redrawn on a terminal, and else a line for each row that has changed.
 
 use super::overview::Overview;
+use super::printer::Printer;
 use super::screen::Hints;
-use commands::console::Console;
 use commands::output;
 use sorting::Inserted;
 use std::collections::BTreeSet;
@@ -13,7 +13,7 @@ const MESSAGES_MAX: usize = 10;
 const CLEAR: &str = "\u{1b}[2J\u{1b}[H";
 
 pub(super) struct Tables {
-    console: Console,
+    printer: Printer,
     said: Vec<String>,
     /// The last drawing, or the lines that were printed.
     drawn: String,
@@ -21,8 +21,8 @@ pub(super) struct Tables {
 }
 
 impl Tables {
-    pub(super) fn new(console: Console) -> Tables {
-        Tables { console, said: Vec::new(), drawn: String::new(), printed: BTreeSet::new() }
+    pub(super) fn new(printer: Printer) -> Tables {
+        Tables { printer, said: Vec::new(), drawn: String::new(), printed: BTreeSet::new() }
     }
 
     /// Repeats a line of the story above the next drawings.
@@ -36,14 +36,14 @@ impl Tables {
     pub(super) fn redraw(&mut self, overview: &Overview, hints: Option<&Hints>) {
         let drawing = self.render_frame(overview, hints);
         if drawing != self.drawn {
-            self.console.write(format!("{CLEAR}{drawing}").as_bytes());
+            self.printer.write(&format!("{CLEAR}{drawing}"));
             self.drawn = drawing;
         }
     }
 
     pub(super) fn print_changes(&mut self, overview: &Overview) {
         for line in self.new_lines(overview) {
-            self.console.line(line);
+            self.printer.line(&line);
         }
     }
 
@@ -51,7 +51,7 @@ impl Tables {
         let mut text = format!("{}\n", self.said.join("\n"));
         for (title, rows) in overview.tables() {
             let table = if rows.len() > 1 { output::list_with_blanks(&rows) } else { "none yet".to_owned() };
-            text.push_str(&format!("\n{}\n{table}\n", self.console.heading(title)));
+            text.push_str(&format!("\n{}\n{table}\n", self.printer.console.heading(title)));
         }
         text.extend(hints.map(|hints| hints.text() + "\n"));
         text
@@ -85,8 +85,15 @@ mod tests {
 
     #[test]
     fn the_drawing_ends_with_the_link() {
-        let tables = Tables::new(Console::plain());
-        let hints = Hints { commands: vec!["drover job status".to_owned()], link: "http://a/ui".to_owned() };
+        let tables = Tables::new(Printer {
+            console: commands::console::Console::plain(),
+            shutdown: runtime::Shutdown::new(),
+        });
+        let hints = Hints {
+            server: "a".to_owned(),
+            commands: vec!["drover job status".to_owned()],
+            link: "http://a/ui".to_owned(),
+        };
         let text = tables.render_frame(&Overview::default(), Some(&hints));
         assert!(text.contains("\nServers\nnone yet\n") && text.contains("\n  drover job status\n"));
         assert!(

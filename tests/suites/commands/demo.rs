@@ -52,3 +52,13 @@ fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
         processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok());
     assert_eq!(commands.find(|command| command.contains(dir.path().to_str().unwrap())), None);
 }
+
+#[test]
+fn a_closed_output_ends_the_cluster() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut demo = drover(dir.path()).arg("demo").stdout(Stdio::piped()).spawn().unwrap();
+    let first = BufReader::new(demo.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    assert!(first.starts_with("==> Starting") && demo.wait().unwrap().success(), "{first}");
+    let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
+    assert!(left.is_empty(), "{left:?}");
+}

@@ -6,7 +6,7 @@ pub(crate) fn quoted(word: &str) -> String {
 }
 
 /// The word as it is if a shell would leave it alone, and otherwise in quotes.
-pub(crate) fn word(word: &str) -> String {
+pub fn word(word: &str) -> String {
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_./=:,@%+".contains(letter);
     if !word.is_empty() && word.chars().all(is_plain) { word.to_owned() } else { quoted(word) }
 }

@@ -98,3 +98,13 @@ fn experiments_are_told_in_sentences() {
     (overview.servers[0].pid, overview.servers[2].pid) = (None, None);
     assert!(said(&overview).contains("s1 has stopped. s3 has stopped. Too few servers are left"));
 }
+
+#[test]
+fn the_hints_ask_a_server_that_they_do_not_suggest_to_kill() {
+    let mut overview = overview();
+    (overview.servers[0].leads, overview.servers[1].leads) = (true, false);
+    assert_eq!(overview.contact().map(|(name, _)| name), Some("s2"));
+    overview.servers[1..].iter_mut().for_each(|server| (server.pid, server.answers) = (None, false));
+    assert_eq!(overview.contact().map(|(name, _)| name), Some("s1"));
+    assert!(overview.has_stopped("s2") && !overview.has_stopped("s1"));
+}
