@@ -58,6 +58,18 @@ impl Side {
         self.write("PUT", path, body)
     }
 
+    /// Sets the count of the job `web`. The servers refuse that until its deployment has ended.
+    #[track_caller]
+    fn scale_web(&self, query: &str, count: u64) {
+        let (path, body) =
+            (format!("/v1/job/web/scale{query}"), json!({"Count": count, "Target": {"Group": "g"}}));
+        let (status, answer) = eventually("the end of the deployment", || {
+            Some(self.send(self.token, "PUT", &path, &body))
+                .filter(|(_, answer)| answer != "job scaling blocked due to active deployment")
+        });
+        assert_eq!(status, 200, "{answer}");
+    }
+
     #[track_caller]
     fn delete(&self, path: &str) {
         self.write("DELETE", path, Value::Null);

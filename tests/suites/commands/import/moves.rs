@@ -79,14 +79,14 @@ fn there_and_back(pair @ Pair { old, new }: &Pair, dir: &Path) {
     assert_eq!(pair.import("-move web").ok(), "Job \"web\" already runs on Drover\n");
 
     old.delete("/v1/job/web?purge=true");
-    new.put("/v1/job/web/scale", json!({"Count": 2, "Target": {"Group": "g"}}));
+    new.scale_web("", 2);
     eventually("the second allocation", || noted(dir, "web").ends_with("-old +new"));
     assert_eq!(pair.import("-back web").ok(), "Job \"web\" runs on Nomad\n");
     assert_eq!(noted(dir, "web"), "+old +new -old +new +old +old -new -new");
     assert_eq!(new.get("/v1/job/web")["VersionTag"]["Name"], "imported");
 
     // A move starts what Nomad runs now, not what the import saw.
-    old.put("/v1/job/web/scale", json!({"Count": 1, "Target": {"Group": "g"}}));
+    old.scale_web("", 1);
     pair.import("-move web").ok();
     assert_eq!((old.running("web"), new.running("web")), (0, 1));
 }

@@ -107,7 +107,7 @@ fn fill_with_jobs(old: &Side) {
     let mut web = with(service("web", "sleep 600"), "/Namespace", json!("team"));
     web["Submission"] = json!({"Source": "job \"web\" {}", "Format": "hcl2", "VariableFlags": {"a": "b"}});
     old.put("/v1/jobs", web);
-    old.put(&format!("/v1/job/web/scale{TEAM}"), json!({"Count": 2, "Target": {"Group": "g"}}));
+    old.scale_web(TEAM, 2);
     let yearly = json!({"Spec": "@yearly", "SpecType": "cron", "Enabled": true});
     old.put("/v1/jobs", with(batch("nightly", "true"), "/Periodic", yearly));
     old.put("/v1/job/nightly/periodic/force", Value::Null);
@@ -158,7 +158,7 @@ fn changes_in_drover_stay_unless_forced(pair @ Pair { old, new }: &Pair, token: 
     old.put("/v1/var/c", json!({"Items": {"k": "later"}}));
     old.put(&shared, json!({"Items": {"k": "theirs"}}));
     new.put(&shared, json!({"Items": {"k": "ours"}}));
-    old.put(&format!("/v1/job/web/scale{TEAM}"), json!({"Count": 1, "Target": {"Group": "g"}}));
+    old.scale_web(TEAM, 1);
     old.delete("/v1/node/pool/edge");
     new.delete(&accessor);
     assert_lines(
