@@ -60,7 +60,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
             return 1;
         }
     };
-    let printer = Printer { console, shutdown: shutdown.clone() };
+    let printer = Printer::new(console, shutdown.clone());
     let shown = tokio::select! {
         shown = show(&mut cluster, Screen::new(printer.clone(), args.verbose), args.exit) => shown,
         // An interrupt is the normal end of the demo, except with `-exit`.
@@ -70,6 +70,7 @@ pub(crate) async fn run(args: &DemoArgs) -> u8 {
         },
     };
     let status = match shown {
+        _ if printer.has_failed() => 1,
         Ok(()) => 0,
         Err(failure) => {
             console.error(&failure.message);

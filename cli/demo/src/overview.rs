@@ -132,6 +132,11 @@ impl Overview {
         Some((&server.name, &server.http))
     }
 
+    /// False while a server is too busy to answer in time, so that the overview is incomplete.
+    pub(super) fn all_that_run_answer(&self) -> bool {
+        self.servers.iter().all(|server| server.answers || server.pid.is_none())
+    }
+
     /// Whether the process of the server with this name has ended.
     pub(super) fn has_stopped(&self, name: &str) -> bool {
         self.servers.iter().any(|server| server.name == name && server.pid.is_none())
@@ -144,9 +149,9 @@ impl Overview {
         leader.pid.filter(|_| all_answer)
     }
 
-    /// Process id of a client agent, while another one can take its work.
+    /// Process id of a client agent, while a leader can give its work to another one.
     pub(super) fn client_to_spare(&self) -> Option<u32> {
-        let ready = self.clients.keys().all(|name| self.node_is_ready(name));
+        let ready = self.leader().is_some() && self.clients.keys().all(|name| self.node_is_ready(name));
         let first = self.clients.values().next().copied().flatten();
         first.filter(|_| ready && self.clients.values().all(Option::is_some))
     }

@@ -58,7 +58,7 @@ impl Screen {
         }
     }
 
-    /// Has the hints printed as soon as a server answers.
+    /// Has the hints printed as soon as the servers answer.
     pub(super) fn end_story(&mut self) {
         self.stage = Stage::HintsDue;
     }
@@ -71,7 +71,7 @@ impl Screen {
             None => {}
         }
         match (&mut self.stage, hints) {
-            (Stage::HintsDue, Some(hints)) => {
+            (Stage::HintsDue, Some(hints)) if overview.all_that_run_answer() => {
                 self.printer.line(&hints.text());
                 self.stage = Stage::Exploring { known: overview.facts(), server: hints.server.clone() };
             }

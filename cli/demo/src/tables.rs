@@ -85,10 +85,7 @@ mod tests {
 
     #[test]
     fn the_drawing_ends_with_the_link() {
-        let tables = Tables::new(Printer {
-            console: commands::console::Console::plain(),
-            shutdown: runtime::Shutdown::new(),
-        });
+        let tables = Tables::new(Printer::new(commands::console::Console::plain(), runtime::Shutdown::new()));
         let hints = Hints {
             server: "a".to_owned(),
             commands: vec!["drover job status".to_owned()],

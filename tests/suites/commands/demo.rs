@@ -54,8 +54,17 @@ fn tasks_of_a_killed_agent_end_even_if_a_build_has_replaced_the_program() {
 }
 
 #[test]
-fn a_closed_output_ends_the_cluster() {
+fn a_full_or_closed_output_ends_the_cluster() {
     let dir = tempfile::tempdir().unwrap();
+    let full = std::fs::File::create("/dev/full").unwrap();
+    let failed = drover(dir.path()).arg("demo").stdout(full).output().unwrap();
+    let said = String::from_utf8_lossy(&failed.stderr);
+    assert_eq!(
+        (failed.status.code(), said.matches("Error writing the output").count()),
+        (Some(1), 1),
+        "{said}"
+    );
+
     let mut demo = drover(dir.path()).arg("demo").stdout(Stdio::piped()).spawn().unwrap();
     let first = BufReader::new(demo.stdout.take().unwrap()).lines().next().unwrap().unwrap();
     assert!(first.starts_with("==> Starting") && demo.wait().unwrap().success(), "{first}");
