@@ -72,6 +72,16 @@ impl Site {
         .await;
     }
 
+    /// Evaluations that place nothing may still wait when every allocation runs.
+    async fn await_no_backlog(&self) {
+        eventually("no pending evaluation", || async {
+            let pending = self.cluster.get(0, "/v1/evaluations?status=pending&per_page=1").await?;
+            ensure!(pending == serde_json::json!([]), "{pending}");
+            Ok(())
+        })
+        .await;
+    }
+
     async fn term(&self) -> serde_json::Value {
         let leader = self.cluster.leader().await.unwrap();
         let term = self.cluster.get(leader, "/v1/agent/self").await.unwrap()["stats"]["raft"]["term"].take();
@@ -111,6 +121,7 @@ async fn overload_is_safe() {
     assert!(accepted > 0 && accepted < answers.len(), "{accepted} of {} were accepted", answers.len());
 
     site.await_running(SAMPLE + accepted).await;
+    site.await_no_backlog().await;
     assert!(site.register().await, "the cluster takes jobs again");
     let jobs = SAMPLE + accepted + 1;
     site.await_running(jobs).await;
