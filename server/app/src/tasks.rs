@@ -4,10 +4,13 @@ use std::sync::Arc;
 
 use futures::future::{BoxFuture, FutureExt};
 use runtime::Background;
+use runtime::task::restarting;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::{App, access, health, keys, leader, regions, sessions, watch};
+
+type Start = fn(Arc<App>, CancellationToken) -> BoxFuture<'static, ()>;
 
 impl App {
     /// Starts them in `tasks`, the leader's on the threads of `background`. They end with `cancel`.
@@ -18,21 +21,27 @@ impl App {
         cancel: &CancellationToken,
     ) {
         self.metrics.register(self);
-        let until_cancelled =
-            |work: BoxFuture<'static, ()>| cancel.clone().run_until_cancelled_owned(work).map(drop).boxed();
-        for task in [
-            watch::run(self.clone(), cancel.clone()).boxed(),
-            health::probe(self.clone(), cancel.clone()).boxed(),
-            until_cancelled(regions::keep_in_touch(self.clone()).boxed()),
-            until_cancelled(access::keep_fresh(self.clone()).boxed()),
-            keys::replicate(self.clone(), cancel.clone()).boxed(),
-            sessions::report::report_alive(self.clone(), cancel.clone()).boxed(),
-        ] {
-            tasks.spawn(task);
+        let all: [(&str, Start); 6] = [
+            ("watchers", |app, cancel| watch::run(app, cancel).boxed()),
+            ("server-health", |app, cancel| health::probe(app, cancel).boxed()),
+            ("regions", |app, cancel| {
+                cancel.run_until_cancelled_owned(regions::keep_in_touch(app)).map(drop).boxed()
+            }),
+            ("access", |app, cancel| {
+                cancel.run_until_cancelled_owned(access::keep_fresh(app)).map(drop).boxed()
+            }),
+            ("root-keys", |app, cancel| keys::replicate(app, cancel).boxed()),
+            ("node-reports", |app, cancel| sessions::report::report_alive(app, cancel).boxed()),
+        ];
+        let task = |name, start: Start| {
+            let (app, cancel) = (self.clone(), cancel.clone());
+            restarting(name, move || start(app.clone(), cancel.clone()))
+        };
+        for (name, start) in all {
+            tasks.spawn(task(name, start));
         }
-        tasks.spawn_on(
-            leader::tenure::watch_leadership(self.clone(), cancel.clone()).boxed(),
-            background.tasks(),
-        );
+        let leadership =
+            task("leadership", |app, cancel| leader::tenure::watch_leadership(app, cancel).boxed());
+        tasks.spawn_on(leadership, background.tasks());
     }
 }

@@ -48,9 +48,7 @@ impl Sink {
             is_enforced: config.delivery_guarantee != "best-effort",
         };
         let must_reopen = sink.must_reopen.clone();
-        std::thread::Builder::new()
-            .name("audit".into())
-            .spawn(move || write_all(&file, lines, &must_reopen))?;
+        runtime::task::vital_thread("audit", move || write_all(&file, lines, &must_reopen))?;
         Ok(sink)
     }
 

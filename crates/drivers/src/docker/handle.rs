@@ -81,12 +81,12 @@ impl Container {
             ended,
         });
         let (waiting, container) = (engine.clone(), id.to_owned());
-        let copying = output.map(|output| AbortOnDropHandle::new(runtime::task::spawn(output.copy())));
-        let attendant = runtime::task::spawn(async move {
+        let copying = output.map(|output| runtime::task::spawn_owned("container-output", output.copy()));
+        let attendant = runtime::task::spawn(runtime::task::vital("container-exit", async move {
             let found = waiting.ended(&container).await;
             end.send_replace(true);
             if let Some(copying) = copying {
-                // A copy that has panicked is over too.
+                // A copy that was aborted is over too.
                 let _ = copying.await;
             }
             let mut exit = result(found);
@@ -94,7 +94,7 @@ impl Container {
                 exit.message = super::podman::reword(&exit.message);
             }
             sender.send_replace(Some(exit));
-        });
+        }));
         Arc::new(Container {
             labels: LogLabels { owner: task.owner.clone(), task: task.task.clone() },
             engine: engine.clone(),

@@ -44,7 +44,7 @@ impl SupervisedTask {
         let generation = start.generation;
         let attendant =
             SupervisorLink { dir: task.dirs.control.clone(), generation, exit: exit_sender, last: None };
-        runtime::task::spawn(attendant.run(waiting));
+        runtime::task::spawn(runtime::task::vital("task-exit", attendant.run(waiting)));
         Arc::new(SupervisedTask { generation, pid: start.task.map(|task| task.pid), exit, requests })
     }
 
