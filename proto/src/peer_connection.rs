@@ -2,7 +2,7 @@
 //! stream message (`docs/design/write-path.md`).
 //!
 //! Replies are matched to requests by number. A request that its caller has abandoned is dropped unsent. When the
-//! connection breaks, all pending requests fail at once and the next caller opens a new one.
+//! connection breaks or falls silent, all pending requests fail at once and the next caller opens a new one.
 
 mod accept;
 mod serve;
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
@@ -20,11 +20,11 @@ use futures::{Stream, StreamExt};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 use tonic::{Code, Status};
-use transport::Transport;
+use transport::{Lane, Patience, Silence, Transport};
 
 pub use self::accept::{Handler, incoming};
 pub use self::serve::serve;
-use self::wire::Duplex;
+use self::wire::{Duplex, SIGN_OF_LIFE};
 use crate::v1::{Question, Reply, Subject};
 
 /// Maximum number of requests waiting to be sent.
@@ -65,6 +65,8 @@ struct Shared {
     questions: Mutex<BTreeMap<u64, PendingRequest>>,
     /// The connection is closed.
     ended: AtomicBool,
+    /// What the largest packet holds; zero until the connection is up.
+    segment_bytes: AtomicU32,
 }
 
 struct PendingRequest {
@@ -123,7 +125,14 @@ impl PeerConnection {
         self.open.ended.load(Ordering::Acquire)
     }
 
-    /// Sends a request and waits for the reply. The caller sets the timeout.
+    /// Sends a packet of the largest size. On a path that drops those, no later request gets past it.
+    pub async fn send_full_packet(&self) {
+        let filling = vec![0; self.open.segment_bytes.load(Ordering::Relaxed) as usize];
+        // The peer refuses a request without a subject.
+        let _ = self.ask(Subject::Unspecified, filling.into()).await;
+    }
+
+    /// Sends a request and waits for the reply, for as long as the peer shows signs of life.
     ///
     /// # Errors
     /// The peer's error status, or the failure of the connection.
@@ -178,6 +187,11 @@ impl PeerConnections {
         connection
     }
 
+    /// Makes the next request to `address` connect anew. Requests under way go on.
+    pub fn forget(&self, address: &str) {
+        self.connections().remove(address);
+    }
+
     fn connections(&self) -> MutexGuard<'_, BTreeMap<String, Arc<PeerConnection>>> {
         self.open.lock()
     }
@@ -194,7 +208,10 @@ fn broken(error: &io::Error) -> Status {
 async fn run(transport: Transport, address: String, topic: Topic, questions: Outgoing) {
     let open = Arc::clone(&questions.open);
     let why = match wire::connect(&transport, &address, topic).await {
-        Ok(duplex) => exchange(duplex, questions, &open).await,
+        Ok((duplex, link)) => {
+            open.segment_bytes.store(link.segment_bytes, Ordering::Relaxed);
+            exchange(duplex, questions, &open, Patience::new(Lane::Liveness, link.round_trip)).await
+        }
         Err(error) => Status::unavailable(format!("{address}: {error}")),
     };
     // Set before draining the pending requests, so that a later caller sees it and does not wait forever.
@@ -207,18 +224,38 @@ async fn run(transport: Transport, address: String, topic: Topic, questions: Out
 }
 
 /// Sends requests and delivers replies until either direction ends. Returns the reason.
-async fn exchange(duplex: Duplex<Reply, Question>, questions: Outgoing, open: &Shared) -> Status {
+async fn exchange(
+    duplex: Duplex<Reply, Question>,
+    questions: Outgoing,
+    open: &Shared,
+    patience: Patience,
+) -> Status {
     let Duplex { mut input, output } = duplex;
     let sending = questions.map(Ok).forward(output);
-    let receiving = async {
+    // Watched from the first sign of life on, because a server of 0.2 sends none.
+    let mut silence: Option<Silence> = None;
+    let receiving = std::future::poll_fn(|context| {
         loop {
-            match input.next().await {
+            let buffered = input.read_buffer().len();
+            let polled = input.poll_next_unpin(context);
+            if let Some(silence) = &mut silence {
+                if polled.is_ready() || input.read_buffer().len() != buffered {
+                    silence.heard();
+                }
+                if polled.is_pending() {
+                    return silence.poll_exceeded(context).map(|error| broken(&error));
+                }
+            }
+            match ready!(polled) {
+                Some(Ok(reply)) if reply.number == SIGN_OF_LIFE => {
+                    silence.get_or_insert_with(|| Silence::new(patience));
+                }
                 Some(Ok(reply)) => deliver_reply(reply, open),
-                Some(Err(error)) => return broken(&error),
-                None => return closed_status(),
+                Some(Err(error)) => return Poll::Ready(broken(&error)),
+                None => return Poll::Ready(closed_status()),
             }
         }
-    };
+    });
     tokio::select! {
         sent = sending => sent.map_or_else(|error| broken(&error), |()| closed_status()),
         why = receiving => why,

@@ -9,7 +9,8 @@ use crate::peer_connection::Topic;
 const FORWARDING: [&str; 3] =
     ["/drover.v1.Server/Forward", "/drover.v1.Server/ForwardUpload", "/drover.v1.Server/Converse"];
 /// What client agents may call besides. Every other method, a new one too, is for the servers of this region.
-const OF_CLIENTS: [&str; 2] = ["/drover.v1.NodeAgent/Session", "/drover.v1.Server/Identify"];
+const OF_CLIENTS: [&str; 3] =
+    ["/drover.v1.NodeAgent/Session", "/drover.v1.NodeAgent/Answer", "/drover.v1.Server/Identify"];
 /// What the servers of other regions may call besides.
 const OF_FOREIGN_SERVERS: [&str; 4] = [
     "/drover.v1.Federation/Exchange",

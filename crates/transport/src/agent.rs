@@ -2,15 +2,20 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
+use std::time::Duration;
 use std::{fmt, io};
 
 use parking_lot::Mutex;
 use tokio::net::{TcpSocket, TcpStream, lookup_host};
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::credentials::Credentials;
 use crate::stream::Socket;
 use crate::{Role, Settings, Stream, TlsError, log_refusal};
+
+/// How long connecting to a server may take: two round trips of a far link, and a lost packet.
+pub const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
 /// The kinds of listeners, each with its own switch in the `tls` block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,6 +93,16 @@ impl Transport {
     /// The address cannot be reached, or the handshake fails.
     pub async fn connect(&self, port: Port, address: &str) -> io::Result<Stream> {
         self.connect_from(None, port, address).await
+    }
+
+    /// Connects to a server's RPC port within [`CONNECT_LIMIT`]. Also returns how long that took.
+    ///
+    /// # Errors
+    /// The address cannot be reached in time, or the handshake fails.
+    pub async fn connect_to_server(&self, address: &str) -> io::Result<(Stream, Duration)> {
+        let began = Instant::now();
+        let stream = timeout(CONNECT_LIMIT, self.connect(Port::Rpc, address)).await??;
+        Ok((stream, began.elapsed()))
     }
 
     /// Like [`Transport::connect`]. It connects from `source` if that can reach the address, as a loopback address can

@@ -1,5 +1,5 @@
-//! Connections to and between agents: TCP, TLS, the roles of certificates and limits per address
-//! (`docs/design/tls.md`).
+//! Connections to and between agents: TCP, TLS, the roles of certificates, limits per address
+//! (`docs/design/tls.md`), and when a connection is dead (`docs/design/networks.md`).
 //!
 //! It does not know what a connection carries, or what a role may do.
 
@@ -9,21 +9,25 @@ mod client;
 mod connector;
 mod credentials;
 mod grpc;
+mod lane;
 pub mod pem;
 mod proxy;
 mod refusals;
 mod role;
 mod settings;
+mod silence;
 mod stream;
 mod verifier;
 
 pub use acceptor::{Acceptor, ConnectionLimits, ConnectionSlot, close_with};
-pub use agent::{Port, Target, Transport};
+pub use agent::{CONNECT_LIMIT, Port, Target, Transport};
 pub use client::ClientTls;
 pub use connector::{Connector, Io};
-pub use grpc::GrpcConnector;
+pub use grpc::{Channels, grpc_server};
+pub use lane::Lane;
 pub use proxy::proxy_for;
 pub use refusals::log_refusal;
 pub use role::{Peer, Role};
 pub use settings::{Settings, TlsError, provider};
+pub use silence::{Patience, Silence};
 pub use stream::Stream;

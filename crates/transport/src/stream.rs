@@ -1,4 +1,6 @@
 //! A connection with or without TLS. It fails when a reload brings settings that would have refused it.
+//!
+//! A connection for gRPC also fails when its peer falls silent.
 
 use std::io::{self, IoSlice};
 use std::net::IpAddr;
@@ -13,7 +15,11 @@ use tokio_rustls::TlsStream;
 use tokio_util::sync::WaitForCancellationFutureOwned;
 
 use crate::agent::Loaded;
-use crate::{ConnectionSlot, Peer, Port, Role, Transport};
+use crate::{ConnectionSlot, Patience, Peer, Port, Role, Silence, Transport};
+
+/// The kernel takes no more bytes while this many wait to be sent. A write that goes on then shows that the peer has
+/// received some, and a small message does not wait behind megabytes.
+const UNSENT_MAX: u32 = 32 << 10;
 
 /// An open connection. With TLS, what is written is sure to be sent only after a flush.
 pub struct Stream {
@@ -23,6 +29,9 @@ pub struct Stream {
     transport: Transport,
     reloaded: Pin<Box<WaitForCancellationFutureOwned>>,
     slot: Option<ConnectionSlot>,
+    silence: Option<Box<Silence>>,
+    /// The last write or flush had to wait.
+    is_blocked: bool,
 }
 
 pub(crate) enum Socket {
@@ -50,6 +59,8 @@ impl Stream {
             transport: transport.clone(),
             reloaded: next_reload(loaded),
             slot: None,
+            silence: None,
+            is_blocked: false,
         }
     }
 
@@ -68,6 +79,36 @@ impl Stream {
     /// Keeps `slot` until the connection is dropped.
     pub fn hold(&mut self, slot: ConnectionSlot) {
         self.slot = Some(slot);
+    }
+
+    /// Makes reads and writes fail once the peer has neither sent nor taken bytes for as long as `patience` allows.
+    /// The protocol has to make an idle peer speak.
+    ///
+    /// # Errors
+    /// The socket refuses an option.
+    pub fn end_when_silent(&mut self, patience: Patience) -> io::Result<()> {
+        self.silence = Some(Box::new(Silence::new(patience)));
+        socket2::SockRef::from(self.tcp()).set_tcp_notsent_lowat(UNSENT_MAX)
+    }
+
+    /// Passes on the result of a read or a write, or fails it if it waits for a silent peer.
+    fn watched<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        polled: Poll<io::Result<T>>,
+        shows_peer: bool,
+    ) -> Poll<io::Result<T>> {
+        match &mut self.silence {
+            Some(silence) if polled.is_pending() => return silence.poll_exceeded(context).map(Err),
+            Some(silence) if shows_peer => silence.heard(),
+            _ => {}
+        }
+        polled
+    }
+
+    fn written<T>(&mut self, context: &mut Context<'_>, polled: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
+        let was_blocked = std::mem::replace(&mut self.is_blocked, polled.is_pending());
+        self.watched(context, polled, was_blocked)
     }
 
     /// Waits for the next byte without consuming it. `None` if the peer has closed the connection.
@@ -143,10 +184,11 @@ impl AsyncRead for Stream {
             }
             self.reloaded = next_reload(&loaded);
         }
-        match &mut self.socket {
+        let polled = match &mut self.socket {
             Socket::Plain(tcp) => Pin::new(tcp).poll_read(context, into),
             Socket::Tls(tls) => Pin::new(tls).poll_read(context, into),
-        }
+        };
+        self.watched(context, polled, true)
     }
 }
 
@@ -156,7 +198,8 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.writer().poll_write(context, bytes)
+        let polled = self.writer().poll_write(context, bytes);
+        self.written(context, polled)
     }
 
     fn poll_write_vectored(
@@ -164,7 +207,8 @@ impl AsyncWrite for Stream {
         context: &mut Context<'_>,
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.writer().poll_write_vectored(context, parts)
+        let polled = self.writer().poll_write_vectored(context, parts);
+        self.written(context, polled)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -172,7 +216,8 @@ impl AsyncWrite for Stream {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.writer().poll_flush(context)
+        let polled = self.writer().poll_flush(context);
+        self.written(context, polled)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {

@@ -9,10 +9,9 @@ use std::time::Duration;
 use futures::future::{BoxFuture, ready};
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt, StreamExt};
-use socket2::{SockRef, TcpKeepalive};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
-use transport::{Acceptor, Stream};
+use transport::{Acceptor, Lane, Patience, Stream};
 
 use super::Topic;
 use super::wire::{FIRST_BYTE, greet};
@@ -21,8 +20,6 @@ use super::wire::{FIRST_BYTE, greet};
 const HANDSHAKES_MAX: usize = 1_024;
 /// Delay after a failed accept, for example when file descriptors run out.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
-/// Idle time before TCP keepalive probes start.
-const KEEPALIVE: Duration = Duration::from_secs(5);
 
 /// Serves one peer connection until it closes.
 pub type Handler = Arc<dyn Fn(Topic, Stream) -> BoxFuture<'static, ()> + Send + Sync>;
@@ -51,7 +48,7 @@ async fn accept(
             Ok((tcp, from)) => {
                 tokio::spawn(dispatch(
                     tcp,
-                    from.ip(),
+                    from.ip().to_canonical(),
                     acceptor.clone(),
                     Arc::clone(&handler),
                     grpc.clone(),
@@ -79,9 +76,8 @@ async fn dispatch(
     let Some(mut stream) = acceptor.accept(tcp, ip).await else { return };
     stream.hold(slot);
     let handshake = async {
-        SockRef::from(stream.tcp()).set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE))?;
         if stream.peek().await? != Some(FIRST_BYTE) {
-            return Ok(None);
+            return stream.end_when_silent(Patience::new(Lane::Requests, Duration::ZERO)).map(|()| None);
         }
         greet(&mut stream).await.map(Some)
     };

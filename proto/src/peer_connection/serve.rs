@@ -5,9 +5,11 @@ use std::io;
 use bytes::Bytes;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, SinkExt, StreamExt};
+use tokio::time::MissedTickBehavior;
 use tonic::Status;
+use transport::Lane;
 
-use super::wire::Duplex;
+use super::wire::{Duplex, SIGN_OF_LIFE};
 use crate::v1::{Question, Reply};
 
 /// Maximum number of requests of one connection that are handled concurrently.
@@ -32,8 +34,12 @@ where
 {
     let Duplex { mut input, mut output } = duplex;
     let mut answers = FuturesUnordered::new();
+    let mut signs = tokio::time::interval(Lane::Liveness.interval());
+    signs.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         tokio::select! {
+            // The caller hears these while a long request arrives or is handled, so it needs no limit for either.
+            _ = signs.tick() => output.send(reply(SIGN_OF_LIFE, Ok(Bytes::new()))).await?,
             question = input.next(), if answers.len() < IN_FLIGHT_MAX => {
                 let Some(question) = question else { return Ok(()) };
                 let question = question?;

@@ -131,3 +131,25 @@ async fn dropping_the_incoming_stream_frees_the_port() {
     drop(accepted);
     TcpListener::bind(&address).await.unwrap();
 }
+
+#[tokio::test]
+async fn a_request_waits_while_the_peer_shows_signs_of_life_and_no_longer() {
+    let longer_than_silence = std::time::Duration::from_secs(5);
+    let slow = server(move |stream| {
+        serve(stream, move |question| tokio::time::sleep(longer_than_silence).map(|()| Ok(question.body)))
+            .boxed()
+    });
+    let frozen = server(|stream| {
+        async move {
+            let mut duplex = wire::Duplex::<Question, Reply>::over(stream);
+            futures::SinkExt::send(&mut duplex.output, Reply::default()).await.unwrap();
+            std::future::pending().await
+        }
+        .boxed()
+    });
+    let [slow, frozen] = [slow.await, frozen.await]
+        .map(|address| PeerConnection::open(Transport::default(), address, Topic::Raft));
+    let (answered, unanswered) = futures::join!(ask(&slow, "slow"), ask(&frozen, "lost"));
+    assert_eq!(answered.unwrap(), "slow");
+    assert!(unanswered.unwrap_err().status.message().contains("silent"));
+}

@@ -10,16 +10,16 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::net::TcpStream;
 use tokio_util::codec::{Decoder, Encoder, FramedRead, FramedWrite};
-use transport::{Port, Stream, Transport};
+use transport::{CONNECT_LIMIT, Stream, Transport};
 
 use super::Topic;
 use crate::MESSAGE_MAX;
 
-/// Timeout for connecting and exchanging greetings.
-const GREETING_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a peer may be unresponsive or leave data unacknowledged before the connection is closed. After a longer
-/// partition, TCP's retransmission backoff would delay recovery by several seconds.
-const DEAD_PEER_TIMEOUT: Duration = Duration::from_secs(4);
+/// How long the kernel lets data go unacknowledged. This frees the side that accepted a connection, and ends one with a
+/// server of 0.2, which sends no signs of life.
+const DEAD_PEER_TIMEOUT: Duration = Duration::from_secs(20);
+/// The number of a reply that answers no request and only shows that the connection works. Requests count from one.
+pub(super) const SIGN_OF_LIFE: u64 = 0;
 /// Bytes buffered for writing before backpressure applies.
 const WRITE_BUFFER_BYTES: usize = 64 << 10;
 /// Size of the length prefix in bytes.
@@ -46,18 +46,24 @@ impl<I: Message + Default, O: Message> Duplex<I, O> {
     }
 }
 
-/// Connects to the server at `address` and exchanges greetings.
+pub(super) struct Link {
+    pub(super) round_trip: Duration,
+    /// What the largest packet holds.
+    pub(super) segment_bytes: u32,
+}
+
+/// Connects to the server at `address` and exchanges greetings. Also returns what that has shown of the link.
 pub(super) async fn connect<I, O>(
     transport: &Transport,
     address: &str,
     topic: Topic,
-) -> io::Result<Duplex<I, O>>
+) -> io::Result<(Duplex<I, O>, Link)>
 where
     I: Message + Default,
     O: Message,
 {
+    let (mut stream, round_trip) = transport.connect_to_server(address).await?;
     let greeted = async {
-        let mut stream = transport.connect(Port::Rpc, address).await?;
         configure_socket(stream.tcp())?;
         let greeting = greeting(topic);
         stream.write_all(&greeting).await?;
@@ -67,11 +73,12 @@ where
         if answer != greeting {
             return Err(io::Error::other("the peer is not a Drover server"));
         }
-        Ok(Duplex::over(stream))
+        let segment_bytes = SockRef::from(stream.tcp()).tcp_mss()?;
+        Ok((Duplex::over(stream), Link { round_trip, segment_bytes }))
     };
     let late =
         |_elapsed| io::Error::new(io::ErrorKind::TimedOut, "timed out waiting for the peer's greeting");
-    tokio::time::timeout(GREETING_TIMEOUT, greeted).await.map_err(late)?
+    tokio::time::timeout(CONNECT_LIMIT, greeted).await.map_err(late)?
 }
 
 /// Reads the client's greeting and echoes it if the client's role allows the topic. Returns the topic.
@@ -100,9 +107,8 @@ fn greeting(topic: Topic) -> Greeting {
 /// Configures a socket to detect a dead peer.
 fn configure_socket(stream: &TcpStream) -> io::Result<()> {
     let socket = SockRef::from(stream);
-    socket.set_tcp_keepalive(
-        &TcpKeepalive::new().with_time(DEAD_PEER_TIMEOUT / 2).with_interval(DEAD_PEER_TIMEOUT / 4),
-    )?;
+    let probe = DEAD_PEER_TIMEOUT / 4;
+    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(probe).with_interval(probe))?;
     socket.set_tcp_user_timeout(Some(DEAD_PEER_TIMEOUT))
 }
 
