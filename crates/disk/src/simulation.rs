@@ -7,4 +7,4 @@ mod process;
 pub use self::disk::{DiskCounts, PowerLoss, SimulatedDisk, SimulatedFile};
 pub use self::draws::Draws;
 pub(crate) use self::process::current;
-pub use self::process::{Live, Process, apply_delay, draw, sync_delay};
+pub use self::process::{DiskSpeed, Live, Process, apply_delay, draw, sync_delay, write_delay};

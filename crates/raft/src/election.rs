@@ -16,9 +16,12 @@ use crate::inner::Inner;
 use crate::log_types::{LogId, log_id};
 use crate::member::Member;
 use crate::network::method::Method;
+use crate::network::peers::exchange;
 use crate::options::Options;
-use crate::type_config::is_leader;
 use crate::voters::Voters;
+
+/// How many leases of a LAN a silent leader gets beyond its own.
+const SILENT_LEASES: u64 = 2;
 
 /// Stands for election whenever the timer expires, until the core ends.
 pub(crate) async fn run(inner: Arc<Inner>) {
@@ -31,7 +34,7 @@ pub(crate) async fn run(inner: Arc<Inner>) {
             }
             continue;
         };
-        let due = inner.election_timer.until() + *pause.get_or_insert_with(|| draw(&inner.options, &voters));
+        let due = inner.election_timer.until() + *pause.get_or_insert_with(|| draw(&inner, &voters));
         if Instant::now() < due {
             tokio::select! {
                 biased;
@@ -48,8 +51,15 @@ pub(crate) async fn run(inner: Arc<Inner>) {
             continue;
         }
         pause = None;
+        if !*inner.election_timer.missing().borrow() {
+            wait_unless_leader_is_dead(&inner).await;
+            if !inner.election_timer.is_over() {
+                continue;
+            }
+        }
         inner.election_timer.set_missing(true);
-        if !would_win(&inner, &voters).await {
+        // The leader may have been heard while the answers were on their way.
+        if !would_win(&inner, &voters).await || !inner.election_timer.is_over() {
             inner.election_timer.begin_again();
             continue;
         }
@@ -60,10 +70,25 @@ pub(crate) async fn run(inner: Arc<Inner>) {
     }
 }
 
+/// A transfer that begins can flood a slow link and cost several heartbeats in a row, before any round trip has shown a
+/// delay. So a leader that is only silent gets more time than one whose machine says that it has ended.
+async fn wait_unless_leader_is_dead(inner: &Inner) {
+    let Some((leader, vote)) = inner.leader().zip(inner.vote.get()) else { return };
+    let address = inner.peers.address_of(leader.id, &leader.rpc_addr);
+    let limit = Duration::from_millis(SILENT_LEASES * inner.options.election_max_ms);
+    let is_dead = async {
+        if exchange::<_, bool>(&inner.peers, &address, leader.id, Method::Confirm, vote).await.is_ok() {
+            std::future::pending().await
+        }
+    };
+    // Either end leads to the same check of the timer.
+    let _ = tokio::time::timeout(limit, is_dead).await;
+}
+
 /// Stands for election without a pre-vote.
 pub(crate) async fn stand(inner: &Inner) -> Result<(), Fatal<u64>> {
     // A candidate votes for itself.
-    inner.election_timer.voted();
+    inner.voted();
     crate::metrics::CANDIDATE.add(1);
     inner.core.trigger().elect().await
 }
@@ -79,11 +104,13 @@ fn candidacy(inner: &Inner, server: &RaftServerMetrics<u64, Member>) -> Option<V
 
 /// A random delay after the timer, so that candidates do not keep colliding. It is at least two heartbeats: others may
 /// have heard the leader later, and the target of a transfer must be first.
-fn draw(options: &Options, voters: &Voters) -> Duration {
+fn draw(inner: &Inner, voters: &Voters) -> Duration {
     if voters.is_alone() {
         return Duration::ZERO;
     }
-    let range = options.election_max_ms.saturating_sub(options.election_min_ms).max(1);
+    let (options, round_trip) = (&inner.options, inner.peers.links.slowest());
+    let range = options.election_max_ms.saturating_sub(options.election_min_ms).max(1)
+        + u64::try_from(4 * round_trip.as_millis()).unwrap_or(0);
     Duration::from_millis(2 * options.heartbeat_ms + host::mint().as_u64_pair().1 % range)
 }
 
@@ -99,8 +126,7 @@ async fn would_win(inner: &Inner, voters: &Voters) -> bool {
 
 /// Whether this server would vote for a candidate whose log ends at `theirs`.
 pub(crate) fn would_vote(inner: &Inner, theirs: Option<LogId>) -> bool {
-    let leads = is_leader(&inner.core) && inner.contact.elapsed() <= inner.election_timer.lease;
-    !leads && inner.election_timer.is_over() && theirs >= last_log_id(inner)
+    !inner.leads() && inner.election_timer.is_over() && theirs >= last_log_id(inner)
 }
 
 fn last_log_id(inner: &Inner) -> Option<LogId> {

@@ -13,6 +13,7 @@ use tokio::sync::watch;
 
 use crate::bootstrap::greet;
 use crate::feature_level::{self, LevelError};
+use crate::following::Follower;
 use crate::identity::RECOVERED;
 use crate::inner::Inner;
 use crate::leadership::{Leadership, members_of};
@@ -26,7 +27,6 @@ use crate::service::RaftService;
 use crate::snapshot::archive::SavedSnapshot;
 use crate::stats::Stats;
 use crate::subscription::Subscription;
-use crate::type_config::is_leader;
 
 /// How long each part of a shutdown may take.
 const STOP_LIMIT: Duration = Duration::from_secs(3);
@@ -91,18 +91,20 @@ impl Raft {
         self.inner.machine.publisher.state()
     }
 
-    /// The time since this server heard from the leader, or since its start. A leader returns zero during its lease,
-    /// and after it the time since a quorum answered.
+    /// The time since this server heard from the leader, or since its start. A leader returns zero, and one that has
+    /// given way the time since a majority answered.
     pub fn last_contact(&self) -> Duration {
-        // The core's own figure stands still while the core waits for its disk.
-        let since = self.inner.contact.elapsed();
-        if !self.inner.leadership.borrow().is_leader {
-            return since;
-        }
-        let metrics = self.inner.core.metrics();
-        let alone = metrics.borrow().membership_config.membership().voter_ids().count() == 1;
-        let lease = Duration::from_millis(self.inner.options.election_max_ms);
-        if alone || since <= lease { Duration::ZERO } else { since }
+        if self.inner.leads() { Duration::ZERO } else { self.inner.contact.elapsed() }
+    }
+
+    /// The time limit for a small call to a member: `on_a_lan`, and what the slowest link to one needs beyond that.
+    pub fn stretched(&self, on_a_lan: Duration) -> Duration {
+        self.inner.peers.links.stretched(on_a_lan)
+    }
+
+    /// How the other members follow this server; empty unless it leads.
+    pub fn followers(&self) -> Vec<Follower> {
+        if self.inner.leads() { self.inner.followers.lock().clone() } else { Vec::new() }
     }
 
     /// The newest state, and every change of it.
@@ -118,7 +120,7 @@ impl Raft {
         if self.inner.is_stopping() {
             return Err(ProposeError::Stopped);
         }
-        if !is_leader(&self.inner.core) || self.inner.handing_over.load(Ordering::Acquire) {
+        if !self.inner.leads() || self.inner.peers.is_handing_over() {
             return Err(ProposeError::NotLeader);
         }
         if self.inner.wal.is_space_low() {
@@ -133,7 +135,7 @@ impl Raft {
     /// # Errors
     /// See [`ReadError`]. Nothing was changed; it may be tried again.
     pub async fn read_barrier(&self) -> Result<u64, ReadError> {
-        if self.inner.handing_over.load(Ordering::Acquire) {
+        if self.inner.peers.is_handing_over() {
             return Err(ReadError::NoLeader);
         }
         if injected_faults::is_active(Bug::ReadWithoutBarrier) {

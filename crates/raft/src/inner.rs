@@ -13,10 +13,12 @@ use wal::Wal;
 
 use crate::election_timer::ElectionTimer;
 use crate::feature_level::AgreedLevel;
+use crate::following::Follower;
 use crate::identity::Identity;
 use crate::known_peers::KnownPeers;
 use crate::last_contact::LastContact;
 use crate::leadership::{Leadership, leadership_of};
+use crate::log_types::Vote;
 use crate::member::Member;
 use crate::network::peers::Peers;
 use crate::options::Options;
@@ -24,7 +26,7 @@ use crate::read::Reads;
 use crate::store::load::StateSource;
 use crate::store::log::SavedVote;
 use crate::store::machine::Machine;
-use crate::type_config::RaftCore;
+use crate::type_config::{RaftCore, is_leader};
 use crate::write_path::proposer::Proposer;
 use crate::write_path::thread::Thread;
 use crate::write_path::unsynced::Unsynced;
@@ -49,8 +51,8 @@ pub(crate) struct Inner {
     pub(crate) leadership: watch::Receiver<Leadership>,
     pub(crate) contact: Arc<LastContact>,
     pub(crate) election_timer: ElectionTimer,
-    /// This leader has stopped its heartbeats to transfer the leadership.
-    pub(crate) handing_over: AtomicBool,
+    /// The other members, while this server leads.
+    pub(crate) followers: Mutex<Vec<Follower>>,
     /// The server is leaving the cluster before it stops, so it must not join again.
     pub(crate) departing: AtomicBool,
     /// Held while the membership changes, and while the leader checks the members' feature levels.
@@ -70,7 +72,23 @@ impl Inner {
     /// The leader, if this server hears one.
     pub(crate) fn leader(&self) -> Option<Member> {
         let missing = *self.election_timer.missing().borrow();
-        leadership_of(&self.core.metrics().borrow(), self.me.id, missing).leader
+        leadership_of(&self.core.metrics().borrow(), self.me.id, missing, self.peers.has_given_way()).leader
+    }
+
+    /// Whether this server leads and has not given way.
+    pub(crate) fn leads(&self) -> bool {
+        is_leader(&self.core) && !self.peers.has_given_way()
+    }
+
+    /// Notes a message that was sent under `vote`.
+    pub(crate) fn heard(&self, vote: &Vote) {
+        self.election_timer.heard(vote, self.vote.get(), self.peers.links.lease(vote.leader_id.node_id));
+    }
+
+    /// Gives the candidate that this server votes for time to win. It needs a round trip and three syncs.
+    pub(crate) fn voted(&self) {
+        let on_a_lan = Duration::from_millis(self.options.election_min_ms) + 3 * self.vote.last_sync();
+        self.election_timer.wait(self.peers.links.stretched(on_a_lan));
     }
 
     /// Aborts `task` when this server stops.

@@ -12,7 +12,7 @@ use crate::network::frame::Greeting;
 /// More servers than any cluster has.
 const MAX_KNOWN: usize = 64;
 /// A greeting older than this is ignored.
-const FRESH: Duration = Duration::from_secs(3);
+const FRESH: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {

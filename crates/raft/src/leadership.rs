@@ -12,6 +12,7 @@ use tokio::time::Instant;
 use wal::FatalHook;
 
 use crate::last_contact::LastContact;
+use crate::log_types::Vote;
 use crate::member::Member;
 use crate::store::publish::Progress;
 use crate::type_config::RaftCore;
@@ -26,15 +27,16 @@ pub struct Leadership {
     pub term: u64,
     /// The leader, if one is known.
     pub leader: Option<Member>,
-    /// This server leads and has caught up with everything acknowledged before.
+    /// This server leads, has contact with a majority and has caught up with everything acknowledged before.
     pub is_leader: bool,
 }
 
 type Metrics = RaftMetrics<u64, Member>;
 
-/// The leadership that `metrics` of server `me` describe. While the leader is `missing`, only this server itself can be it.
-pub(crate) fn leadership_of(metrics: &Metrics, me: u64, missing: bool) -> Leadership {
-    let leads = metrics.state == ServerState::Leader && metrics.current_leader == Some(me);
+/// The leadership that `metrics` of server `me` describe. While the leader is `missing`, only this server itself can be it,
+/// unless it has given way.
+pub(crate) fn leadership_of(metrics: &Metrics, me: u64, missing: bool, gave_way: bool) -> Leadership {
+    let leads = metrics.state == ServerState::Leader && metrics.current_leader == Some(me) && !gave_way;
     let caught_up = metrics.last_applied.is_some_and(|applied| {
         metrics.vote.committed
             && applied.leader_id == metrics.vote.leader_id
@@ -45,7 +47,7 @@ pub(crate) fn leadership_of(metrics: &Metrics, me: u64, missing: bool) -> Leader
         term: metrics.current_term,
         leader: metrics
             .current_leader
-            .filter(|id| alive && (!missing || *id == me))
+            .filter(|id| alive && if *id == me { !gave_way } else { !missing })
             .and_then(|id| member_of(metrics, id)),
         is_leader: alive && leads && caught_up,
     }
@@ -67,7 +69,7 @@ pub(crate) fn members_of(metrics: &Metrics) -> Vec<Member> {
 /// Keeps `announce` current until the core ends. An unexpected end is fatal.
 pub(crate) async fn watch_core(
     core: RaftCore,
-    me: u64,
+    (me, mut gave_way): (u64, watch::Receiver<Option<Vote>>),
     (mut progress, mut missing): (watch::Receiver<Progress>, watch::Receiver<bool>),
     (announce, contact): (watch::Sender<Leadership>, Arc<LastContact>),
     stopping: impl Fn() -> bool,
@@ -81,7 +83,8 @@ pub(crate) async fn watch_core(
                 crate::metrics::LAST_CONTACT.observe(Duration::from_millis(ago_ms));
                 contact.heard_before(Duration::from_millis(ago_ms));
             }
-            let mut leadership = leadership_of(&metrics, me, *missing.borrow_and_update());
+            let gave_way = *gave_way.borrow_and_update() == Some(metrics.vote);
+            let mut leadership = leadership_of(&metrics, me, *missing.borrow_and_update(), gave_way);
             // openraft counts an entry as applied a moment after the state is published; never before.
             let visible = progress.borrow_and_update().applied;
             leadership.is_leader &= visible >= metrics.last_applied.map(|applied| applied.index);
@@ -97,8 +100,10 @@ pub(crate) async fn watch_core(
         }
         let next_check = Instant::now() + PAUSE;
         let changed = tokio::select! {
+            biased;
             changed = metrics.changed() => changed,
             Ok(()) = missing.changed() => Ok(()),
+            Ok(()) = gave_way.changed() => Ok(()),
         };
         if changed.is_err() {
             announce.send_modify(|leadership| {

@@ -5,10 +5,12 @@
 
 mod apply;
 mod bootstrap;
+mod core_runtime;
 mod depart;
 mod election;
 mod election_timer;
 mod feature_level;
+mod following;
 mod handle;
 mod identity;
 mod inner;
@@ -21,6 +23,7 @@ mod membership;
 mod metrics;
 mod network;
 mod options;
+mod probe;
 mod proposal;
 mod purge;
 mod read;
@@ -41,12 +44,12 @@ mod write_path;
 
 pub use bootstrap::address::resolve as resolve_seeds;
 pub use feature_level::LevelError;
+pub use following::{Follower, Following, Obstacle};
 pub use handle::Raft;
 pub use identity::IdentityError;
 pub use leadership::Leadership;
 pub use member::Member;
 pub use membership::MemberError;
-pub use network::tune;
 pub use options::Options;
 pub use proposal::{Committed, ProposeError};
 pub use read::ReadError;

@@ -24,8 +24,8 @@ use crate::type_config::is_leader;
 const CATCH_UP: Duration = Duration::from_secs(8);
 /// How long one membership change may take.
 const CHANGE: Duration = Duration::from_secs(10);
-/// A learner this close to the end of the log becomes a voter.
-const CLOSE_ENOUGH: u64 = 1_000;
+/// A learner becomes a voter once it has all that the leader had this long ago.
+const CLOSE_ENOUGH: Duration = Duration::from_secs(1);
 /// Time limit for notifying a removed server.
 const LEAVE_TIMEOUT: Duration = Duration::from_millis(800);
 const POLL: Duration = Duration::from_millis(20);
@@ -140,12 +140,12 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     match present {
         None => {
             tracing::info!(server = member.name, id, addr = member.rpc_addr, "adding a server as learner");
-            within(inner.core.add_learner(id, member.clone(), false)).await?;
+            within(inner, inner.core.add_learner(id, member.clone(), false)).await?;
         }
         Some(old) if (Member { voter: false, ..old.clone() }) != member => {
             tracing::info!(server = member.name, id, addr = member.rpc_addr, "a server changed");
             let nodes = [(id, member.clone())].into();
-            within(inner.core.change_membership(ChangeMembers::SetNodes(nodes), true)).await?;
+            within(inner, inner.core.change_membership(ChangeMembers::SetNodes(nodes), true)).await?;
         }
         Some(_) => {}
     }
@@ -161,7 +161,7 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
     wanted.insert(id);
     if wanted != voters {
         tracing::info!(server = member.name, id, ?replaced, "a server becomes a voter");
-        within(inner.core.change_membership(wanted, false)).await?;
+        within(inner, inner.core.change_membership(wanted, false)).await?;
     }
     let left: BTreeSet<u64> = members_of(&inner.core.metrics().borrow())
         .iter()
@@ -169,7 +169,7 @@ async fn admit(inner: &Inner, member: Member) -> Result<bool, MemberError> {
         .map(|old| old.id)
         .inserted();
     if !left.is_empty() {
-        within(inner.core.change_membership(ChangeMembers::RemoveNodes(left), false)).await?;
+        within(inner, inner.core.change_membership(ChangeMembers::RemoveNodes(left), false)).await?;
     }
     Ok(true)
 }
@@ -187,22 +187,23 @@ pub(crate) async fn end_change(inner: &Inner) {
     // The lock's holder will finish its own change.
     let Ok(_one_at_a_time) = inner.change.try_lock() else { return };
     tracing::info!(voters = ?goal, "finishing an interrupted membership change");
-    if let Err(error) = within(inner.core.change_membership(goal, false)).await {
+    if let Err(error) = within(inner, inner.core.change_membership(goal, false)).await {
         tracing::warn!(%error, "cannot finish the membership change yet");
     }
 }
 
+/// The lag is judged by time, because a few entries may be many megabytes.
 async fn caught_up(inner: &Inner, id: u64) -> bool {
     let deadline = Instant::now() + CATCH_UP;
+    let last = || inner.core.metrics().borrow().last_log_index;
+    let (mut goal, mut set_at) = (last(), Instant::now());
     while Instant::now() < deadline {
-        {
-            let metrics = inner.core.metrics();
-            let metrics = metrics.borrow();
-            let matched = metrics.replication.as_ref().and_then(|all| all.get(&id).copied().flatten());
-            let last = metrics.last_log_index.unwrap_or(0);
-            if matched.is_some_and(|matched| matched.index + CLOSE_ENOUGH >= last) {
+        let matched = inner.core.metrics().borrow().replication.as_ref().and_then(|all| *all.get(&id)?);
+        if matched.map(|matched| matched.index) >= goal {
+            if set_at.elapsed() <= inner.peers.links.stretched(CLOSE_ENOUGH) {
                 return true;
             }
+            (goal, set_at) = (last(), Instant::now());
         }
         tokio::time::sleep(POLL).await;
     }
@@ -255,18 +256,21 @@ async fn take_out(inner: &Inner, id: u64) -> Result<Member, MemberError> {
     let voters: BTreeSet<u64> =
         members.iter().filter(|member| member.voter && member.id != id).map(|member| member.id).inserted();
     if !member.voter {
-        within(inner.core.change_membership(ChangeMembers::RemoveNodes([id].into()), false)).await?;
+        within(inner, inner.core.change_membership(ChangeMembers::RemoveNodes([id].into()), false)).await?;
     } else if voters.is_empty() {
         return Err(MemberError::LastVoter);
     } else {
-        within(inner.core.change_membership(voters, false)).await?;
+        within(inner, inner.core.change_membership(voters, false)).await?;
     }
     Ok(member.clone())
 }
 
-async fn within<T>(change: impl Future<Output = Result<T, ChangeError>>) -> Result<(), MemberError> {
-    match tokio::time::timeout(CHANGE, change).await {
-        Ok(result) => result.map(|_done| ()).map_err(MemberError::from),
-        Err(_elapsed) => Err(MemberError::Unfinished("not committed in time".into())),
+async fn within<T>(
+    inner: &Inner,
+    change: impl Future<Output = Result<T, ChangeError>>,
+) -> Result<(), MemberError> {
+    match inner.peers.clock.within(CHANGE, change).await {
+        Some(result) => result.map(|_done| ()).map_err(MemberError::from),
+        None => Err(MemberError::Unfinished("not committed in time".into())),
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use disk::Disk;
 use model::FeatureLevel;
+use tokio::task::JoinHandle;
 use wal::{FatalHook, SyncHook};
 
 /// Options of [`crate::start`]. Times are milliseconds, sizes bytes.
@@ -35,7 +36,7 @@ pub struct Options {
     /// The time that a candidate has to announce itself. The difference to `election_max_ms` is the range of the random
     /// election delay.
     pub election_min_ms: u64,
-    /// The leader's lease: how long followers wait for a silent leader.
+    /// The leader's lease: how long followers wait for a silent leader. Links with delay add to all three.
     pub election_max_ms: u64,
     /// Size of a log segment; the first one is at most 1 MiB.
     pub segment_bytes: u64,
@@ -47,7 +48,7 @@ pub struct Options {
     pub keep_entries: u64,
     /// Commands of one urgency that may wait to be proposed; beyond it [`crate::ProposeError::Full`].
     pub queue_commands: usize,
-    /// How long a proposal may take before its outcome is called unknown.
+    /// How long a proposal may take before its outcome is called unknown, beside the time of transfers to followers.
     pub propose_timeout_ms: u64,
     /// How long a read may wait for its read point.
     pub read_timeout_ms: u64,
@@ -127,6 +128,20 @@ impl fmt::Debug for Options {
             .field("retry_join", &self.retry_join)
             .field("durable", &self.durable)
             .finish_non_exhaustive()
+    }
+}
+
+impl Options {
+    /// Starts a task that this server cannot do without. Its panic is fatal.
+    pub(crate) fn spawn_vital(
+        &self,
+        name: &'static str,
+        work: impl Future<Output = ()> + Send + 'static,
+    ) -> JoinHandle<()> {
+        let (fatal, work) = (Arc::clone(&self.fatal), runtime::task::caught(name, Box::pin(work)));
+        disk::host::spawn(async move {
+            work.await.unwrap_or_else(|| fatal(&format!("the task {name} has panicked")))
+        })
     }
 }
 

@@ -9,7 +9,7 @@ mod confirm;
 use std::sync::Arc;
 use std::time::Duration;
 
-use disk::host;
+use crate::options::Options;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
@@ -65,9 +65,10 @@ pub(crate) struct Reads {
 
 impl Reads {
     /// Starts the task that serves the queue.
-    pub(crate) fn start(finder: PointFinder, timeout: Duration) -> (Reads, tokio::task::JoinHandle<()>) {
+    pub(crate) fn start(finder: PointFinder, options: &Options) -> (Reads, tokio::task::JoinHandle<()>) {
+        let timeout = Duration::from_millis(options.read_timeout_ms);
         let (queue, mut waiting) = mpsc::channel::<oneshot::Sender<Point>>(QUEUE);
-        let task = host::spawn(async move {
+        let task = options.spawn_vital("raft-reads", async move {
             let mut readers = Vec::new();
             while waiting.recv_many(&mut readers, QUEUE).await > 0 {
                 let point = finder.find_point(Instant::now() + timeout).await;

@@ -75,7 +75,7 @@ impl RaftService {
 
     async fn append_entries(&self, request: Request<Payload>) -> RpcResult {
         let rpc: AppendEntriesRequest<TypeConfig> = self.admit(&request)?;
-        self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
+        self.inner.heard(&rpc.vote);
         // Take the time before the write, which may be slow.
         let came = Instant::now();
         let answered = self.inner.core.append_entries(rpc).await;
@@ -93,21 +93,19 @@ impl RaftService {
         let rpc: VoteRequest<u64> = self.admit(&request)?;
         // Saving the vote may take longer than the election timer.
         if election::would_vote(&self.inner, rpc.last_log_id) {
-            self.inner.election_timer.voted();
+            self.inner.voted();
         }
         let answered = self.inner.core.vote(rpc).await;
         if answered.as_ref().is_ok_and(|answer| answer.vote_granted) {
-            self.inner.election_timer.voted();
+            self.inner.voted();
         }
         Ok(Response::new(encode(&answered)?))
     }
 
     async fn read_index(&self, request: Request<Payload>) -> RpcResult {
         let (): () = self.admit(&request)?;
-        let handing_over = self.inner.handing_over.load(std::sync::atomic::Ordering::Acquire);
         // Only the leader answers. A forwarded request could loop.
-        let leads = self.inner.core.server_metrics().borrow().current_leader == Some(self.inner.me.id);
-        let point = match leads && !handing_over {
+        let point = match self.inner.leads() && !self.inner.peers.is_handing_over() {
             true => self.inner.reads.point().await,
             false => Err(ReadError::NoLeader),
         };
@@ -181,7 +179,7 @@ impl RaftService {
 impl raft_server::Raft for RaftService {
     async fn install_snapshot(&self, request: Request<Payload>) -> RpcResult {
         let rpc: InstallSnapshotRequest<TypeConfig> = self.admit(&request)?;
-        self.inner.election_timer.heard(&rpc.vote, self.inner.vote.get());
+        self.inner.heard(&rpc.vote);
         let (inner, came) = (Arc::clone(&self.inner), Instant::now());
         // Run in a task of its own. Cancelled with the request, it would leave half a chunk in the file, and the
         // repeated chunk would be written after that half.
@@ -240,7 +238,7 @@ impl RaftService {
         use crate::network::method::Method;
         let request = Request::new(payload);
         let answer = match method {
-            Method::AppendEntries => self.append_entries(request).await,
+            Method::AppendEntries | Method::Heartbeat => self.append_entries(request).await,
             Method::Vote => self.vote(request).await,
             Method::InstallSnapshot => self.install_snapshot(request).await,
             Method::ReadIndex => self.read_index(request).await,

@@ -33,7 +33,10 @@ use crate::store::machine::StateMachine;
 use crate::type_config::RaftCore;
 use crate::write_path::proposer::Proposer;
 use crate::write_path::thread::Thread;
-use crate::{bootstrap, election, purge, recovery};
+use crate::{bootstrap, election, probe, purge, recovery};
+
+/// How long a start waits for the seeds to name their cluster.
+const CHECK_LIMIT: Duration = Duration::from_millis(800);
 
 /// Why a server's consensus core cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -90,15 +93,16 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
     let config = Arc::new(config(&options)?);
     let OnDisk { identity, wal, opened, start } = open_and_recover(&options).await?;
     let me = as_member(identity.server_id(), &options);
-    let peers = Arc::new(Peers::new(Arc::clone(&identity), &options));
     let machine = Arc::new(start.machine);
     let log = LogStore::new(me.id, wal.clone(), opened.vote, Some(Arc::clone(&machine)));
     let (vote, unsynced) = (log.saved_vote(), log.unsynced());
+    let peers = Arc::new(Peers::new(Arc::clone(&identity), vote.clone(), &options));
     let core = RaftCore::new(
         me.id,
         config,
         Network {
             peers: Arc::clone(&peers),
+            wal: wal.clone(),
             unsynced: Arc::clone(&unsynced),
             interest: Arc::clone(&machine.interest),
             majority: Arc::default(),
@@ -119,9 +123,7 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         id = me.id, source = ?started.source, replayed = started.replayed, took_ms = started.took_ms,
         index = machine.publisher.state().index(), "raft has started"
     );
-    let timeout = Duration::from_millis(options.propose_timeout_ms);
-    let (proposer, gathering) = Proposer::start(core.clone(), options.queue_commands, timeout);
-    let read_timeout = Duration::from_millis(options.read_timeout_ms);
+    let (proposer, gathering) = Proposer::start(core.clone(), Arc::clone(&peers), &options);
     let finder = PointFinder {
         core: core.clone(),
         me: me.id,
@@ -129,22 +131,27 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         vote: vote.clone(),
         progress: machine.publisher.progress(),
     };
-    let (reads, reading) = Reads::start(finder, read_timeout);
+    let (reads, reading) = Reads::start(finder, &options);
     let (announce, leadership) = watch::channel(Leadership::default());
     let stopping = Arc::new(AtomicBool::new(false));
     let stops = Arc::clone(&stopping);
     let contact = Arc::new(LastContact::default());
-    let election_timer = ElectionTimer::new(&options);
-    let watching = host::spawn(watch_core(
-        core.clone(),
-        me.id,
-        (machine.publisher.progress(), election_timer.missing()),
-        (announce, Arc::clone(&contact)),
-        move || stops.load(Ordering::Acquire),
-        Arc::clone(&options.fatal),
-    ));
-    let purging =
-        host::spawn(purge::run(core.clone(), wal.clone(), Arc::clone(&peers), options.keep_entries));
+    let election_timer = ElectionTimer::new();
+    let watching = options.spawn_vital(
+        "raft-leadership",
+        watch_core(
+            core.clone(),
+            (me.id, peers.gave_way.subscribe()),
+            (machine.publisher.progress(), election_timer.missing()),
+            (announce, Arc::clone(&contact)),
+            move || stops.load(Ordering::Acquire),
+            Arc::clone(&options.fatal),
+        ),
+    );
+    let purging = options.spawn_vital(
+        "raft-purge",
+        purge::run(core.clone(), wal.clone(), Arc::clone(&peers), options.keep_entries),
+    );
     let inner = Arc::new(Inner {
         options,
         identity,
@@ -161,7 +168,7 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         leadership,
         contact,
         election_timer,
-        handing_over: AtomicBool::new(false),
+        followers: Mutex::default(),
         departing: AtomicBool::new(false),
         change: tokio::sync::Mutex::default(),
         started,
@@ -175,9 +182,10 @@ async fn begin(options: Options, thread: Arc<Thread>) -> Result<Raft, StartError
         raft.shutdown().await;
         return Err(error);
     }
-    let finding = host::spawn(bootstrap::run(Arc::clone(&raft.inner)));
-    let standing = host::spawn(election::run(Arc::clone(&raft.inner)));
-    raft.inner.tasks.lock().extend([finding, standing]);
+    let finding = raft.inner.options.spawn_vital("raft-bootstrap", bootstrap::run(Arc::clone(&raft.inner)));
+    let standing = raft.inner.options.spawn_vital("raft-election", election::run(Arc::clone(&raft.inner)));
+    let probing = raft.inner.options.spawn_vital("raft-probe", probe::run(Arc::clone(&raft.inner)));
+    raft.inner.tasks.lock().extend([finding, standing, probing]);
     Ok(raft)
 }
 
@@ -247,7 +255,8 @@ async fn check_cluster(inner: &Inner) -> Result<(), StartError> {
     if inner.options.retry_join.is_empty() {
         return Ok(());
     }
-    bootstrap::greet::round(inner).await;
+    // A seed that is slow to answer does not hold up the start. Its messages are refused later.
+    let _ = tokio::time::timeout(CHECK_LIMIT, bootstrap::greet::round(inner)).await;
     let direct = inner.known.all().into_iter().filter_map(|peer| peer.direct);
     for direct in direct {
         if let Some(theirs) = direct.cluster.filter(|theirs| *theirs != mine) {
@@ -280,9 +289,8 @@ fn config(options: &Options) -> Result<Config, StartError> {
         election_timeout_max: options.election_max_ms,
         // When to stand is decided in `election`.
         enable_elect: false,
-        // The last chunk includes reading the whole snapshot at the other end.
-        install_snapshot_timeout: 60_000,
-        max_payload_entries: 1_024,
+        // A follower gets one message for each round trip.
+        max_payload_entries: 2_048,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_after_entries),
         snapshot_max_chunk_size: 3 << 20,
         // The module `purge` decides which entries go.
@@ -291,10 +299,9 @@ fn config(options: &Options) -> Result<Config, StartError> {
         replication_lag_threshold: options.snapshot_after_entries.saturating_add(options.keep_entries),
         ..Config::default()
     };
-    let config = config
-        .validate()
-        .or_else(|error| refuse("heartbeat_ms, election_min_ms, election_max_ms", &error.to_string()))?;
-    // openraft uses the minimum only as the time limit of a vote request. A voter syncs its vote first and votes once a
-    // term, so a slow disk needs a long limit.
-    Ok(Config { election_timeout_min: config.election_timeout_max - 1, ..config })
+    let impossible = |error: openraft::ConfigError| StartError::Option {
+        name: "heartbeat_ms, election_min_ms, election_max_ms",
+        why: error.to_string(),
+    };
+    config.validate().map_err(impossible)
 }

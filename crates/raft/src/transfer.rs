@@ -11,7 +11,6 @@ use crate::leadership::member_of;
 use crate::membership::MemberError;
 use crate::network::method::Method;
 use crate::network::peers::call;
-use crate::type_config::is_leader;
 
 /// Time limit for the target to catch up, and again for it to win.
 const LIMIT: Duration = Duration::from_secs(2);
@@ -25,23 +24,23 @@ struct Handover<'a>(&'a Inner);
 impl Drop for Handover<'_> {
     fn drop(&mut self) {
         self.0.core.runtime_config().heartbeat(true);
-        self.0.handing_over.store(false, Ordering::Release);
+        self.0.peers.handing_over.store(false, Ordering::Release);
     }
 }
 
 /// Makes `to` the leader. After an error this server or any other may lead.
 pub(crate) async fn transfer(inner: &Inner, to: u64) -> Result<(), MemberError> {
-    if !is_leader(&inner.core) {
+    if !inner.leads() {
         return Err(MemberError::NotLeader);
     }
     let target = member_of(&inner.core.metrics().borrow(), to).filter(|member| member.voter);
     let target = target.ok_or(MemberError::Unknown(to))?;
-    if inner.handing_over.swap(true, Ordering::AcqRel) {
+    if inner.peers.handing_over.swap(true, Ordering::AcqRel) {
         return Err(MemberError::Busy);
     }
     let _handover = Handover(inner);
     // Nothing new is proposed from here on; what is under way has to arrive first.
-    if !until(|| inner.proposer.waiting() == 0 && has_all(inner, to)).await {
+    if !until(inner, || inner.proposer.waiting() == 0 && has_all(inner, to)).await {
         return Err(MemberError::Unfinished(format!("{} has not caught up", target.name)));
     }
     inner.core.runtime_config().heartbeat(false);
@@ -55,7 +54,7 @@ pub(crate) async fn transfer(inner: &Inner, to: u64) -> Result<(), MemberError> 
         return Err(MemberError::Unfinished(format!("{}: {}", target.name, status.message())));
     }
     let leads = || inner.leader().is_some_and(|now| now.id == to);
-    if until(leads).await {
+    if until(inner, leads).await {
         return Ok(());
     }
     Err(MemberError::Unfinished(format!("{} has not won in time", target.name)))
@@ -69,8 +68,8 @@ fn has_all(inner: &Inner, to: u64) -> bool {
     matched.map(|matched| matched.index) >= metrics.last_log_index
 }
 
-async fn until(condition: impl Fn() -> bool) -> bool {
-    let deadline = Instant::now() + LIMIT;
+async fn until(inner: &Inner, condition: impl Fn() -> bool) -> bool {
+    let deadline = Instant::now() + inner.peers.links.stretched(LIMIT);
     while !condition() {
         if Instant::now() >= deadline {
             return false;

@@ -1,12 +1,8 @@
 //! The types that openraft is used with.
 
-#[cfg(not(feature = "simulation"))]
-use openraft::TokioRuntime as Runtime;
-
+use crate::core_runtime::Runtime;
 use crate::member::Member;
 use crate::proposal::Reply;
-#[cfg(feature = "simulation")]
-use crate::simulation::Runtime;
 use crate::snapshot::file::SnapshotFile;
 use crate::write_path::batch::Batch;
 

@@ -62,7 +62,7 @@ impl Voters {
     }
 
     /// Whether `granted` is a majority of every set.
-    fn agree(&self, granted: &BTreeSet<u64>) -> bool {
+    pub(crate) fn agree(&self, granted: &BTreeSet<u64>) -> bool {
         self.quorums.iter().all(|voters| voters.intersection(granted).count() > voters.len() / 2)
     }
 
@@ -82,7 +82,7 @@ async fn ask<T: Serialize>(
     method: Method,
     body: T,
 ) -> Option<u64> {
-    let addr = peers.address_of(*id).unwrap_or_else(|| addr.clone());
+    let addr = peers.address_of(*id, addr);
     let answer: Result<bool, Status> = call(peers, &addr, *id, method, body, ASK_LIMIT).await;
     match answer {
         Ok(granted) => granted.then_some(*id),

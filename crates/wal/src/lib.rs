@@ -158,10 +158,7 @@ impl Wal {
             disk::host::spawn(writer::simulated::run(writer, operations));
             return Ok((Wal { shared, queue }, opened));
         }
-        thread::Builder::new()
-            .name("wal-writer".into())
-            .spawn(move || writer.run(&operations))
-            .map_err(fail)?;
+        runtime::task::vital_thread("wal-writer", move || writer.run(&operations)).map_err(fail)?;
         Ok((Wal { shared, queue }, opened))
     }
 
@@ -215,6 +212,12 @@ impl Wal {
 
     pub fn entry_count(&self) -> usize {
         self.shared.index.lock().len()
+    }
+
+    /// The position of the entry at `index`, without reading it. The last purged entry counts too.
+    pub fn position(&self, index: u64) -> Option<Position> {
+        let kept = self.shared.index.lock().get(index).map(|(at, _)| at);
+        kept.or_else(|| self.bounds().0.filter(|purged| purged.index == index))
     }
 
     /// The entries of `[start, end)` that exist, stopping at `limit_bytes` but never before the first.

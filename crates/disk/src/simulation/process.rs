@@ -39,6 +39,16 @@ struct Shared {
 struct Slow {
     apply: Option<Instant>,
     sync: Option<Instant>,
+    /// No sync ends before this.
+    stall: Option<Instant>,
+    speed: Option<DiskSpeed>,
+}
+
+/// What a disk adds to each sync.
+#[derive(Debug, Clone, Copy)]
+pub struct DiskSpeed {
+    pub latency: Duration,
+    pub bytes_per_second: u64,
 }
 
 thread_local! {
@@ -84,6 +94,16 @@ impl Process {
     /// Slows down syncs for `time`.
     pub fn sync_slowly_for(&self, time: Duration) {
         self.inner.slow_until.lock().sync = Some(Instant::now() + time);
+    }
+
+    /// Holds every sync for `time`.
+    pub fn stall_syncs_for(&self, time: Duration) {
+        self.inner.slow_until.lock().stall = Some(Instant::now() + time);
+    }
+
+    /// Without this, a sync takes a few milliseconds whatever it writes.
+    pub fn set_disk_speed(&self, speed: DiskSpeed) {
+        self.inner.slow_until.lock().speed = Some(speed);
     }
 
     /// Cancels scheduled deaths and slowdowns.
@@ -197,6 +217,19 @@ pub async fn sync_delay() {
     let until = current().and_then(|process| process.inner.slow_until.lock().sync);
     let longest_ms = if until.is_some_and(|until| Instant::now() < until) { SLOW_SYNC_MS } else { SYNC_MS };
     tokio::time::sleep(Duration::from_millis(draw().unwrap_or(0) % longest_ms)).await;
+}
+
+/// Waits until the disk has written `bytes`.
+pub async fn write_delay(bytes: usize) {
+    let Some(process) = current().filter(|_| bytes > 0) else { return };
+    let Slow { stall, speed, .. } = *process.inner.slow_until.lock();
+    if let Some(until) = stall {
+        tokio::time::sleep_until(until).await;
+    }
+    if let Some(DiskSpeed { latency, bytes_per_second }) = speed {
+        tokio::time::sleep(latency + Duration::from_micros(bytes as u64 * 1_000_000 / bytes_per_second))
+            .await;
+    }
 }
 
 /// A random number of the current process; `None` outside a simulation.

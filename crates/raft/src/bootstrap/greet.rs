@@ -12,7 +12,8 @@ use crate::network::frame::{Frame, Greeting};
 use crate::network::method::Method;
 use crate::network::peers::call;
 
-const GREET_LIMIT: Duration = Duration::from_millis(800);
+/// A server that is no member yet knows no round trip, so this is enough to connect and ask over a far link.
+const GREET_LIMIT: Duration = Duration::from_secs(2);
 /// The most peers in one greeting.
 const MAX_NAMED: usize = 64;
 

@@ -1,4 +1,21 @@
-//! The kinds of message between raft peers.
+//! The kinds of message between raft peers, and the connection that each takes.
+
+use transport::Lane;
+
+/// One of the connections to a peer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[cfg_attr(
+    not(feature = "simulation"),
+    expect(unreachable_pub, reason = "a simulation carries messages itself")
+)]
+pub enum Route {
+    /// The peer connection for small messages whose delay could be taken for a failure.
+    Liveness,
+    /// The peer connection for the log.
+    Entries,
+    /// Rare or large messages.
+    Grpc(Lane),
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[cfg_attr(
@@ -6,8 +23,10 @@
     expect(unreachable_pub, reason = "a simulation carries messages itself")
 )]
 pub enum Method {
-    /// Entries, or a heartbeat.
+    /// Entries or a commit, or neither.
     AppendEntries,
+    /// An empty append beside one that takes long.
+    Heartbeat,
     /// A candidate asks for a vote.
     Vote,
     /// A piece of a snapshot.
@@ -28,4 +47,20 @@ pub enum Method {
     Leave,
     /// A server that is about to stop asks to be no member any more.
     Depart,
+}
+
+impl Method {
+    #[cfg_attr(not(feature = "simulation"), expect(unreachable_pub, reason = "a simulation asks too"))]
+    pub fn route(self) -> Route {
+        match self {
+            Method::AppendEntries => Route::Entries,
+            Method::Heartbeat | Method::Vote | Method::ReadIndex | Method::Confirm | Method::PreVote => {
+                Route::Liveness
+            }
+            Method::InstallSnapshot => Route::Grpc(Lane::Bulk),
+            Method::Greet | Method::Join | Method::Elect | Method::Leave | Method::Depart => {
+                Route::Grpc(Lane::Requests)
+            }
+        }
+    }
 }

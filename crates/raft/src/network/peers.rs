@@ -2,29 +2,32 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use proto::peer_connection::{PeerConnections, Topic};
 use proto::v1::raft_client::RaftClient;
 use proto::v1::{Payload, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tokio::sync::watch;
 use tonic::Status;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
+use transport::{Channels, Lane};
 
+use super::MESSAGE_BYTES;
+use super::frame::{Frame, decode, encode};
+use super::links::Links;
+use super::method::{Method, Route};
+use super::received::ByFollower;
+use super::snapshot_catchup::SnapshotCatchup;
+use super::transfer_clock::TransferClock;
 use crate::identity::Identity;
-use crate::network::frame::{Frame, decode, encode};
-use crate::network::method::Method;
-use crate::network::snapshot_catchup::SnapshotCatchup;
-use crate::network::{CONNECTION_WINDOW, MESSAGE_BYTES, STREAM_WINDOW};
+use crate::log_types::Vote;
 use crate::options::Options;
-
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-const KEEPALIVE: Duration = Duration::from_secs(2);
-/// The cache of channels is cleared at this size.
-const MAX_CHANNELS: usize = 256;
+use crate::store::log::SavedVote;
 
 /// Channels to peers, and what every message carries.
 pub(crate) struct Peers {
@@ -33,10 +36,17 @@ pub(crate) struct Peers {
     pub(super) heartbeat: Duration,
     #[cfg(feature = "simulation")]
     carrier: Option<crate::simulation::Carrier>,
-    transport: transport::Transport,
-    channels: Mutex<BTreeMap<String, Channel>>,
-    /// Connections for frequent messages.
-    connections: PeerConnections,
+    channels: Channels,
+    liveness: PeerConnections,
+    entries: PeerConnections,
+    pub(crate) links: Links,
+    pub(crate) clock: TransferClock,
+    pub(super) received: ByFollower,
+    vote: SavedVote,
+    /// The vote under which this server leads, while it has no contact with a majority.
+    pub(crate) gave_way: watch::Sender<Option<Vote>>,
+    /// This leader has stopped its heartbeats to transfer the leadership.
+    pub(crate) handing_over: AtomicBool,
     /// The highest commit position that any follower may have learned of from here, plus one.
     pub(super) announced: AtomicU64,
     /// The address that each member last reported.
@@ -46,15 +56,21 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    pub(crate) fn new(identity: Arc<Identity>, options: &Options) -> Peers {
+    pub(crate) fn new(identity: Arc<Identity>, vote: SavedVote, options: &Options) -> Peers {
         Peers {
             identity,
             heartbeat: Duration::from_millis(options.heartbeat_ms),
             #[cfg(feature = "simulation")]
             carrier: options.simulated.as_ref().map(|simulated| Arc::clone(&simulated.carrier)),
-            channels: Mutex::default(),
-            connections: PeerConnections::new(options.transport.clone(), Topic::Raft),
-            transport: options.transport.clone(),
+            channels: Channels::new(options.transport.clone()),
+            liveness: PeerConnections::new(options.transport.clone(), Topic::Raft),
+            entries: PeerConnections::new(options.transport.clone(), Topic::Raft),
+            links: Links::new(options),
+            clock: TransferClock::default(),
+            received: ByFollower::default(),
+            vote,
+            gave_way: watch::Sender::new(None),
+            handing_over: AtomicBool::new(false),
             announced: AtomicU64::new(0),
             heard: Mutex::default(),
             needed: SnapshotCatchup::default(),
@@ -67,14 +83,31 @@ impl Peers {
         self.announced.load(Ordering::Acquire).checked_sub(1)
     }
 
+    /// Whether openraft takes this server for the leader although it has no contact with a majority.
+    pub(crate) fn has_given_way(&self) -> bool {
+        self.gave_way.borrow().is_some_and(|vote| self.vote.confirms(&vote))
+    }
+
+    pub(crate) fn is_handing_over(&self) -> bool {
+        self.handing_over.load(Ordering::Acquire)
+    }
+
+    /// Whether this server may send a leader's messages under `vote`. One that has given way is silent, so that the
+    /// followers that still hear it elect another. It only lets a peer with a later vote tell openraft so.
+    pub(super) fn may_send(&self, to: u64, vote: &Vote) -> bool {
+        self.vote.confirms(vote)
+            && (!self.has_given_way() || self.links.is_recent(to, self.links.events(to).refused))
+    }
+
     /// Records a member's address. The membership can commit a new address only while a majority is reachable, so
     /// without this, servers that all moved would never find each other.
     pub(crate) fn heard_at(&self, id: u64, addr: &str) {
         self.heard.lock().insert(id, addr.to_owned());
     }
 
-    pub(crate) fn address_of(&self, id: u64) -> Option<String> {
-        self.heard.lock().get(&id).cloned()
+    /// The address that a member has last reported, or else the one that the membership has `listed`.
+    pub(crate) fn address_of(&self, id: u64, listed: &str) -> String {
+        self.heard.lock().get(&id).map_or(listed, String::as_str).to_owned()
     }
 
     /// Forgets a reported address that does not answer, so that the membership's is used.
@@ -85,21 +118,18 @@ impl Peers {
         }
     }
 
-    /// A client for `addr`. It connects when it is first used.
-    pub(crate) fn client(&self, addr: &str) -> Result<RaftClient<Channel>, Status> {
-        let mut channels = self.channels.lock();
-        let channel = match channels.get(addr) {
-            Some(channel) => channel.clone(),
-            None => {
-                let channel = endpoint(addr)?
-                    .connect_with_connector_lazy(self.transport.grpc_connector(CONNECT_TIMEOUT));
-                if channels.len() >= MAX_CHANNELS {
-                    channels.clear();
-                }
-                channels.insert(addr.to_owned(), channel.clone());
-                channel
-            }
-        };
+    /// Sends a packet of the largest size on the connection of the heartbeats. The simulation has no packets.
+    pub(super) async fn send_full_packet(&self, addr: &str) {
+        #[cfg(feature = "simulation")]
+        if self.carrier.is_some() {
+            return;
+        }
+        self.liveness.get(addr).send_full_packet().await;
+    }
+
+    fn client(&self, addr: &str, lane: Lane) -> Result<RaftClient<Channel>, Status> {
+        let invalid = |error| Status::invalid_argument(format!("address {addr}: {error}"));
+        let channel = self.channels.get(addr, lane).map_err(invalid)?;
         Ok(RaftClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES)
             .max_encoding_message_size(MESSAGE_BYTES))
@@ -112,18 +142,7 @@ impl Peers {
     }
 }
 
-fn endpoint(addr: &str) -> Result<Endpoint, Status> {
-    let endpoint = Endpoint::from_shared(format!("http://{addr}"))
-        .map_err(|error| Status::invalid_argument(format!("address {addr}: {error}")))?;
-    Ok(endpoint
-        .http2_keep_alive_interval(KEEPALIVE)
-        .keep_alive_timeout(KEEPALIVE)
-        .keep_alive_while_idle(true)
-        .initial_stream_window_size(STREAM_WINDOW)
-        .initial_connection_window_size(CONNECTION_WINDOW))
-}
-
-/// Sends `body` to `addr` and waits at most `limit` for the answer.
+/// Makes a small call. It waits for `limit`, and longer by what the slowest link to a member needs.
 pub(crate) async fn call<T: Serialize, R: DeserializeOwned>(
     peers: &Peers,
     addr: &str,
@@ -132,33 +151,58 @@ pub(crate) async fn call<T: Serialize, R: DeserializeOwned>(
     body: T,
     limit: Duration,
 ) -> Result<R, Status> {
-    let payload = peers.frame(to, body)?;
-    let answer = tokio::time::timeout(limit, ask(peers, addr, method, payload)).await;
-    let late = |_elapsed| Status::deadline_exceeded(format!("no answer from {addr} in time"));
-    decode(&answer.map_err(late)??)
+    let answer =
+        tokio::time::timeout(peers.links.stretched(limit), exchange(peers, addr, to, method, body)).await;
+    answer.map_err(|_elapsed| Status::deadline_exceeded(format!("no answer from {addr} in time")))?
 }
 
-/// Sends frequent messages over the peer connection, and rare or large ones over gRPC.
+/// Sends `body` to `addr`, and waits for the answer for as long as the connection lasts.
+pub(crate) async fn exchange<T: Serialize, R: DeserializeOwned>(
+    peers: &Peers,
+    addr: &str,
+    to: u64,
+    method: Method,
+    body: T,
+) -> Result<R, Status> {
+    let payload = peers.frame(to, body)?;
+    decode(&ask(peers, addr, method, payload).await?)
+}
+
 async fn ask(peers: &Peers, addr: &str, method: Method, payload: Payload) -> Result<Payload, Status> {
     #[cfg(feature = "simulation")]
     if let Some(carrier) = &peers.carrier {
         return carrier(addr.to_owned(), method, payload).await;
     }
+    let connections = match method.route() {
+        Route::Liveness => &peers.liveness,
+        Route::Entries => &peers.entries,
+        Route::Grpc(lane) => return ask_over_grpc(peers.client(addr, lane)?, method, payload).await,
+    };
     let subject = match method {
-        Method::AppendEntries => Subject::AppendEntries,
         Method::Vote => Subject::Vote,
         Method::ReadIndex => Subject::ReadIndex,
         Method::Confirm => Subject::Confirm,
         Method::PreVote => Subject::PreVote,
-        Method::InstallSnapshot => {
-            return Ok(peers.client(addr)?.install_snapshot(payload).await?.into_inner());
-        }
-        Method::Greet => return Ok(peers.client(addr)?.greet(payload).await?.into_inner()),
-        Method::Join => return Ok(peers.client(addr)?.join(payload).await?.into_inner()),
-        Method::Elect => return Ok(peers.client(addr)?.elect(payload).await?.into_inner()),
-        Method::Depart => return Ok(peers.client(addr)?.depart(payload).await?.into_inner()),
-        Method::Leave => return Ok(peers.client(addr)?.leave(payload).await?.into_inner()),
+        _ => Subject::AppendEntries,
     };
-    let answer = peers.connections.get(addr).ask(subject, payload.body).await;
+    let answer = connections.get(addr).ask(subject, payload.body).await;
     answer.map(|body| Payload { body }).map_err(|error| error.status)
+}
+
+fn ask_over_grpc(
+    mut client: RaftClient<Channel>,
+    method: Method,
+    payload: Payload,
+) -> BoxFuture<'static, Result<Payload, Status>> {
+    Box::pin(async move {
+        let answer = match method {
+            Method::Greet => client.greet(payload).await,
+            Method::Join => client.join(payload).await,
+            Method::Elect => client.elect(payload).await,
+            Method::Depart => client.depart(payload).await,
+            Method::Leave => client.leave(payload).await,
+            _ => client.install_snapshot(payload).await,
+        };
+        answer.map(tonic::Response::into_inner)
+    })
 }

@@ -14,14 +14,9 @@ const NEXT: Duration = Duration::from_secs(1);
 pub(crate) struct SnapshotCatchup(Mutex<BTreeMap<u64, (u64, Instant)>>);
 
 impl SnapshotCatchup {
-    /// Notes a transfer to `follower` that covers entries up to `index` and takes at most `limit`.
-    pub(super) fn sending(&self, follower: u64, index: u64, limit: Duration) {
-        self.0.lock().insert(follower, (index, Instant::now() + limit));
-    }
-
-    /// Notes that the transfer has ended.
-    pub(super) fn sent(&self, follower: u64, index: u64) {
-        self.sending(follower, index, NEXT);
+    /// Notes that `follower` needs the log after `index`. A transfer that takes long says so again and again.
+    pub(super) fn after_index(&self, follower: u64, index: u64) {
+        self.0.lock().insert(follower, (index, Instant::now() + NEXT));
     }
 
     /// The lowest index after which a follower needs the log.
@@ -39,12 +34,12 @@ mod tests {
     async fn the_slowest_follower_that_catches_up_counts() {
         let needed = SnapshotCatchup::default();
         assert_eq!(needed.after(), None);
-        needed.sending(1, 100, Duration::from_secs(60));
-        needed.sent(2, 50);
+        needed.after_index(2, 50);
+        tokio::time::advance(NEXT / 2).await;
+        needed.after_index(1, 100);
         assert_eq!(needed.after(), Some(50));
-        tokio::time::advance(NEXT).await;
-        assert_eq!(needed.after(), Some(100), "it takes its time");
-        needed.sent(1, 100);
+        tokio::time::advance(NEXT / 2).await;
+        assert_eq!(needed.after(), Some(100));
         tokio::time::advance(NEXT).await;
         assert_eq!(needed.after(), None);
     }

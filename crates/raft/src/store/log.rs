@@ -8,6 +8,7 @@
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use disk::host;
@@ -16,6 +17,7 @@ use openraft::storage::{LogFlushed, LogState, RaftLogStorage};
 use openraft::{AnyError, EntryPayload, OptionalSend, RaftLogReader, StorageIOError};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use wal::{Done, Position, VoteRecord, Wal};
 
 use crate::log_types::{LogId, StorageError, Vote, log_id, position};
@@ -26,6 +28,9 @@ use crate::write_path::unsynced::Unsynced;
 
 /// A read for replication stops at this size; the rest goes with the next message.
 const REPLICATION_BYTES: usize = 2 << 20;
+
+/// A disk that takes longer has stalled, which says nothing about the next election.
+const SYNC_MAX: Duration = Duration::from_secs(2);
 
 const BLANK: u8 = 0;
 const NORMAL: u8 = 1;
@@ -44,15 +49,23 @@ pub(crate) struct LogStore {
 
 /// The vote that is saved or being saved. It is never older than the vote behind any reply of this server.
 #[derive(Clone, Default)]
-pub(crate) struct SavedVote(Arc<Mutex<Option<Vote>>>);
+pub(crate) struct SavedVote {
+    vote: Arc<Mutex<Option<Vote>>>,
+    last_sync: Arc<Mutex<Duration>>,
+}
 
 impl SavedVote {
     pub(crate) fn get(&self) -> Option<Vote> {
-        *self.0.lock()
+        *self.vote.lock()
+    }
+
+    /// How long saving the last vote took, up to [`SYNC_MAX`].
+    pub(crate) fn last_sync(&self) -> Duration {
+        *self.last_sync.lock()
     }
 
     fn set(&self, vote: Vote) {
-        *self.0.lock() = Some(vote);
+        *self.vote.lock() = Some(vote);
     }
 
     /// Whether `vote` is still this server's newest vote.
@@ -159,11 +172,13 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let record = VoteRecord { term: vote.leader_id.term, node, committed };
         // Set before the sync, so that the previous leader is no longer confirmed.
         self.vote.set(*vote);
+        let began = Instant::now();
         if !injected_faults::is_active(Bug::VoteBeforeSync) {
             wait(|done| self.wal.save_vote(record, done))
                 .await
                 .map_err(|e| StorageIOError::write_vote(&e))?;
         }
+        *self.vote.last_sync.lock() = began.elapsed().min(SYNC_MAX);
         Ok(())
     }
 

@@ -1,11 +1,13 @@
 //! Gathers commands into log entries.
 //!
 //! One entry is in flight at a time, and the commands that arrive meanwhile share the next. Nothing is forwarded or
-//! retried: the caller learns that its command was applied, was not, or has an unknown outcome.
+//! retried: the caller learns that its command was applied, was not, or has an unknown outcome. The time limits run
+//! on the [transfer clock](crate::network::transfer_clock).
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use crate::options::Options;
 use disk::host;
 use openraft::error::ClientWriteError;
 use openraft::raft::ClientWriteResult;
@@ -15,6 +17,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 use tracing::Instrument;
 
+use crate::network::peers::Peers;
 use crate::proposal::{Committed, ProposeError};
 use crate::type_config::{RaftCore, TypeConfig, is_leader};
 use crate::write_path::batch::Batch;
@@ -33,7 +36,7 @@ struct Proposal {
     /// The encoded envelope.
     bytes: Vec<u8>,
     answer: CommitSender,
-    queued: Instant,
+    queued: Duration,
 }
 
 /// What the callers share with the task that gathers.
@@ -41,6 +44,8 @@ struct Queue {
     /// `None` once that task has ended.
     lanes: Mutex<Option<Lanes<Proposal>>>,
     filled: Notify,
+    /// The callers of the newest entry.
+    in_flight: Mutex<Weak<Waiters>>,
 }
 
 impl Queue {
@@ -59,6 +64,10 @@ impl Queue {
         Ok(())
     }
 
+    fn refuse_all(&self, error: &ProposeError) {
+        Urgency::ALL.into_iter().for_each(|urgency| self.refuse(urgency, error, |_| true));
+    }
+
     /// Refuses the commands at the front of a lane for as long as they are `unwanted`.
     fn refuse(&self, urgency: Urgency, error: &ProposeError, unwanted: impl Fn(&Proposal) -> bool) {
         let next = || self.with(|lanes| lanes.pop_if(urgency, &unwanted));
@@ -69,6 +78,7 @@ impl Queue {
 /// The queue of commands to propose.
 pub(crate) struct Proposer {
     queue: Arc<Queue>,
+    peers: Arc<Peers>,
     timeout: Duration,
 }
 
@@ -76,14 +86,26 @@ impl Proposer {
     /// Starts the task that gathers.
     pub(crate) fn start(
         core: RaftCore,
-        queue_commands: usize,
-        timeout: Duration,
+        peers: Arc<Peers>,
+        options: &Options,
     ) -> (Proposer, tokio::task::JoinHandle<()>) {
-        let lanes = Mutex::new(Some(Lanes::new(queue_commands.max(1))));
-        let queue = Arc::new(Queue { lanes, filled: Notify::new() });
+        let timeout = Duration::from_millis(options.propose_timeout_ms);
+        let lanes = Mutex::new(Some(Lanes::new(options.queue_commands.max(1))));
+        let queue = Arc::new(Queue { lanes, filled: Notify::new(), in_flight: Mutex::default() });
         let in_flight = Arc::new(Semaphore::new(IN_FLIGHT));
-        let task = host::spawn(Gatherer { core, queue: Arc::clone(&queue), in_flight, timeout }.run());
-        (Proposer { queue, timeout }, task)
+        let gatherer =
+            Gatherer { core, peers: Arc::clone(&peers), queue: Arc::clone(&queue), in_flight, timeout };
+        (Proposer { queue, peers, timeout }, options.spawn_vital("raft-proposer", gatherer.run()))
+    }
+
+    /// Answers every caller at once, because the leader has given way.
+    pub(crate) fn give_up(&self) {
+        self.queue.refuse_all(&ProposeError::NotLeader);
+        if let Some(group) = self.queue.in_flight.lock().upgrade() {
+            group.refuse(&ProposeError::Unknown(
+                "the leader lost its majority before it was committed".into(),
+            ));
+        }
     }
 
     /// How many commands wait.
@@ -101,12 +123,12 @@ impl Proposer {
                 return Err(ProposeError::TooLarge { bytes: bytes.len() });
             }
             let (answer, outcome) = oneshot::channel();
-            self.queue.push(Proposal { envelope, bytes, answer, queued: Instant::now() })?;
-            let answered = tokio::time::timeout(self.timeout, outcome).await;
+            self.queue.push(Proposal { envelope, bytes, answer, queued: self.peers.clock.now() })?;
+            let answered = self.peers.clock.within(self.timeout, outcome).await;
             let committed = match answered {
-                Ok(Ok(result)) => result?,
-                Ok(Err(_closed)) => return Err(ProposeError::Unknown("the server is stopping".into())),
-                Err(_elapsed) => return Err(ProposeError::Unknown("not committed in time".into())),
+                Some(Ok(result)) => result?,
+                Some(Err(_closed)) => return Err(ProposeError::Unknown("the server is stopping".into())),
+                None => return Err(ProposeError::Unknown("not committed in time".into())),
             };
             recorded.record("index", committed.index);
             Ok(committed)
@@ -118,6 +140,7 @@ impl Proposer {
 
 struct Gatherer {
     core: RaftCore,
+    peers: Arc<Peers>,
     queue: Arc<Queue>,
     in_flight: Arc<Semaphore>,
     timeout: Duration,
@@ -134,7 +157,7 @@ impl Gatherer {
         loop {
             let Some(permit) = self.permit().await else { return };
             let group = self.gather().await;
-            if !is_leader(&self.core) {
+            if !is_leader(&self.core) || self.peers.has_given_way() {
                 refuse(group.into_iter().map(|proposal| proposal.answer), &ProposeError::NotLeader);
                 continue;
             }
@@ -147,10 +170,11 @@ impl Gatherer {
                 "followers must decode the same commands"
             );
             let group = Arc::new(Waiters::new(commands, answers, permit));
+            *self.queue.in_flight.lock() = Arc::downgrade(&group);
             batch.group = Some(Arc::clone(&group));
             match self.core.client_write_ff(batch).await {
                 Ok(result) => {
-                    host::spawn(settle(result, group, self.timeout));
+                    host::spawn(settle(result, group, Arc::clone(&self.peers), self.timeout));
                 }
                 Err(_fatal) => group.refuse(&ProposeError::Stopped),
             }
@@ -167,9 +191,7 @@ impl Gatherer {
                 changed = server.changed() => {
                     changed.ok()?;
                     if !is_leader(&self.core) {
-                        for urgency in Urgency::ALL {
-                            self.queue.refuse(urgency, &ProposeError::NotLeader, |_| true);
-                        }
+                        self.queue.refuse_all(&ProposeError::NotLeader);
                     }
                 }
             }
@@ -184,7 +206,7 @@ impl Gatherer {
             }
             self.linger().await;
             // A user learns that nothing happened, before the timeout would leave that open.
-            let (now, patience) = (Instant::now(), self.timeout * 2 / 3);
+            let (now, patience) = (self.peers.clock.now(), self.timeout * 2 / 3);
             for urgency in [Urgency::Requests, Urgency::NewWork] {
                 self.queue.refuse(urgency, &ProposeError::Full, |own| now >= own.queued + patience);
             }
@@ -211,24 +233,25 @@ impl Gatherer {
 async fn settle(
     result: oneshot::Receiver<ClientWriteResult<TypeConfig>>,
     group: Arc<Waiters>,
+    peers: Arc<Peers>,
     timeout: Duration,
 ) {
-    let result = tokio::time::timeout(timeout, result).await;
+    let result = peers.clock.within(timeout, result).await;
     // An entry that reached this server's log may have reached others and may come back with a later
     // leader; only one that never did is certain not to happen.
     let uncertain = |why: &str, certain: ProposeError| {
         if group.appended() { ProposeError::Unknown(why.into()) } else { certain }
     };
     let error = match result {
-        Ok(Ok(Ok(response))) => return group.applied(response.data),
-        Ok(Ok(Err(ClientWriteError::ForwardToLeader(_)))) => {
+        Some(Ok(Ok(response))) => return group.applied(response.data),
+        Some(Ok(Err(ClientWriteError::ForwardToLeader(_)))) => {
             uncertain("leadership was lost before it was committed", ProposeError::NotLeader)
         }
-        Ok(Ok(Err(ClientWriteError::ChangeMembershipError(error)))) => {
+        Some(Ok(Err(ClientWriteError::ChangeMembershipError(error)))) => {
             ProposeError::Unknown(error.to_string())
         }
-        Ok(Err(_dropped)) => uncertain("the server is stopping", ProposeError::Stopped),
-        Err(_elapsed) => ProposeError::Unknown("not committed in time".into()),
+        Some(Err(_dropped)) => uncertain("the server is stopping", ProposeError::Stopped),
+        None => ProposeError::Unknown("not committed in time".into()),
     };
     group.refuse(&error);
 }

@@ -13,7 +13,6 @@ use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tonic::transport::Server as Grpc;
 
 /// A server that can be stopped and started again.
 pub(crate) struct Server {
@@ -116,7 +115,7 @@ impl Server {
                 transport::Acceptor::new(Default::default(), transport::Port::Rpc, Default::default());
             let incoming = peer_connection::incoming(listener, plain, handler);
             let closed = async move { drop(closed.await) };
-            raft::tune(Grpc::builder())
+            transport::grpc_server()
                 .add_service(service)
                 .serve_with_incoming_shutdown(incoming, closed)
                 .await

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use disk::simulation::sync_delay;
+use disk::simulation::{sync_delay, write_delay};
 
 use super::{Group, IDLE, OVERHEAD, Operation, Writer};
 use crate::segment;
@@ -24,6 +24,7 @@ pub(crate) async fn run(mut writer: Writer, queue: Receiver<Operation>) {
         let _ = queued.await;
         sync_delay().await;
         writer.gather(&mut group, &queue);
+        write_delay(group.body.len()).await;
         let needed = (group.body.len() + OVERHEAD) as u64;
         if writer.offset + needed > writer.size / 2 && spare.is_none() {
             spare = prepare(&writer, needed);

@@ -1,0 +1,96 @@
+//! Sends entries, and leaves out those that the follower already has.
+
+use openraft::EntryPayload;
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use wal::Wal;
+
+use super::heartbeats::{Cargo, empty};
+use super::method::Method;
+use super::replication::{Appended, Peer};
+use super::shared_log::{Log, last_shared};
+use crate::log_types::{LogId, Vote};
+use crate::type_config::{Entry, TypeConfig};
+
+/// Fewer bytes are sent on a guess, because a search for the end of the follower's log would cost more.
+const GUESS_BYTES: usize = 32 << 10;
+/// About what an entry takes in a message beside its commands.
+const ENTRY_HEAD_BYTES: usize = 32;
+
+impl Peer {
+    pub(super) async fn send_entries(&self, wal: &Wal, append: AppendEntriesRequest<TypeConfig>) -> Appended {
+        let vote = append.vote;
+        let answer = if append.entries.is_empty() {
+            let answer =
+                self.with_heartbeats(vote, Cargo::Nothing, self.append(Method::AppendEntries, append)).await;
+            if matches!(answer, Ok(AppendEntriesResponse::Conflict)) {
+                // The follower has lost entries.
+                self.received.under(vote).last_shared = None;
+            }
+            answer
+        } else {
+            let cargo = Cargo::Entries { after: append.prev_log_id.map_or(0, |prev| prev.index) };
+            self.with_heartbeats(vote, cargo, self.send_missing(wal, append)).await
+        };
+        if answer.is_err() {
+            // The follower may have got more than it has confirmed.
+            self.received.under(vote).last_shared = None;
+        }
+        answer
+    }
+
+    async fn send_missing(&self, wal: &Wal, mut append: AppendEntriesRequest<TypeConfig>) -> Appended {
+        let (vote, _turn) = (append.vote, self.received.turn.lock().await);
+        let mut known = self.received.under(vote).last_shared;
+        if known.is_none() && append.entries.iter().map(bytes_of).sum::<usize>() > GUESS_BYTES {
+            // Boxed, because this rare path would enlarge the future of every append.
+            match Box::pin(self.search(wal, vote, append.prev_log_id)).await {
+                Ok(found) => known = Some(found),
+                Err(ended) => return *ended,
+            }
+            self.received.under(vote).last_shared = known;
+        }
+        if let Some(shared) = known {
+            if append.prev_log_id > shared {
+                return Ok(AppendEntriesResponse::Conflict);
+            }
+            append.entries.retain(|entry| Some(entry.log_id) > shared);
+            append.prev_log_id = shared;
+        }
+        let Some(last) = append.entries.last().map(|entry| entry.log_id) else {
+            // openraft reads the next entries at once, and would keep raft's thread for itself.
+            tokio::task::yield_now().await;
+            return Ok(AppendEntriesResponse::Success);
+        };
+        let answer = self.append(Method::AppendEntries, append).await?;
+        let is_stored = answer == AppendEntriesResponse::Success;
+        self.received.under(vote).last_shared = known.filter(|_| is_stored).map(|_| Some(last));
+        Ok(answer)
+    }
+
+    /// The error is what openraft has to be told instead.
+    async fn search(
+        &self,
+        wal: &Wal,
+        vote: Vote,
+        guess: Option<LogId>,
+    ) -> Result<Option<LogId>, Box<Appended>> {
+        let (purged, last) = wal.bounds();
+        let (first, end) = (purged.map_or(0, |at| at.index), last.map_or(0, |at| at.index + 1));
+        let has = |at| async move {
+            match self.append(Method::AppendEntries, empty(vote, Some(at))).await {
+                Ok(AppendEntriesResponse::Success) => Ok(true),
+                Ok(AppendEntriesResponse::Conflict) => Ok(false),
+                ended => Err(Box::new(ended)),
+            }
+        };
+        let log = Log { first, end, position: |index| wal.position(index) };
+        last_shared(log, guess.map_or(0, |guess| guess.index), has).await
+    }
+}
+
+fn bytes_of(entry: &Entry) -> usize {
+    match &entry.payload {
+        EntryPayload::Normal(batch) => ENTRY_HEAD_BYTES + batch.bytes.len(),
+        EntryPayload::Blank | EntryPayload::Membership(_) => ENTRY_HEAD_BYTES,
+    }
+}
