@@ -7,6 +7,7 @@ mod start;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -75,6 +76,7 @@ struct Inner {
     _metrics: Arc<ClientMetrics>,
     /// The configured addresses of servers.
     servers: watch::Sender<Vec<String>>,
+    server: watch::Receiver<Option<SocketAddr>>,
     tracker: TaskTracker,
     allocations: mpsc::Sender<allocations::Message>,
     /// Released once everything has ended.
@@ -144,6 +146,11 @@ impl ClientAgent {
     pub fn acls_enabled(&self) -> Option<bool> {
         let connected = self.inner.allocs.contact.borrow().is_none();
         Some(self.inner.responder.access.acls_enabled()).filter(|enabled| *enabled || connected)
+    }
+
+    /// The server that holds the session. It is known to answer, and to have had a leader in the last seconds.
+    pub fn server(&self) -> Option<SocketAddr> {
+        *self.inner.server.borrow()
     }
 
     /// True once a server has told this process whether ACLs are on.

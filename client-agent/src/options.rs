@@ -92,6 +92,8 @@ pub struct Options {
     pub max_dynamic_port: u16,
     /// Network interface that tasks are reached on; the first with an address unless given.
     pub network_interface: Option<String>,
+    /// The interface's IPv6 addresses come before its IPv4 addresses.
+    pub prefers_ipv6: bool,
     /// The Docker network for `mode = "bridge"`.
     pub bridge_network: BridgeNetwork,
     /// Offer the `raw_exec` driver, which runs commands without any isolation.
@@ -226,6 +228,7 @@ impl Default for Options {
             min_dynamic_port: 20_000,
             max_dynamic_port: 32_000,
             network_interface: None,
+            prefers_ipv6: false,
             bridge_network: BridgeNetwork::default(),
             raw_exec_enabled: false,
             raw_exec: RawExecSettings::default(),

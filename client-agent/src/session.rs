@@ -3,12 +3,14 @@
 //! It makes no decisions: desired sets go to `allocations.rs`, and status updates come from the outbox.
 
 mod allocs;
-mod connect;
+mod answer;
 mod hello;
 mod http;
+mod servers;
 mod status;
 
 use std::collections::BTreeSet;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +22,6 @@ use runtime::{Backoff, Mint};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
 
 use crate::alloc::allocations;
 use crate::alloc::outbox::Outbox;
@@ -33,12 +34,12 @@ use crate::node::store::Store;
 use crate::peers::consul::Consul;
 use crate::peers::consul::servers::ServerDirectory;
 use crate::task::template_data::TemplateData;
-use connect::Servers;
 use hello::{Established, HelloError};
+use servers::Servers;
 use status::StatusSender;
 
-/// The session ends if a send blocks for this long.
-const SEND_TIMEOUT: Duration = Duration::from_secs(5);
+/// The session ends if a server that is alive takes no message for this long.
+const SEND_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause after a rejection that every server would repeat.
 const FATAL_PAUSE: Duration = Duration::from_secs(30);
 
@@ -72,6 +73,8 @@ pub(crate) struct Session {
     pub(crate) mint: Mint,
     /// When contact with the servers was lost, ns since 1970; `None` while connected.
     pub(crate) contact: watch::Sender<Option<i64>>,
+    /// The server that holds the session.
+    pub(crate) server: watch::Sender<Option<SocketAddr>>,
     pub(crate) cancel: CancellationToken,
     pub(crate) secret: String,
     /// The cluster that this node belongs to; empty before the first session.
@@ -93,7 +96,7 @@ impl Session {
         let cancel = self.cancel.clone();
         let (responder, signing, node) = (self.responder.clone(), self.signing.clone(), self.node.now());
         let renewing = async move { responder.node_tokens.keep_renewed(&signing, &node).await };
-        let _renewing = AbortOnDropHandle::new(runtime::task::spawn(renewing));
+        let _renewing = runtime::task::spawn_owned("node-token", renewing);
         loop {
             let pause = tokio::select! {
                 () = cancel.cancelled() => return,
@@ -119,13 +122,15 @@ impl Session {
                     servers.learn(&established.welcome.servers);
                     self.consul.decide(&established.welcome.consul_url);
                     tracing::info!(server = %address, "session established");
+                    self.server.send_replace(Some(address));
                     self.contact.send_replace(None);
                     // The receiver closes only when the agent shuts down.
                     let _ = self
                         .allocations
                         .send(allocations::Message::Epoch(established.welcome.epoch.clone()))
                         .await;
-                    let why = self.serve_connection(established, node).await;
+                    let why = self.serve_connection(address, established, node).await;
+                    servers.left = self.server.send_replace(None);
                     self.contact.send_replace(Some(now_ns()));
                     tracing::warn!(server = %address, why, "session ended");
                     // The first pause is short. It only keeps the agents of a lost server from arriving together.
@@ -146,11 +151,10 @@ impl Session {
         backoff.next_delay()
     }
 
-    async fn enter(&mut self, address: std::net::SocketAddr) -> Result<Established, HelloError> {
-        let channel = connect::open(&self.transport, address).await?;
+    async fn enter(&mut self, address: SocketAddr) -> Result<Established, HelloError> {
         let tokens = self.responder.node_tokens.for_hello();
         let established = hello::greet(
-            channel,
+            (&self.transport, address),
             &self.node.now(),
             self.node.region(),
             &self.secret,
@@ -168,14 +172,18 @@ impl Session {
     }
 
     /// Runs the session until the stream ends and returns the reason.
-    async fn serve_connection(&self, established: Established, mut node: NodeWatch) -> &'static str {
+    async fn serve_connection(
+        &self,
+        address: SocketAddr,
+        established: Established,
+        mut node: NodeWatch,
+    ) -> &'static str {
         let Established { welcome, outgoing, mut incoming } = established;
-        let _heartbeat = AbortOnDropHandle::new(runtime::task::spawn(heartbeat(
-            outgoing.clone(),
-            welcome.heartbeat_ttl_ms,
-        )));
+        let _heartbeat =
+            runtime::task::spawn_owned("heartbeat", heartbeat(outgoing.clone(), welcome.heartbeat_ttl_ms));
         let mut status = StatusSender::new(self.pace.status_gather_ms);
-        let requests = http::Requests::new(&self.responder, &outgoing);
+        let requests =
+            http::Requests::new(&self.responder, answer::Ways::new(&self.transport, address, &outgoing));
         let (mut questions, mut known) = (self.answers.questions(), BTreeSet::new());
         let (mut unsigned, mut sent) = (self.signing.requests(), BTreeSet::new());
         loop {

@@ -37,7 +37,7 @@ pub(crate) async fn serve(app: Arc<HttpApp>, listener: TcpListener, cancel: Canc
         .add_service(agents.max_decoding_message_size(MESSAGE_MAX).max_encoding_message_size(MESSAGE_MAX))
         .into_axum_router()
         .layer(from_fn(require_role));
-    let served = raft::tune(tonic::transport::Server::builder())
+    let served = transport::grpc_server()
         .add_routes(routes.into())
         .serve_with_incoming_shutdown(incoming, cancel.cancelled_owned())
         .await;

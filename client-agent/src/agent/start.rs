@@ -8,6 +8,7 @@ use drivers::{Drivers, NodeFacts};
 use futures::FutureExt;
 use model::NodeId;
 use parking_lot::Mutex;
+use runtime::task::{restarting, vital};
 use tokio::sync::{OnceCell, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -77,20 +78,15 @@ pub(super) async fn begin(
     let tracker = TaskTracker::new();
     discovery::start(&allocs, options.dns, &tracker).await;
     spawn_watchers(&options, &allocs, &responder, &tracker);
-    tracker.spawn(
-        allocs
-            .tasks
-            .cancel
-            .clone()
-            .run_until_cancelled_owned(devices.watch(Arc::clone(&allocs.tasks.node)))
-            .boxed(),
-    );
+    let watching = vital("devices", devices.watch(Arc::clone(&allocs.tasks.node)));
+    tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(watching).boxed());
     let cluster_id = std::mem::take(&mut restored.cluster_id);
     let allocations = allocations::begin(&allocs, &tracker, restored);
     let session =
         session(&options, &allocs, &responder, contact, allocations.clone(), identity.secret, cluster_id);
     let servers = watch::Sender::new(options.servers.clone());
-    tracker.spawn(session.run(servers.subscribe(), directory).boxed());
+    let server = session.server.subscribe();
+    tracker.spawn(vital("session", session.run(servers.subscribe(), directory)));
 
     let inner = Arc::new(Inner {
         kill_tasks: options.dev,
@@ -103,6 +99,7 @@ pub(super) async fn begin(
         allocs,
         responder,
         servers,
+        server,
         tracker,
         allocations,
         lock: Mutex::new(Some(lock)),
@@ -209,22 +206,27 @@ fn spawn_watchers(
     responder: &Arc<Responder>,
     tracker: &TaskTracker,
 ) {
-    let (tasks, cancel) = (&allocs.tasks, || allocs.tasks.cancel.clone());
-    let fingerprinting = fingerprint::driver::watch(tasks.drivers.clone(), Arc::clone(&tasks.node));
-    tracker.spawn(cancel().run_until_cancelled_owned(fingerprinting).boxed());
-    if let Some(docker) = tasks.drivers.docker() {
-        tracker
-            .spawn(cancel().run_until_cancelled_owned(async move { docker.collect_images().await }).boxed());
+    let until_end =
+        |work| drop(tracker.spawn(allocs.tasks.cancel.clone().run_until_cancelled_owned(work).boxed()));
+    let (drivers, node) = (allocs.tasks.drivers.clone(), Arc::clone(&allocs.tasks.node));
+    if let Some(docker) = drivers.docker() {
+        until_end(restarting("image-collection", move || {
+            let docker = docker.clone();
+            async move { docker.collect_images().await }
+        }));
     }
+    until_end(restarting("driver-health", move || {
+        fingerprint::driver::watch(drivers.clone(), Arc::clone(&node))
+    }));
     if let Some(limits) = options.gc {
-        tracker.spawn(cancel().run_until_cancelled_owned(gc::watch(Arc::clone(allocs), limits)).boxed());
+        let allocs = Arc::clone(allocs);
+        until_end(restarting("alloc-collection", move || gc::watch(Arc::clone(&allocs), limits)));
     }
-    let sampling = sampler::run(Arc::clone(responder), options.history_interval_ms);
-    tracker.spawn(cancel().run_until_cancelled_owned(sampling).boxed());
-    let pause = Duration::from_millis(options.disk_scan_interval_ms);
-    tracker.spawn(
-        cancel().run_until_cancelled_owned(disk_usage::watch(Arc::clone(&allocs.registry), pause)).boxed(),
-    );
+    let (responder, interval_ms) = (Arc::clone(responder), options.history_interval_ms);
+    until_end(restarting("usage-history", move || sampler::run(Arc::clone(&responder), interval_ms)));
+    let (registry, pause) =
+        (Arc::clone(&allocs.registry), Duration::from_millis(options.disk_scan_interval_ms));
+    until_end(restarting("disk-usage", move || disk_usage::watch(Arc::clone(&registry), pause)));
 }
 
 fn session(
@@ -254,6 +256,7 @@ fn session(
         responder: Arc::clone(responder),
         mint: tasks.mint.clone(),
         contact,
+        server: watch::Sender::default(),
         cancel: tasks.cancel.clone(),
         secret,
         cluster_id,

@@ -97,7 +97,7 @@ pub(crate) fn begin(
         allocations.restore(id, found);
     }
     context.tasks.inputs.csi.mounts.resume();
-    tracker.spawn(allocations.run(inbox, gone_inbox).boxed());
+    tracker.spawn(runtime::task::vital("allocations", allocations.run(inbox, gone_inbox)));
     messages
 }
 

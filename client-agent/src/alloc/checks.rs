@@ -194,7 +194,7 @@ impl Checks {
                 commands: self.commands.clone(),
                 script_targets: Arc::clone(&self.script_targets),
             };
-            self.tasks.insert(id, (spec, AbortOnDropHandle::new(runtime::task::spawn(watch.run()))));
+            self.tasks.insert(id, (spec, runtime::task::spawn_owned("service-check", watch.run())));
         }
     }
 }

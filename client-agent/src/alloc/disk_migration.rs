@@ -1,5 +1,6 @@
-//! `ephemeral_disk { migrate = true }` between nodes: downloads the predecessor's data once it has ended. If that
-//! fails, the allocation starts with empty directories and its tasks get an event.
+//! `ephemeral_disk { migrate = true }` between nodes: downloads the predecessor's data once it has ended. A
+//! download that breaks off begins again. If it fails for good, the allocation starts with empty directories and its
+//! tasks get an event.
 
 use std::io::{self, Read};
 use std::time::Duration;
@@ -20,15 +21,24 @@ use crate::peers::api_client;
 
 /// The subdirectory that holds a download in progress.
 const ARRIVING: &str = "arriving";
-/// Size and time limits of a migration.
+/// The size limit of a migration. It may take any time, as long as it does not pause.
 const BYTES_MAX: u64 = 100 << 30;
-const TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// Longest wait for the next chunk.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Capacity of the chunk queue.
 const PIECES_MAX: usize = 16;
 /// Limit on consecutive failed queries, one second apart.
 const FAILURES_MAX: u32 = 300;
+/// A download that breaks off is tried this often, with this pause. That outlasts the time in which a node is marked down.
+const ATTEMPTS: u32 = 12;
+const ATTEMPT_PAUSE: Duration = Duration::from_secs(5);
+
+/// Why a download has failed.
+enum Failure {
+    /// The way to the other node is broken, and may work again.
+    Broken(String),
+    Final(String),
+}
 
 /// The relevant fields of the predecessor's API response.
 #[derive(Deserialize)]
@@ -47,9 +57,7 @@ pub(super) async fn fetch(
 ) -> Result<String, String> {
     let node = until_ended(context, alloc).await?;
     let control = root.open_control().map_err(|error| format!("cannot prepare the download: {error}"))?;
-    let fetched = tokio::time::timeout(TIMEOUT, transfer(context, alloc, root)).await;
-    let fetched = fetched.unwrap_or_else(|_| Err(format!("timed out after {} s", TIMEOUT.as_secs())));
-    let taken = match fetched {
+    let taken = match transfer_patiently(context, alloc, root).await {
         Ok(arrived) => sticky_disk::take_over_from(arrived, alloc, root).await,
         Err(why) => Err(why),
     };
@@ -112,30 +120,59 @@ async fn query_predecessor(
     Ok(Some((found, index.unwrap_or(0))))
 }
 
-async fn transfer(context: &AllocContext, alloc: &Allocation, root: &AllocDir) -> Result<Dir, String> {
+async fn transfer_patiently(
+    context: &AllocContext,
+    alloc: &Allocation,
+    root: &AllocDir,
+) -> Result<Dir, String> {
+    let mut attempt = 1;
+    loop {
+        match transfer(context, alloc, root).await {
+            Ok(arrived) => return Ok(arrived),
+            Err(Failure::Broken(why)) if attempt < ATTEMPTS => {
+                tracing::warn!(alloc = %alloc.id, attempt, why, "the migration of a disk has broken off; will retry");
+            }
+            Err(Failure::Broken(why) | Failure::Final(why)) => return Err(why),
+        }
+        attempt += 1;
+        tokio::time::sleep(ATTEMPT_PAUSE).await;
+    }
+}
+
+async fn transfer(context: &AllocContext, alloc: &Allocation, root: &AllocDir) -> Result<Dir, Failure> {
     let target =
         format!("/v1/client/allocation/{}/snapshot?namespace={}", alloc.previous_allocation, alloc.namespace);
-    let answer = api_client::get(&context.tasks.http_address, &context.tasks.access.token(), &target).await?;
+    let token = context.tasks.access.token();
+    let answer =
+        tokio::time::timeout(PAUSE_MAX, api_client::get(&context.tasks.http_address, &token, &target)).await;
+    let answer = answer.unwrap_or_else(|_| Err(format!("no answer for {} s", PAUSE_MAX.as_secs())));
+    let answer = answer.map_err(Failure::Broken)?;
     if answer.status != StatusCode::OK {
-        let why = answer.whole().await?;
-        return Err(String::from_utf8_lossy(&why).into_owned());
+        let status = answer.status;
+        let why = String::from_utf8_lossy(&answer.whole().await.map_err(Failure::Broken)?).into_owned();
+        let is_broken = status.is_server_error() || why.contains("No path to node");
+        return Err(if is_broken { Failure::Broken(why) } else { Failure::Final(why) });
     }
     let (sender, pieces) = mpsc::channel(PIECES_MAX);
     // Dropping this future aborts the download, which ends the unpacking thread with a truncated archive.
     let _carrying = AbortOnDropHandle::new(runtime::task::spawn(carry(answer, sender)));
     let root = root.clone();
     let unpacked = runtime::task::spawn_blocking(move || {
-        // Remove a partial download from before an agent restart.
-        let control = root.open_control()?;
-        control.remove_all(ARRIVING)?;
-        let into = control.keep_dir(ARRIVING, 0o700)?;
-        archive::unpack(
-            ChunkReader { pieces, rest: Bytes::new() }.take(BYTES_MAX),
-            &root.control_path().join(ARRIVING),
-        )
-        .map(|()| into)
+        let mut reader = ChunkReader { pieces, rest: Bytes::new(), has_broken: false };
+        unpack(&mut reader, &root).map_err(|error| match error.to_string() {
+            why if reader.has_broken => Failure::Broken(why),
+            why => Failure::Final(why),
+        })
     });
-    unpacked.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+    unpacked.await.map_err(|error| Failure::Final(error.to_string()))?
+}
+
+fn unpack(reader: &mut ChunkReader, root: &AllocDir) -> io::Result<Dir> {
+    // An earlier attempt may have left a part.
+    let control = root.open_control()?;
+    control.remove_all(ARRIVING)?;
+    let into = control.keep_dir(ARRIVING, 0o700)?;
+    archive::unpack(reader.take(BYTES_MAX), &root.control_path().join(ARRIVING)).map(|()| into)
 }
 
 async fn carry(mut answer: api_client::ApiResponse, to: mpsc::Sender<io::Result<Bytes>>) {
@@ -161,13 +198,15 @@ async fn next(body: &mut Incoming) -> Option<io::Result<Bytes>> {
 struct ChunkReader {
     pieces: mpsc::Receiver<io::Result<Bytes>>,
     rest: Bytes,
+    /// The connection has failed, and not the archive or the disk.
+    has_broken: bool,
 }
 
 impl Read for ChunkReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         while self.rest.is_empty() {
             match self.pieces.blocking_recv() {
-                Some(piece) => self.rest = piece?,
+                Some(piece) => self.rest = piece.inspect_err(|_| self.has_broken = true)?,
                 None => return Ok(0),
             }
         }

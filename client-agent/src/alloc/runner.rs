@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::FutureExt;
 use model::{AllocId, AllocUpdate, Allocation, ClientStatus};
 use tokio::sync::{mpsc, oneshot};
 use tokio_util::task::TaskTracker;
@@ -99,7 +98,7 @@ pub(crate) fn begin(
         };
         context.registry.put(id, listing);
     }
-    tracker.spawn(runner.run(commands, removed).boxed());
+    tracker.spawn(runtime::task::vital("alloc-runner", runner.run(commands, removed)));
     command_sender
 }
 
@@ -164,7 +163,7 @@ impl AllocRunner {
                 plugin: None,
                 trace: self.status.traceparent().unwrap_or(&alloc.trace).to_owned(),
             };
-            tracker.spawn(runner.run().boxed());
+            tracker.spawn(runtime::task::vital("task-runner", runner.run()));
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use runtime::task::vital;
 use tokio::time::timeout;
 use tokio_util::task::TaskTracker;
 
@@ -24,10 +25,10 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
         let node = Arc::clone(node);
         tracker.spawn(
             cancel()
-                .run_until_cancelled_owned(async move {
+                .run_until_cancelled_owned(vital("vault-version", async move {
                     let attributes = vault.fingerprint().await;
                     node.change(|node| node.attributes.extend(attributes));
-                })
+                }))
                 .boxed(),
         );
     } else if allocs.tasks.remotes.secrets_from_variables {
@@ -36,23 +37,22 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
         });
     }
     let (mut registrar, ended) = (Registrar::new(Arc::clone(&allocs.consul), node.id()), cancel());
-    tracker.spawn(
-        async move {
-            ended.run_until_cancelled(registrar.run()).await;
-            // A development agent has just ended its tasks.
-            let _ = timeout(PATIENCE, registrar.compare()).await;
-        }
-        .boxed(),
-    );
+    tracker.spawn(vital("consul-services", async move {
+        ended.run_until_cancelled(registrar.run()).await;
+        // A development agent has just ended its tasks.
+        let _ = timeout(PATIENCE, registrar.compare()).await;
+    }));
     let Some(address) = dns else { return };
     let resolver =
         Resolver::new(Arc::clone(node), Arc::clone(&allocs.tasks.answers), allocs.tasks.mint.clone());
     match Sockets::bind(address).await {
-        Ok(sockets) => {
-            drop(tracker.spawn(
-                cancel().run_until_cancelled_owned(sockets.serve(Arc::clone(&resolver), None)).boxed(),
-            ))
-        }
+        Ok(sockets) => drop(
+            tracker.spawn(
+                cancel()
+                    .run_until_cancelled_owned(vital("dns", sockets.serve(Arc::clone(&resolver), None)))
+                    .boxed(),
+            ),
+        ),
         Err(error) => tracing::error!(%address, %error, "discovery.dns_port stays closed"),
     }
     // The first attempt comes before any task starts, because tasks read the address from the node.
@@ -63,7 +63,7 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
     let allocs = Arc::clone(allocs);
     tracker.spawn(
         cancel()
-            .run_until_cancelled_owned(async move {
+            .run_until_cancelled_owned(vital("bridge-dns", async move {
                 loop {
                     match opened {
                         Ok(serving) => return serving.await,
@@ -71,7 +71,7 @@ pub(crate) async fn start(allocs: &Arc<AllocContext>, dns: Option<SocketAddr>, t
                     }
                     opened = open_bridge(&allocs, &resolver).await;
                 }
-            })
+            }))
             .boxed(),
     );
 }

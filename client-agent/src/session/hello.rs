@@ -1,5 +1,6 @@
 //! The session handshake: the node's hello and the server's welcome or rejection.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use model::Node;
@@ -9,13 +10,15 @@ use proto::v1::agent_message::Body as AgentBody;
 use proto::v1::node_agent_client::NodeAgentClient;
 use proto::v1::server_message::Body as ServerBody;
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
-use tonic::transport::Channel;
+use transport::{Lane, Transport};
 
 /// Short enough that a frozen server does not make the node miss its heartbeat deadline.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(3);
+/// The limit grows by this many times what connecting took.
+const HELLO_ROUND_TRIPS: u32 = 8;
 /// Messages that wait for the stream.
 const OUTGOING_MAX: usize = 64;
 /// Longest message, bytes.
@@ -62,15 +65,19 @@ pub(super) struct Established {
     pub(super) incoming: Streaming<v1::ServerMessage>,
 }
 
-/// Introduces the node to a server.
+/// Connects to a server and introduces the node.
 pub(super) async fn greet(
-    channel: Channel,
+    (transport, address): (&Transport, SocketAddr),
     node: &Node,
     region: &str,
     secret: &str,
     cluster_id: &str,
     tokens: Vec<String>,
 ) -> Result<Established, HelloError> {
+    let began = Instant::now();
+    let channel =
+        transport.open_channel(&address.to_string(), Lane::Liveness).await.map_err(HelloError::Connect)?;
+    let limit = HELLO_TIMEOUT + began.elapsed() * HELLO_ROUND_TRIPS;
     let (outgoing, messages) = mpsc::channel(OUTGOING_MAX);
     let hello = v1::Hello {
         node_id: node.id.to_string(),
@@ -85,7 +92,7 @@ pub(super) async fn greet(
     let mut client = NodeAgentClient::new(channel)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
-    let answered = timeout(HELLO_TIMEOUT, async {
+    let answered = timeout(limit, async {
         let response = client.session(ReceiverStream::new(messages)).await.map_err(Box::new)?;
         let mut incoming = response.into_inner();
         let answer = incoming.message().await.map_err(Box::new)?;

@@ -1,29 +1,27 @@
-//! Serves HTTP requests that arrive over the session and streams their responses back.
+//! Serves HTTP requests that arrive over the session.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures::{Stream, StreamExt};
 use parking_lot::Mutex;
 use proto::v1::agent_message::Body as AgentBody;
 use proto::{INPUT_WINDOW, v1};
 use tokio::sync::mpsc;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use super::answer::Ways;
 use super::{Outgoing, message, send};
 use crate::api::http::responder::Responder;
 use crate::api::http::{HttpAnswer, answer, csi, open_stream};
 
 /// Limit on concurrent requests; further ones are rejected.
 const REQUESTS_MAX: usize = 64;
-/// Largest chunk, bytes.
-const CHUNK_MAX: usize = 64 << 10;
 
 /// The requests of one session; they end with it.
 pub(super) struct Requests {
     responder: Arc<Responder>,
-    outgoing: Outgoing,
+    ways: Arc<Ways>,
     open: Arc<Mutex<BTreeMap<u64, Open>>>,
     all: CancellationToken,
     _end: DropGuard,
@@ -37,11 +35,11 @@ struct Open {
 }
 
 impl Requests {
-    pub(super) fn new(responder: &Arc<Responder>, outgoing: &Outgoing) -> Self {
+    pub(super) fn new(responder: &Arc<Responder>, ways: Ways) -> Self {
         let all = responder.cancel.child_token();
         Requests {
             responder: Arc::clone(responder),
-            outgoing: outgoing.clone(),
+            ways: Arc::new(ways),
             open: Arc::default(),
             _end: all.clone().drop_guard(),
             all,
@@ -63,8 +61,8 @@ impl Requests {
         let input = frame.conversation.then_some(sender);
         open.insert(frame.request, Open { cancel: cancel.clone(), input });
         drop(open);
-        let (responder, outgoing, open) =
-            (Arc::clone(&self.responder), self.outgoing.clone(), Arc::clone(&self.open));
+        let (responder, ways, open) =
+            (Arc::clone(&self.responder), Arc::clone(&self.ways), Arc::clone(&self.open));
         runtime::task::spawn(async move {
             let number = frame.request;
             let work = async {
@@ -72,7 +70,7 @@ impl Requests {
                     _ if !responder.access.accepts(&frame) => HttpAnswer::text(403, "Permission denied"),
                     (true, _) => HttpAnswer::text(429, "too many requests at this client agent"),
                     (false, true) => {
-                        let input = acknowledged(said, outgoing.clone(), number);
+                        let input = acknowledged(said, ways.session.clone(), number);
                         open_stream(&responder, &frame.target, input).await
                     }
                     (false, false) if frame.target == model::csi::call::PATH => {
@@ -80,7 +78,7 @@ impl Requests {
                     }
                     (false, false) => answer(&responder, &frame.method, &frame.target, &frame.body).await,
                 };
-                deliver(&outgoing, number, answered, frame.conversation).await;
+                ways.deliver(&frame, answered).await;
             };
             // Cancellation drops the handler; no response is expected.
             let _ = cancel.run_until_cancelled(work).await;
@@ -115,34 +113,4 @@ fn acknowledged(mut said: mpsc::Receiver<Bytes>, outgoing: Outgoing, request: u6
         }
     });
     input
-}
-
-async fn deliver(outgoing: &Outgoing, request: u64, answered: HttpAnswer, conversation: bool) {
-    let chunk = |body: Bytes, end| v1::HttpChunkFrame { request, body, end, ..v1::HttpChunkFrame::default() };
-    let mut first = v1::HttpChunkFrame {
-        status: u32::from(answered.status),
-        content_type: answered.content_type,
-        ..chunk(Bytes::new(), false)
-    };
-    let mut body = std::pin::pin!(answered.body.peekable());
-    // A short answer that is complete travels in one frame: each further one wakes three tasks of the server.
-    if !conversation
-        && body.size_hint() == (1, Some(1))
-        && let Some(whole) = body.as_mut().next_if(|bytes| bytes.len() <= CHUNK_MAX).await
-    {
-        (first.body, first.end) = (whole, true);
-    }
-    let complete = first.end;
-    if !send(outgoing, message(AgentBody::Http(first))).await || complete {
-        return;
-    }
-    while let Some(mut bytes) = body.next().await {
-        while !bytes.is_empty() {
-            let part = bytes.split_to(bytes.len().min(CHUNK_MAX));
-            if !send(outgoing, message(AgentBody::Http(chunk(part, false)))).await {
-                return;
-            }
-        }
-    }
-    send(outgoing, message(AgentBody::Http(chunk(Bytes::new(), true)))).await;
 }

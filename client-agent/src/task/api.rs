@@ -33,7 +33,7 @@ pub(super) fn serve(
     listener.set_nonblocking(true)?;
     let listener = UnixListener::from_std(listener)?;
     let address = ApiAddress { source: Some(next_source()), ..address.clone() };
-    Ok(AbortOnDropHandle::new(runtime::task::spawn(listen(listener, alloc, address, acls_enabled))))
+    Ok(runtime::task::spawn_owned("task-api", listen(listener, alloc, address, acls_enabled)))
 }
 
 /// An address of 127.128.0.0/10 for one task, so that its connections do not count against the machine's own.

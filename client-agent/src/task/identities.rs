@@ -173,7 +173,7 @@ pub(crate) fn follow(context: &Arc<TaskContext>, site: &TaskSite, overlay_pid: O
     let renewing = expires.then(|| {
         let (context, task) = (Arc::clone(context), site.task.clone());
         let (dirs, alloc) = (site.dirs.clone(), Arc::clone(&site.alloc));
-        AbortOnDropHandle::new(runtime::task::spawn(async move {
+        runtime::task::spawn_owned("identities", async move {
             while let Some((pause, due)) = next_renewal(&task, &kept(&dirs), now_ns()) {
                 tokio::time::sleep(pause).await;
                 while let Err(error) =
@@ -193,7 +193,7 @@ pub(crate) fn follow(context: &Arc<TaskContext>, site: &TaskSite, overlay_pid: O
                     let _ = sender.send(identity).await;
                 }
             }
-        }))
+        })
     });
     Renewals { renewed, _task: renewing }
 }

@@ -61,8 +61,7 @@ impl Token {
             replaced: watch::Sender::new(()),
         });
         Some(Token {
-            _renewal: renews
-                .then(|| AbortOnDropHandle::new(runtime::task::spawn(Arc::clone(&login).renew()))),
+            _renewal: renews.then(|| runtime::task::spawn_owned("vault-token", Arc::clone(&login).renew())),
             login,
         })
     }

@@ -155,6 +155,16 @@ impl Inner {
 impl NodeAgent for Service {
     type SessionStream = ReceiverStream<Result<ServerMessage, Status>>;
 
+    type AnswerStream = ReceiverStream<Result<v1::AnswerEnd, Status>>;
+
+    /// As a server that does not hold the session, so that the agent has to answer over that.
+    async fn answer(
+        &self,
+        _: Request<Streaming<v1::AnswerPart>>,
+    ) -> Result<Response<Self::AnswerStream>, Status> {
+        Err(Status::not_found("no such request"))
+    }
+
     async fn session(
         &self,
         request: Request<Streaming<AgentMessage>>,
@@ -358,6 +368,7 @@ impl FakeServer {
         body: &str,
     ) -> (u32, String, String) {
         let frame = v1::HttpRequestFrame {
+            ticket: "ticket".into(),
             request,
             method: method.to_owned(),
             target: target.to_owned(),

@@ -9,6 +9,7 @@ use proto::v1::{ConverseInput, HttpChunk};
 use raft::Member;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
+use transport::Lane;
 
 use super::App;
 use super::forward::{HOPS_MAX, wire};
@@ -130,7 +131,8 @@ pub async fn open_via_server(
     request: &Request,
     hops: u32,
 ) -> Result<ExecStream, ApiError> {
-    let mut client = peers.client(address).map_err(|error| ApiError::Internal(error.to_string()))?;
+    let mut client =
+        peers.client(address, Lane::Bulk).map_err(|error| ApiError::Internal(error.to_string()))?;
     let (input, incoming) = mpsc::channel::<Bytes>(MESSAGES_MAX);
     let first = ConverseInput { request: Some(wire(request, hops)), body: Bytes::new() };
     let rest = ReceiverStream::new(incoming).map(|body| ConverseInput { request: None, body });

@@ -11,7 +11,9 @@ use http::Method;
 use prost::Message;
 use proto::v1::{Header, HttpChunk, HttpRequest, Subject, UploadInput};
 use raft::{Leadership, Member};
+use tokio::time::Instant;
 use tracing::Instrument;
+use transport::Lane;
 
 use super::App;
 use super::peers::Peers;
@@ -23,6 +25,9 @@ use crate::upload::Upload;
 pub const HOPS_MAX: u32 = 3;
 /// How long to keep waiting for a response from a leader that has been replaced.
 const OLD_LEADER_GRACE: Duration = Duration::from_millis(200);
+/// For how long a client agent goes on to the next server after one has said that it has no leader. Each holds a request
+/// for five seconds, so the caller waits for two of them when the whole cluster has none.
+const NEXT_SERVER_FOR: Duration = Duration::from_secs(8);
 /// Larger bodies use their own gRPC call, so that they do not block the shared connection.
 const SMALL_BODY_MAX: usize = 64 << 10;
 /// The headers that are forwarded.
@@ -45,19 +50,22 @@ pub enum ForwardResult {
     NoEffect,
 }
 
-/// Forwards a request to the first reachable server. A follower forwards writes to the leader itself.
+/// Forwards a request to the first server that can answer it. A follower forwards writes to the leader itself.
 pub async fn forward_to_any(
     peers: &Peers,
     servers: &[String],
     request: &Request,
 ) -> Result<Response, ApiError> {
-    let mut failure = ApiError::NoLeader;
+    let (began, mut failure) = (Instant::now(), ApiError::NoLeader);
     for server in peers.working_first(servers) {
         let result = forward_to_address(peers, server, request, 0).await;
-        peers.note_outcome(server, result.is_err());
+        let is_answered = matches!(&result, Ok(ForwardResult::Answer(response)) if !says_no_leader(response));
+        peers.note_outcome(server, !is_answered);
         match result {
-            Ok(ForwardResult::Answer(response)) => return Ok(response),
-            Ok(ForwardResult::NoEffect) => {}
+            Ok(ForwardResult::Answer(response)) if is_answered || began.elapsed() >= NEXT_SERVER_FOR => {
+                return Ok(response);
+            }
+            Ok(_) => {}
             // A proxy in front of a dead server accepts the connection and then breaks it. A read may be sent again.
             // A write may not, but the next one tries that server last.
             Err(error) if request.method == Method::GET => failure = error,
@@ -65,6 +73,12 @@ pub async fn forward_to_any(
         }
     }
     Err(failure)
+}
+
+/// Such a request had no effect. An answer has only the text of its error, in every release.
+fn says_no_leader(response: &Response) -> bool {
+    response.status.is_server_error()
+        && matches!(&response.body, Body::Full(text) if *text == ApiError::NoLeader.text())
 }
 
 impl App {
@@ -118,7 +132,7 @@ pub(crate) async fn forward_to_address(
             Err(error) => Err(ApiError::OutcomeUnknown(error.status.message().to_owned())),
         };
     }
-    let mut client = peers.client(address).map_err(internal)?;
+    let mut client = peers.client(address, lane_of(request)).map_err(internal)?;
     let answer = match &request.upload {
         None => client.forward(message).await,
         Some(upload) => client.forward_upload(parts_of(message, upload)).await,
@@ -128,6 +142,12 @@ pub(crate) async fn forward_to_address(
         Err(status) if had_no_effect(&status) => Ok(ForwardResult::NoEffect),
         Err(status) => Err(ApiError::OutcomeUnknown(status.message().to_owned())),
     }
+}
+
+/// Backups, disks, logs and files do not share a connection with other requests.
+fn lane_of(request: &Request) -> Lane {
+    let is_bulk = request.path.starts_with("/v1/client/fs/") || request.path.ends_with("/snapshot");
+    if is_bulk { Lane::Bulk } else { Lane::Requests }
 }
 
 /// True for writes whose request and response each fit one message. Reads are excluded because they may stream.

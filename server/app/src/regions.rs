@@ -7,10 +7,10 @@ mod calls;
 mod exchange;
 mod shared;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use controllers::directory::{Directory, Status};
+use controllers::directory::{Directory, Place, Status};
 use model::FeatureLevel;
 use model::region::{Departure, RegionServer};
 use parking_lot::{Mutex, MutexGuard};
@@ -31,10 +31,23 @@ pub(crate) struct Federation {
     directory: Mutex<Directory>,
     /// The connections to each region, which accept only its servers' certificates.
     peers: Mutex<BTreeMap<String, Arc<Peers>>>,
+    /// The servers whose last regular call has worked. The next one fails when their connection falls silent.
+    connected: Mutex<BTreeSet<Place>>,
     /// Notified when there is a new address to call, or a new region to store.
     news: Notify,
     /// Held while the leader stores the directory, so that an older entry cannot overtake a newer one.
     storing: tokio::sync::Mutex<()>,
+}
+
+impl Federation {
+    fn note_call(&self, place: &Place, has_worked: bool) {
+        let mut connected = self.connected.lock();
+        if has_worked {
+            connected.insert(place.clone())
+        } else {
+            connected.remove(place)
+        };
+    }
 }
 
 /// Nomad's answer for a region that is unknown or has failed.

@@ -3,7 +3,7 @@
 mod pace;
 pub(crate) mod report;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -12,7 +12,6 @@ use parking_lot::Mutex;
 use proto::v1::{
     HttpChunkFrame, HttpInputAck, HttpInputFrame, HttpRequestFrame, ServerMessage, server_message,
 };
-use sorting::Inserted;
 use tokio::sync::{Notify, Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 
@@ -50,6 +49,8 @@ enum SessionEvent {
 /// A request that an agent is answering.
 struct PendingRequest {
     node: NodeId,
+    /// Allows the agent to answer outside its session; `None` once it has begun to.
+    ticket: Option<String>,
     frames: mpsc::Sender<HttpChunkFrame>,
     /// Flow control: how many more exec input messages may be sent.
     window: Arc<Semaphore>,
@@ -128,15 +129,6 @@ impl Sessions {
         }
     }
 
-    /// Closes sessions without pending requests. Their agents reconnect, to another server if this one refuses them.
-    fn end_idle(&self) {
-        let inner = self.inner.lock();
-        let busy: BTreeSet<NodeId> = inner.answers.values().map(|pending| pending.node).inserted();
-        for (_, session) in inner.by_node.iter().filter(|(node, _)| !busy.contains(*node)) {
-            session.ended.cancel();
-        }
-    }
-
     /// True when the node's session is with this server.
     pub fn holds(&self, node: NodeId) -> bool {
         self.inner.lock().by_node.contains_key(&node)
@@ -151,10 +143,13 @@ impl Sessions {
         let request = self.next.fetch_add(1, Ordering::Relaxed);
         let (sender, frames) = mpsc::channel(FRAMES);
         let window = Arc::new(Semaphore::new(proto::INPUT_WINDOW));
+        let ticket = runtime::Mint::random().id();
         let Session { to_agent, signer, .. } = {
             let mut inner = self.inner.lock();
             let session = inner.by_node.get(&node)?.clone();
-            inner.answers.insert(request, PendingRequest { node, frames: sender, window: window.clone() });
+            let pending =
+                PendingRequest { node, ticket: Some(ticket.clone()), frames: sender, window: window.clone() };
+            inner.answers.insert(request, pending);
             session
         };
         let mut frame = HttpRequestFrame {
@@ -164,6 +159,7 @@ impl Sessions {
             body: agent_request.body,
             cancel: false,
             conversation: agent_request.conversation,
+            ticket,
             signature: String::new(),
         };
         frame.signature = signer.map(|signer| signer.sign(&frame)).unwrap_or_default();
@@ -181,8 +177,20 @@ impl Sessions {
         }
     }
 
-    /// Passes a response frame to its reader, or drops it if the reader is gone.
-    pub async fn frame(&self, node: NodeId, frame: HttpChunkFrame) {
+    /// Takes a request's ticket, and returns the node whose agent was given it.
+    pub fn redeem(&self, request: u64, ticket: &str) -> Option<NodeId> {
+        let mut inner = self.inner.lock();
+        let pending = inner.answers.get_mut(&request)?;
+        pending.ticket.take_if(|own| own == ticket).map(|_| pending.node)
+    }
+
+    /// Tells the reader of a request that no more frames will come.
+    pub fn abandon(&self, request: u64) {
+        self.inner.lock().answers.remove(&request);
+    }
+
+    /// Passes a response frame to its reader. Returns false if the reader is gone.
+    pub async fn frame(&self, node: NodeId, frame: HttpChunkFrame) -> bool {
         let sender = {
             let mut inner = self.inner.lock();
             let found = inner.answers.get(&frame.request).filter(|pending| pending.node == node);
@@ -192,10 +200,8 @@ impl Sessions {
             }
             sender
         };
-        if let Some(sender) = sender {
-            // A dropped reader has already cancelled the request.
-            let _ = sender.send(frame).await;
-        }
+        let Some(sender) = sender else { return false };
+        sender.send(frame).await.is_ok()
     }
 }
 

@@ -18,12 +18,10 @@ use crate::error::ApiError;
 pub(crate) const SNAPSHOT: &str = "/v1/operator/snapshot";
 /// Maximum size of an upload.
 const UPLOAD_BYTES: u64 = 4 << 30;
-/// Timeout for a whole upload.
-const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
-/// Timeout for each part of an upload.
+/// The longest pause of an upload. It has no limit as a whole, because only an operator can send one.
 const PART_TIMEOUT: Duration = Duration::from_secs(60);
 /// Chunk size for forwarding an upload, in bytes.
-const PART: usize = 1 << 20;
+const PART: usize = 128 << 10;
 
 /// A body in a file.
 #[derive(Debug, Clone)]
@@ -43,8 +41,7 @@ impl Upload {
         body: impl Stream<Item = Result<Bytes, E>>,
         dir: &Path,
     ) -> Result<Upload, ApiError> {
-        let kept = tokio::time::timeout(UPLOAD_TIMEOUT, spool(body, dir, UPLOAD_BYTES)).await;
-        kept.unwrap_or_else(|_elapsed| Err(timed_out()))
+        spool(body, dir, UPLOAD_BYTES).await
     }
 
     /// Size in bytes.
@@ -107,7 +104,7 @@ async fn spool<E>(
 
 fn timed_out() -> ApiError {
     ApiError::BadRequest(format!(
-        "the request body did not arrive in time: a backup may take {UPLOAD_TIMEOUT:?} and pause for {PART_TIMEOUT:?}"
+        "the request body did not arrive in time: a backup may pause for {PART_TIMEOUT:?}"
     ))
 }
 

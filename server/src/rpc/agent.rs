@@ -1,6 +1,7 @@
 //! A client agent's session: authenticates the agent, pushes its allocations and receives its updates.
 
 mod admit;
+mod answer;
 mod desired;
 mod messages;
 mod refusals;
@@ -13,7 +14,7 @@ use futures::{Stream, StreamExt};
 use proto::v1::agent_message::Body as FromAgent;
 use proto::v1::node_agent_server::NodeAgent;
 use proto::v1::server_message::Body as ToAgent;
-use proto::v1::{AgentMessage, ServerMessage, Welcome};
+use proto::v1::{AgentMessage, AnswerEnd, AnswerPart, ServerMessage, Welcome};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
@@ -68,6 +69,15 @@ impl NodeAgent for AgentService {
             }
         });
         Ok(Response::new(ReceiverStream::new(receiver).map(Ok).boxed()))
+    }
+
+    type AnswerStream = ReceiverStream<Result<AnswerEnd, Status>>;
+
+    async fn answer(
+        &self,
+        request: Request<Streaming<AnswerPart>>,
+    ) -> Result<Response<Self::AnswerStream>, Status> {
+        answer::receive(self.app.clone(), request.into_inner(), self.cancel.clone()).await.map(Response::new)
     }
 }
 

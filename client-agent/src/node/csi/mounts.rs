@@ -182,7 +182,11 @@ impl Mounts {
             if resumed && !volume.has_worker && !volume.is_unused() {
                 volume.has_worker = true;
                 let working = worker::run(Arc::clone(self), key.clone());
-                runtime::task::spawn(self.cancel.clone().run_until_cancelled_owned(working));
+                runtime::task::spawn(
+                    self.cancel
+                        .clone()
+                        .run_until_cancelled_owned(runtime::task::vital("volume-mounts", working)),
+                );
             }
             volume.has_worker
                 || !volume.is_unused()

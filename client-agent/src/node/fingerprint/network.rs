@@ -111,7 +111,11 @@ fn choose(
     };
     addresses.retain(usable);
     addresses.order_by_key(|address| {
-        (address.addr.is_ipv6(), address.addr.is_loopback() && !options.dev, address.addr)
+        (
+            address.addr.is_ipv6() != options.prefers_ipv6,
+            address.addr.is_loopback() && !options.dev,
+            address.addr,
+        )
     });
     addresses.iter().map(|address| network(&device, address, DEFAULT_HOST_NETWORK)).collect()
 }
@@ -147,6 +151,7 @@ mod tests {
         assert_eq!(ips(&plain, Some("eth0")), ["10.0.0.5", "fd00::5"]);
         assert_eq!(ips(&plain, None), ["10.0.0.5", "fd00::5"]);
         assert_eq!(ips(&Options { dev: true, ..Options::default() }, Some("eth0")), ["127.0.0.1", "::1"]);
+        assert_eq!(ips(&Options { prefers_ipv6: true, ..Options::default() }, None), ["fd00::5", "10.0.0.5"]);
         let named = Options { network_interface: Some("docker0".into()), ..Options::default() };
         assert_eq!(ips(&named, Some("eth0")), ["172.17.0.1"]);
         let absent = Options { network_interface: Some("wlan7".into()), ..Options::default() };

@@ -22,7 +22,7 @@ pub(super) struct Flusher {
 impl Flusher {
     pub(super) fn begin(db: sled::Db) -> io::Result<Self> {
         let (sender, receiver) = mpsc::sync_channel::<Reply>(WAITING_MAX);
-        let thread = thread::Builder::new().name("client-state".into()).spawn(move || {
+        let thread = runtime::task::vital_thread("client-state", move || {
             while let Ok(first) = receiver.recv() {
                 let mut waiting = vec![first];
                 waiting.extend(receiver.try_iter());

@@ -63,7 +63,7 @@ impl TaskRunner {
         let was_healthy = own_events.any(|event| event.kind == event::PLUGIN_HEALTHY);
         let deadline = Instant::now().checked_add(plugin.health_timeout).filter(|_| !was_healthy);
         let (sender, changes) = mpsc::channel(1);
-        let _probing = AbortOnDropHandle::new(runtime::task::spawn(probe(plugin, sender)));
+        let _probing = runtime::task::spawn_owned("plugin-health", probe(plugin, sender));
         Some(Probes { changes, _probing, deadline, last_fault: "Probe: no answer".to_owned() })
     }
 

@@ -103,7 +103,7 @@ impl Templates {
             self.remotes.adopt(certificate::in_files(&self.templates, &self.site));
         }
         let (sender, changes) = mpsc::channel(CHANGES);
-        let task = runtime::task::spawn(self.run(sender, scripts, jitter));
+        let task = runtime::task::spawn(runtime::task::vital("templates", self.run(sender, scripts, jitter)));
         TemplateWatch { changes, _task: AbortOnDropHandle::new(task) }
     }
 

@@ -30,7 +30,7 @@ impl Reader {
     fn start<F: Future<Output = ()> + Send + 'static>(follow: impl FnOnce(Publisher) -> F) -> Arc<Self> {
         let latest = watch::Sender::new(None);
         Arc::new(Reader {
-            _task: AbortOnDropHandle::new(runtime::task::spawn(follow(Publisher(latest.clone())))),
+            _task: runtime::task::spawn_owned("template-source", follow(Publisher(latest.clone()))),
             latest,
         })
     }

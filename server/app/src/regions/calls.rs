@@ -10,6 +10,7 @@ use proto::v1::federation_client::FederationClient;
 use tonic::Status;
 use tonic::transport::Channel;
 use tracing::Instrument;
+use transport::Lane;
 
 use super::no_path;
 use crate::error::ApiError;
@@ -18,6 +19,9 @@ use crate::forward::{ForwardResult, forward_to_address};
 use crate::message::{Body, Crossing, Request, Response};
 use crate::multiregion::CopyOrder;
 use crate::{App, Regions};
+
+/// How often a request looks whether the overdue regular call to its server has failed.
+const RECHECK_MS: u64 = 100;
 
 impl App {
     /// Has a server of `region` answer the request. `changes` says that it may have effects: it is then sent to a second
@@ -112,7 +116,8 @@ impl Regions<'_> {
     ) -> Result<(T, String), String> {
         let mut why = "no server of it answers".to_owned();
         for address in self.answering(region).into_iter().flatten() {
-            let client = self.peers(region).federation(&address).map_err(|status| reason(&status))?;
+            let client =
+                self.peers(region).federation(&address, Lane::Requests).map_err(|status| reason(&status))?;
             tokio::select! {
                 answer = call(client) => match answer {
                     Ok(answer) => return Ok((answer.into_inner(), address)),
@@ -139,7 +144,9 @@ impl Regions<'_> {
 
     fn until_silent_ms(self, region: &str, address: &str) -> Option<u64> {
         let heard_ms = self.directory().heard_ms(region, address)?;
-        (heard_ms + SILENT_MS).checked_sub(self.app.now_ms()).filter(|left_ms| *left_ms > 0)
+        let is_connected = || self.app.federation.connected.lock().contains(&(region.into(), address.into()));
+        let left_ms = (heard_ms + SILENT_MS).checked_sub(self.app.now_ms()).filter(|left_ms| *left_ms > 0);
+        left_ms.or_else(|| is_connected().then_some(RECHECK_MS))
     }
 }
 

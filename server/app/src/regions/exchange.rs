@@ -4,37 +4,43 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use controllers::directory::{Place, Rejection};
+use controllers::directory::{FAILED_MS, Place, Rejection};
 use model::codec::{decode, encode};
 use model::region::{REGIONS_MAX, Region, RegionServer, SERVERS_MAX};
 use proto::v1::{RegionNews, RegionPlace};
+use runtime::task::{restarting, spawn};
 use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::{Code, Status};
-use transport::Target;
+use transport::{Lane, Target};
 
 use super::calls::reason;
 use crate::peers::Peers;
 use crate::{App, Regions};
 
 const EVERY: Duration = Duration::from_secs(1);
-const CALL_LIMIT: Duration = Duration::from_secs(3);
+/// For a server that keeps its connection alive and does not answer. Silence ends a call sooner.
+const CALL_LIMIT: Duration = Duration::from_millis(FAILED_MS);
 /// The longest pause before an address of `retry_join` is tried again.
 const SEED_PAUSE_MAX: Duration = Duration::from_secs(8);
 
 /// Runs until it is dropped.
 pub(crate) async fn keep_in_touch(app: Arc<App>) {
     let regions = app.regions();
-    let _seeds = AbortOnDropHandle::new(runtime::task::spawn(try_seeds(app.clone())));
+    let seeking = app.clone();
+    let _seeds =
+        AbortOnDropHandle::new(spawn(restarting("region-seeds", move || try_seeds(seeking.clone()))));
     let mut calling: BTreeMap<Place, AbortOnDropHandle<()>> = BTreeMap::new();
     loop {
         app.state().regions().for_each(|stored| regions.directory().remember(stored, app.now_ms()));
         let places = regions.directory().to_call(app.now_ms());
         calling.retain(|place, _| places.contains(place));
+        app.federation.connected.lock().retain(|place| places.contains(place));
         app.federation.peers.lock().retain(|region, _| places.iter().any(|place| place.0 == *region));
         for place in places {
-            let start =
-                || AbortOnDropHandle::new(runtime::task::spawn(call_regularly(app.clone(), place.clone())));
+            let (app, called) = (app.clone(), place.clone());
+            let call = move || call_regularly(app.clone(), called.clone());
+            let start = || AbortOnDropHandle::new(spawn(restarting("region-calls", call)));
             calling.entry(place.clone()).or_insert_with(start);
         }
         if app.leads()
@@ -47,10 +53,11 @@ pub(crate) async fn keep_in_touch(app: Arc<App>) {
     }
 }
 
-async fn call_regularly(app: Arc<App>, (region, address): Place) {
-    let mut last = Ok(());
+async fn call_regularly(app: Arc<App>, place: Place) {
+    let ((region, address), mut last) = (&place, Ok(()));
     loop {
-        let outcome = app.regions().call_on(&region, &address).await;
+        let outcome = app.regions().call_on(region, address).await;
+        app.federation.note_call(&place, outcome.is_ok());
         match &outcome {
             Err(why) if last.is_ok() => {
                 tracing::warn!(region, address, why, "cannot reach a server of another region")
@@ -152,7 +159,7 @@ impl Regions<'_> {
     }
 
     async fn exchange(self, peers: &Peers, address: &str) -> Result<(RegionNews, Region), Status> {
-        let mut client = peers.federation(address)?;
+        let mut client = peers.federation(address, Lane::Liveness)?;
         let answer = timeout(CALL_LIMIT, client.exchange(self.news()?)).await;
         let news = answer.map_err(|_| Status::deadline_exceeded("no answer"))??.into_inner();
         let region = decode(&news.own).map_err(|error| Status::internal(error.to_string()))?;
@@ -172,7 +179,7 @@ impl Regions<'_> {
         Ok(RegionNews {
             own: encode(&own).into(),
             address: app.options.raft.rpc_advertise.clone(),
-            leads: app.leads() && app.working_leader().is_some(),
+            leads: app.leads(),
             others: directory
                 .answering(app.now_ms())
                 .map(|(region, address)| RegionPlace { region, address })

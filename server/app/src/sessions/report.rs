@@ -9,20 +9,24 @@ use proto::v1::AliveBatch;
 use state::Table;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use transport::Lane;
 
 use super::SessionEvent;
 use crate::App;
 
 /// Interval between heartbeat reports to the leader.
 const ALIVE_INTERVAL: Duration = Duration::from_millis(250);
-/// A server that cannot report to the leader for this long closes idle sessions, so that agents try another server.
-const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
+/// A server that cannot report to the leader closes its sessions, so that the agents try another server. It does so after
+/// a third of the time that a node has to find one, but within these bounds.
+const WITHOUT_LEADER: (Duration, Duration) = (Duration::from_secs(3), Duration::from_secs(10));
 
 /// Reports node heartbeats to the leader four times a second while that is needed, until the server stops.
 pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
     let mut interval = tokio::time::interval(ALIVE_INTERVAL);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     let mut last_report = Instant::now();
+    let patience = Duration::from_millis(app.options.heartbeats.failover_ms / 3)
+        .clamp(WITHOUT_LEADER.0, WITHOUT_LEADER.1);
     loop {
         tokio::select! {
             () = cancel.cancelled() => return,
@@ -46,9 +50,9 @@ pub(crate) async fn report_alive(app: Arc<App>, cancel: CancellationToken) {
             inner.unreported.entry(node).or_insert(event);
         }
         drop(inner);
-        if last_report.elapsed() >= REPORT_TIMEOUT {
-            tracing::warn!("cannot report heartbeats to a leader; closing idle agent sessions");
-            app.sessions.end_idle();
+        if last_report.elapsed() >= patience {
+            tracing::warn!("cannot report heartbeats to a leader; closing the sessions of agents");
+            app.sessions.end_all();
             last_report = Instant::now();
         }
     }
@@ -93,7 +97,7 @@ async fn report_to_leader(app: &App, unreported: &BTreeMap<NodeId, SessionEvent>
         );
         return true;
     }
-    let Some(mut leader) = app.leader_client() else {
+    let Some(mut leader) = app.leader_client(Lane::Liveness) else {
         return false;
     };
     let texts = |wanted: SessionEvent| of(wanted).map(|node| node.to_string()).collect();
@@ -103,7 +107,7 @@ async fn report_to_leader(app: &App, unreported: &BTreeMap<NodeId, SessionEvent>
         reset_node_ids: texts(SessionEvent::Ended),
         probe: false,
     };
-    match tokio::time::timeout(ALIVE_INTERVAL * 4, leader.alive(batch)).await {
+    match tokio::time::timeout(app.raft.stretched(ALIVE_INTERVAL * 4), leader.alive(batch)).await {
         Ok(Ok(reply)) => reply.into_inner().accepted,
         _ => false,
     }

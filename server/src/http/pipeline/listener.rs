@@ -1,5 +1,6 @@
 //! The HTTP listener, with or without TLS. It limits headers, idle time, unread responses and connections per address.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use config::Limits;
@@ -34,7 +35,7 @@ pub(crate) async fn accept(
     let (served, refused) = (tokio_util::task::TaskTracker::new(), tokio_util::task::TaskTracker::new());
     while let Some(accepted) = cancel.run_until_cancelled(listener.accept()).await {
         let (tcp, from) = match accepted {
-            Ok(accepted) => accepted,
+            Ok((tcp, from)) => (tcp, canonical(from)),
             Err(error) => {
                 // Usually the process is out of file descriptors, and some will be freed shortly.
                 tracing::warn!(%error, "failed to accept connection");
@@ -68,6 +69,11 @@ pub(crate) async fn accept(
     served.wait().await;
 }
 
+/// A listener for both families names an IPv4 address as `::ffff:a.b.c.d`.
+fn canonical(address: SocketAddr) -> SocketAddr {
+    SocketAddr::new(address.ip().to_canonical(), address.port())
+}
+
 async fn refuse(stream: Stream, limit: &str) {
     let text = format!("Your IP is issuing too many connections. {limit}");
     let head =
@@ -78,12 +84,12 @@ async fn refuse(stream: Stream, limit: &str) {
 
 async fn connection(
     stream: Stream,
-    remote: std::net::SocketAddr,
+    remote: SocketAddr,
     router: axum::Router,
     limits: &Limits,
     cancel: CancellationToken,
 ) {
-    let Ok(local) = stream.tcp().local_addr() else { return };
+    let Ok(local) = stream.tcp().local_addr().map(canonical) else { return };
     // The kernel counts the time for which the caller's window stays closed, for sockets and streams too.
     let timeout = Some(limits.http_write_timeout).filter(|timeout| !timeout.is_zero());
     if let Err(error) = socket2::SockRef::from(stream.tcp()).set_tcp_user_timeout(timeout) {

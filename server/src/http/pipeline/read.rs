@@ -1,13 +1,13 @@
 //! Reads a whole request within the limits on size and time.
 
-use std::error::Error;
 use std::path::Path;
 use std::time::Duration;
 
-use axum::body::Body;
+use axum::body::{Body, BodyDataStream};
 use axum::extract::Request as AxumRequest;
 use bytes::Bytes;
-use http_body_util::LengthLimitError;
+use config::Limits;
+use futures::StreamExt;
 
 use super::cross_site;
 use super::entry::{Entry, Receiver};
@@ -15,6 +15,9 @@ use app::access::{RequesterKind, require};
 use app::error::ApiError;
 use app::message::{Origin, Request, Response};
 use app::upload::{self, Upload};
+
+/// The time limit of a body begins again after this many bytes, so a slow link passes it and a trickle does not.
+const STEP_BYTES: usize = 64 << 10;
 
 /// Reads and admits a request, and passes it to `handle`. An upload is spooled to a file in `dir`.
 pub(crate) async fn and_answer<F: Future<Output = Result<Response, ApiError>>>(
@@ -57,18 +60,60 @@ async fn read_body(
         request.upload = Some(Upload::receive(body.into_data_stream(), dir).await?);
         return Ok(());
     }
-    let bytes_max = limits.http_max_body_bytes;
+    request.body = whole(body, limits).await?;
+    Ok(())
+}
+
+async fn whole(body: Body, limits: &Limits) -> Result<Bytes, ApiError> {
     let timeout = if limits.http_body_timeout.is_zero() { Duration::MAX } else { limits.http_body_timeout };
-    let read = tokio::time::timeout(timeout, axum::body::to_bytes(body, bytes_max)).await.map_err(|_elapsed| {
+    let late = |_elapsed| {
         ApiError::BadRequest(format!(
             "the request body did not arrive in time ({timeout:?}); raise limits.http_body_timeout to wait longer"
         ))
-    })?;
-    request.body = read.map_err(|error| match error.source() {
-        Some(cause) if cause.is::<LengthLimitError>() => ApiError::TooLarge(format!(
-            "more than {bytes_max} bytes; raise limits.http_max_body_bytes to allow more"
-        )),
-        _ => ApiError::BadRequest("the request body was cut short".to_owned()),
-    })?;
-    Ok(())
+    };
+    let (mut pieces, mut bytes) = (body.into_data_stream(), Vec::new());
+    while tokio::time::timeout(timeout, read_step(&mut pieces, &mut bytes, limits)).await.map_err(late)?? {}
+    Ok(bytes.into())
+}
+
+/// Adds [`STEP_BYTES`] to `bytes`. Returns false if the body has ended before that.
+async fn read_step(
+    pieces: &mut BodyDataStream,
+    bytes: &mut Vec<u8>,
+    limits: &Limits,
+) -> Result<bool, ApiError> {
+    let (goal, bytes_max) = (bytes.len() + STEP_BYTES, limits.http_max_body_bytes);
+    while bytes.len() < goal {
+        let Some(piece) = pieces.next().await else { return Ok(false) };
+        let piece = piece.map_err(|_| ApiError::BadRequest("the request body was cut short".to_owned()))?;
+        if bytes.len() + piece.len() > bytes_max {
+            return Err(ApiError::TooLarge(format!(
+                "more than {bytes_max} bytes; raise limits.http_max_body_bytes to allow more"
+            )));
+        }
+        bytes.extend_from_slice(&piece);
+    }
+    Ok(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Reads ten pieces of this size, which come half a time limit apart.
+    async fn read_in_pieces(bytes: usize) -> Result<Bytes, ApiError> {
+        let limits = Limits::default();
+        let pause = limits.http_body_timeout / 2;
+        let pieces = futures::stream::iter(0..10).then(move |_| async move {
+            tokio::time::sleep(pause).await;
+            Ok::<_, std::io::Error>(vec![0; bytes])
+        });
+        whole(Body::from_stream(pieces), &limits).await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_body_arrives_and_a_trickle_does_not() {
+        assert_eq!(read_in_pieces(STEP_BYTES).await.unwrap().len(), 10 * STEP_BYTES);
+        assert!(matches!(read_in_pieces(100).await, Err(ApiError::BadRequest(_))));
+    }
 }

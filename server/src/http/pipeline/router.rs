@@ -16,7 +16,7 @@ use app::message::{Request, Response};
 /// How long a request is held while there is no leader.
 pub(crate) const NO_LEADER_LIMIT: Duration = Duration::from_secs(5);
 /// How long to wait before looking for a leader again.
-pub(crate) const RETRY: Duration = Duration::from_millis(25);
+const RETRY: Duration = Duration::from_millis(25);
 
 /// Answers a request locally or by forwarding it.
 pub(crate) async fn dispatch(app: &Arc<HttpApp>, mut request: Request) -> Result<Response, ApiError> {

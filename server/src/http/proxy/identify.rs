@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use proto::v1::{Header, HttpRequest};
 use state::State;
+use transport::Lane;
 
 use super::{ProxyState, guarded};
 use crate::HttpOptions;
@@ -34,7 +35,7 @@ impl Receiver for ProxyState {
         let token = Header { name: "x-nomad-token".into(), value: request.secret().to_owned().into() };
         let question = HttpRequest { method: "GET".into(), headers: vec![token], ..HttpRequest::default() };
         for server in self.proxy.servers() {
-            if let Ok(mut client) = self.peers.client(&server)
+            if let Ok(mut client) = self.peers.client(&server, Lane::Requests)
                 && let Ok(Ok(answer)) = tokio::time::timeout(TIMEOUT, client.identify(question.clone())).await
                 && let Ok(requester) = serde_json::from_slice(&answer.into_inner().body)
             {

@@ -120,7 +120,10 @@ impl Handler<'_> {
                 )
                 .await?;
             }
-            FromAgent::Http(frame) => app.sessions.frame(agent.node_id, frame).await,
+            FromAgent::Http(frame) => {
+                // A reader that is gone has cancelled the request.
+                app.sessions.frame(agent.node_id, frame).await;
+            }
             FromAgent::Heartbeat(_) | FromAgent::Hello(_) => {}
         }
         Ok(())

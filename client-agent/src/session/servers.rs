@@ -1,4 +1,4 @@
-//! Tracks server addresses and connects to them. A name may resolve to several addresses.
+//! Tracks the addresses of servers. A name may resolve to several addresses.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -8,18 +8,11 @@ use runtime::Mint;
 use sorting::{Inserted, SliceOrder};
 use tokio::sync::watch;
 use tokio::time::timeout;
-use tonic::transport::{Channel, Endpoint};
 
-use super::hello::HelloError;
 use crate::options::DEFAULT_SERVER_PORT;
 use crate::peers::consul::servers::ServerDirectory;
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
-/// Keepalive interval.
-const PROBE_EVERY: Duration = Duration::from_secs(1);
-/// The connection is closed if a keepalive gets no reply within this time.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Most addresses that are remembered.
 const SERVERS_MAX: usize = 256;
 
@@ -30,6 +23,8 @@ pub(super) struct Servers {
     learned: BTreeSet<String>,
     /// The next round does not ask Consul, so that a slow one does not delay a failover.
     just_learned: bool,
+    /// The server of the last session. It may have ended that because it has no leader.
+    pub(super) left: Option<SocketAddr>,
     mint: Mint,
 }
 
@@ -39,7 +34,7 @@ impl Servers {
         directory: Option<ServerDirectory>,
         mint: Mint,
     ) -> Self {
-        Servers { configured, directory, learned: BTreeSet::new(), just_learned: false, mint }
+        Servers { configured, directory, learned: BTreeSet::new(), just_learned: false, left: None, mint }
     }
 
     /// Stores the server list received from a server.
@@ -51,7 +46,7 @@ impl Servers {
         }
     }
 
-    /// All resolved addresses, deduplicated and shuffled.
+    /// All resolved addresses, deduplicated and shuffled, with the server that was left at the end.
     pub(super) async fn addresses(&mut self) -> Vec<SocketAddr> {
         let mut addresses = BTreeSet::new();
         let mut configured = self.configured.borrow().clone();
@@ -69,8 +64,8 @@ impl Servers {
                 Err(_) => tracing::warn!(server, "timed out resolving a server's name"),
             }
         }
-        let mut shuffled: Vec<(u64, SocketAddr)> =
-            addresses.into_iter().map(|address| (self.mint.below(u64::MAX), address)).collect();
+        let place = |address| if Some(address) == self.left { u64::MAX } else { self.mint.below(u64::MAX) };
+        let mut shuffled: Vec<_> = addresses.into_iter().map(|address| (place(address), address)).collect();
         shuffled.order();
         shuffled.into_iter().map(|(_, address)| address).collect()
     }
@@ -84,22 +79,6 @@ fn with_port(server: &str) -> String {
     }
     let has_port = server.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
     if has_port { server.to_owned() } else { format!("{server}:{DEFAULT_SERVER_PORT}") }
-}
-
-/// Opens a channel to one server.
-pub(super) async fn open(
-    transport: &transport::Transport,
-    address: SocketAddr,
-) -> Result<Channel, HelloError> {
-    let endpoint = Endpoint::from_shared(format!("http://{address}")).map_err(HelloError::Connect)?;
-    let endpoint = endpoint
-        .http2_keep_alive_interval(PROBE_EVERY)
-        .keep_alive_timeout(PROBE_TIMEOUT)
-        .keep_alive_while_idle(true);
-    endpoint
-        .connect_with_connector(transport.grpc_connector(CONNECT_TIMEOUT))
-        .await
-        .map_err(HelloError::Connect)
 }
 
 #[cfg(test)]
@@ -126,7 +105,9 @@ mod tests {
         let (_, configured) = watch::channel(vec!["127.0.0.1:1".into(), "127.0.0.1:2".into()]);
         let mut servers = Servers::new(configured, None, Mint::seeded(1));
         servers.learn(&["127.0.0.1:2".into(), "127.0.0.1:3".into()]);
+        servers.left = "127.0.0.1:1".parse().ok();
         let mut ports: Vec<u16> = servers.addresses().await.iter().map(SocketAddr::port).collect();
+        assert_eq!(ports[2], 1, "the server that was left comes last");
         ports.sort_unstable();
         assert_eq!(ports, [1, 2, 3]);
     }
