@@ -33,6 +33,7 @@ use error::AgentError;
 use futures::FutureExt;
 use proxy::Local;
 use reload::Reloader;
+use runtime::task::{restarting, vital};
 use runtime::{Metrics, Shutdown, shutdown, trace};
 use sockets::Sockets;
 use std::sync::Arc;
@@ -75,6 +76,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         },
         instance: config.node_name(),
     })?;
+    runtime::task::log_panics();
     let process = Arc::new(runtime::metrics::Process::started());
     Metrics::global().configure(telemetry::settings(config));
     Metrics::global().register(&process);
@@ -102,7 +104,7 @@ async fn until_ended(args: &AgentArgs, console: Console) -> Result<(), AgentErro
         http,
         client,
     };
-    let listening = runtime::task::spawn(on_signals(reloader, trace, shutdown.clone()));
+    let listening = runtime::task::spawn(vital("signals", on_signals(reloader, trace, shutdown.clone())));
     let reason = shutdown.triggered().await;
     tracing::info!(?reason, "agent is shutting down");
     let leaves = match reason {
@@ -133,7 +135,7 @@ impl Running {
     async fn start(settings: &settings::Settings, transport: Transport) -> Result<Running, AgentError> {
         let config = &settings.config;
         let consul = ThroughConsul::of(config).map_err(AgentError::Flag)?;
-        let sockets = Sockets::bind(config).await?;
+        let sockets = Sockets::bind(config)?;
         let addresses = sockets.addresses.clone();
         let data_dir = DataDir::open(config)?;
         let local = Arc::new(Local::new(config));
@@ -172,43 +174,36 @@ impl Running {
                 let servers =
                     client::servers(config, &addresses).iter().map(|one| seeds::with_port(one)).collect();
                 let (options, cancel) = (http.clone(), components.child_token());
-                front.spawn(
-                    ::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel).boxed(),
-                );
+                let served = ::server::serve_consul_port(agent.node_id(), servers, listener, options, cancel);
+                front.spawn(vital("consul-port", served));
             }
         }
         for listener in client_only_listeners {
             let served =
                 ::server::serve_client_only(local.clone(), listener, http.clone(), components.child_token());
-            front.spawn(served.boxed());
+            front.spawn(vital("http", served));
         }
-        front.spawn(
-            components
-                .child_token()
-                .run_until_cancelled_owned(metric_sinks::push(config.telemetry.clone()))
-                .boxed(),
-        );
+        let until_stop =
+            |work| drop(front.spawn(components.child_token().run_until_cancelled_owned(work).boxed()));
+        let telemetry = config.telemetry.clone();
+        until_stop(restarting("metric-sinks", move || metric_sinks::push(telemetry.clone())));
         if let Some(server) = &server {
-            front.spawn(seeds::watch(config.clone(), server.app().clone(), components.child_token()).boxed());
+            let (config, app, cancel) = (config.clone(), server.app().clone(), components.child_token());
+            front.spawn(restarting("seeds", move || {
+                seeds::watch(config.clone(), app.clone(), cancel.clone())
+            }));
+            let app = server.app().clone();
             if let Some(consul) = consul {
-                front.spawn(
-                    consul
-                        .run(addresses.rpc_advertise.clone(), server.app().clone(), components.child_token())
-                        .boxed(),
-                );
+                let announcing =
+                    consul.run(addresses.rpc_advertise.clone(), app.clone(), components.child_token());
+                front.spawn(vital("servers-in-consul", announcing));
             }
-            front.spawn(
-                components
-                    .child_token()
-                    .run_until_cancelled_owned(memory::watch(server.app().clone()))
-                    .boxed(),
-            );
+            until_stop(restarting("memory", move || memory::watch(app.clone())));
         }
         if config.dev_mode
             && let Ok(engines) = client::engines(config)
         {
-            front
-                .spawn(components.child_token().run_until_cancelled_owned(leftovers::clear(engines)).boxed());
+            until_stop(restarting("leftovers", move || leftovers::clear(engines.clone())));
         }
         front.close();
         Ok(Running { sockets: addresses, http, data_dir, server, client, front, cancel: components })

@@ -56,6 +56,7 @@ pub(super) fn options(
         min_dynamic_port: client.min_dynamic_port,
         max_dynamic_port: client.max_dynamic_port,
         network_interface: Some(network_interface).filter(|name| !name.is_empty()),
+        prefers_ipv6: client.preferred_address_family == "ipv6",
         network_mbits: set(i64::from(client.network_speed)),
         service_discovery: client.nomad_service_discovery,
         gc: Some(GcLimits {
@@ -272,7 +273,12 @@ fn networks(client: &Client) -> ((String, BTreeMap<String, HostNetwork>), Vec<St
         };
         (name.clone(), network)
     };
-    ((interface, client.host_network.iter().map(network).inserted()), faults)
+    let host_networks = client.host_network.iter().map(network).inserted();
+    let family = client.preferred_address_family.as_str();
+    if !matches!(family, "" | "ipv4" | "ipv6") {
+        faults.push(format!("client.preferred_address_family {family:?} is neither \"ipv4\" nor \"ipv6\""));
+    }
+    ((interface, host_networks), faults)
 }
 
 /// `reserved.cores` and `reservable_cores`. A list that cannot be read counts as not set.

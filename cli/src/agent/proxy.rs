@@ -166,7 +166,9 @@ impl Proxy for Local {
     }
 
     fn servers(&self) -> Vec<String> {
-        self.servers.clone()
+        let of_session = self.agent.get().and_then(|agent| agent.server()).map(|server| server.to_string());
+        let others = self.servers.iter().filter(|server| Some(*server) != of_session.as_ref());
+        of_session.iter().chain(others).cloned().collect()
     }
 
     fn offers_ui(&self) -> bool {

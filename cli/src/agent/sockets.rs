@@ -25,10 +25,10 @@ pub(super) struct Addresses {
 
 impl Sockets {
     /// Binds all listeners. The error names the address that failed.
-    pub(super) async fn bind(config: &Config) -> Result<Sockets, AgentError> {
+    pub(super) fn bind(config: &Config) -> Result<Sockets, AgentError> {
         let mut http = Vec::new();
         for address in config.http_listen()? {
-            http.push(bind("HTTP", address).await?);
+            http.push(bind("HTTP", address)?);
         }
         let mut rpc = Vec::new();
         let mut addresses = Addresses {
@@ -40,11 +40,11 @@ impl Sockets {
             serf_advertise: String::new(),
         };
         if config.server.enabled {
-            let (listener, address) = bind("RPC", config.rpc_listen()?).await?;
+            let (listener, address) = bind("RPC", config.rpc_listen()?)?;
             rpc.push(listener);
             addresses.rpc = Some(address);
             addresses.rpc_advertise = config.rpc_advertise(address.port())?;
-            let (listener, address) = bind("serf", config.serf_listen()?).await?;
+            let (listener, address) = bind("serf", config.serf_listen()?)?;
             rpc.push(listener);
             addresses.serf = Some(address);
             addresses.serf_advertise = config.serf_advertise(address.port())?;
@@ -53,8 +53,8 @@ impl Sockets {
     }
 }
 
-async fn bind(purpose: &'static str, address: SocketAddr) -> Result<(TcpListener, SocketAddr), AgentError> {
-    let listener = server::bind(purpose, address).await.map_err(AgentError::Bind)?;
+fn bind(purpose: &'static str, address: SocketAddr) -> Result<(TcpListener, SocketAddr), AgentError> {
+    let listener = server::bind(purpose, address).map_err(AgentError::Bind)?;
     // Fall back to the requested address if the socket does not report its own.
     let bound = listener.local_addr().unwrap_or(address);
     Ok((listener, bound))

@@ -39,6 +39,8 @@ pub struct Client {
     pub options: BTreeMap<String, String>,
     /// The interface whose address tasks get. Default: that of the default route.
     pub network_interface: String,
+    /// `ipv4` or `ipv6`: which of the interface's addresses tasks get if it has both. Default: `ipv4`.
+    pub preferred_address_family: String,
     /// Mbit/s that the node reports. Default: detected.
     pub network_speed: u32,
     /// MHz that the node offers. Default: detected.
@@ -132,6 +134,7 @@ impl Default for Client {
             meta: BTreeMap::new(),
             options: BTreeMap::new(),
             network_interface: String::new(),
+            preferred_address_family: String::new(),
             network_speed: 0,
             cpu_total_compute: 0,
             memory_total_mb: 0,

@@ -4,8 +4,10 @@
 
 use super::Config;
 use runtime::network;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 use thiserror::Error;
+
+const ALL_OF_IPV4: &str = "0.0.0.0";
 
 /// Why an address of the configuration cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -24,7 +26,7 @@ pub enum EndpointError {
 impl Config {
     /// Where the HTTP API listens; several addresses are possible.
     pub fn http_listen(&self) -> Result<Vec<SocketAddr>, EndpointError> {
-        let words = self.word("addresses.http", &self.addresses.http);
+        let words = self.word("addresses.http", &self.addresses.http, &self.advertise.http, self.acl.enabled);
         rendered(words.0, words.1)?
             .split_whitespace()
             .map(|word| resolve(words.0, word, self.ports.http))
@@ -33,13 +35,15 @@ impl Config {
 
     /// Where RPC listens.
     pub fn rpc_listen(&self) -> Result<SocketAddr, EndpointError> {
-        let (key, word) = self.word("addresses.rpc", &self.addresses.rpc);
+        let (key, word) =
+            self.word("addresses.rpc", &self.addresses.rpc, &self.advertise.rpc, self.guards_rpc());
         resolve(key, word, self.ports.rpc)
     }
 
     /// Where the serf port listens.
     pub fn serf_listen(&self) -> Result<SocketAddr, EndpointError> {
-        let (key, word) = self.word("addresses.serf", &self.addresses.serf);
+        let (key, word) =
+            self.word("addresses.serf", &self.addresses.serf, &self.advertise.serf, self.guards_rpc());
         resolve(key, word, self.ports.serf)
     }
 
@@ -88,12 +92,56 @@ impl Config {
             return Some(listen);
         }
         let without_peers = !self.server.enabled || self.server.bootstrap_expect == 1;
-        outward_ip().or_else(network::likeliest_ip).or(without_peers.then_some(Ipv4Addr::LOCALHOST.into()))
+        own_ip()
+            .filter(|own| own.is_ipv4() || listen.is_ipv6())
+            .or(without_peers.then_some(Ipv4Addr::LOCALHOST.into()))
     }
 
-    fn word<'a>(&'a self, key: &'static str, own: &'a str) -> (&'static str, &'a str) {
-        if own.trim().is_empty() { ("bind_addr", &self.bind_addr) } else { (key, own) }
+    /// The key that says where a port listens, and its value. By default that is both families. But a port without a
+    /// guard that is advertised over IPv4 stays there, because its firewall may know nothing of IPv6.
+    fn word<'a>(
+        &'a self,
+        key: &'static str,
+        own: &'a str,
+        advertise: &str,
+        is_guarded: bool,
+    ) -> (&'static str, &'a str) {
+        if !own.trim().is_empty() {
+            return (key, own);
+        }
+        if !self.bind_addr.trim().is_empty() {
+            return ("bind_addr", &self.bind_addr);
+        }
+        let has_ipv6 = || UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok();
+        (
+            "bind_addr",
+            if (is_guarded || advertises_ipv6(advertise)) && has_ipv6() { "::" } else { ALL_OF_IPV4 },
+        )
     }
+
+    /// ACLs alone do not guard the RPC port: without TLS it hands out the root keys.
+    fn guards_rpc(&self) -> bool {
+        self.acl.enabled && self.tls.rpc && !self.tls.rpc_upgrade_mode
+    }
+}
+
+/// Without an address, or with a name, the machine's own address decides.
+fn advertises_ipv6(advertise: &str) -> bool {
+    let given =
+        advertised("advertise", advertise, None, 0).ok().and_then(|text| text.parse::<SocketAddr>().ok());
+    given.map(|given| given.ip()).or_else(own_ip).is_some_and(|ip| ip.is_ipv6())
+}
+
+fn own_ip() -> Option<IpAddr> {
+    outward_ip().or_else(network::likeliest_ip)
+}
+
+/// The API shows the default as Nomad does.
+pub(crate) fn show_bind_addr<S: serde::Serializer>(
+    bind_addr: &str,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(if bind_addr.is_empty() { ALL_OF_IPV4 } else { bind_addr })
 }
 
 fn rendered(key: &'static str, text: &str) -> Result<String, EndpointError> {
@@ -152,4 +200,32 @@ fn outward_ip() -> Option<IpAddr> {
     socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9)).ok()?;
     let ip = socket.local_addr().ok()?.ip();
     (!ip.is_unspecified() && !ip.is_loopback()).then_some(ip)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_default_opens_ipv6_only_where_it_is_advertised_or_guarded() {
+        let both = if UdpSocket::bind("[::]:0").is_ok() { "::" } else { "0.0.0.0" };
+        for (bind_addr, advertise, acls, tls, expected) in [
+            ("", "10.0.0.1", false, false, ["0.0.0.0", "0.0.0.0"]),
+            ("", "10.0.0.1:99", true, false, [both, "0.0.0.0"]),
+            ("", "10.0.0.1", true, true, [both, both]),
+            ("", "fd00::1", false, false, [both, both]),
+            ("", "[fd00::1]:99", false, false, [both, both]),
+            ("0.0.0.0", "fd00::1", true, true, ["0.0.0.0", "0.0.0.0"]),
+        ] {
+            let mut config = Config { bind_addr: bind_addr.into(), ..Config::default() };
+            (config.advertise.http, config.advertise.rpc) = (advertise.into(), advertise.into());
+            (config.acl.enabled, config.tls.rpc) = (acls, tls);
+            let listening = [config.http_listen().unwrap()[0], config.rpc_listen().unwrap()];
+            assert_eq!(
+                listening.map(|address| address.ip().to_string()),
+                expected,
+                "{advertise} {acls} {tls}"
+            );
+        }
+    }
 }

@@ -81,7 +81,9 @@ pub struct Config {
     pub name: String,
     /// Absolute path of the agent's data. Required except in development mode.
     pub data_dir: String,
-    /// IP address to listen on.
+    /// IP address to listen on: `0.0.0.0` is all of IPv4, and `::` all of both families. Default: [all, as far as that is
+    /// safe](networks.md#ipv6).
+    #[serde(serialize_with = "endpoint::show_bind_addr")]
     pub bind_addr: String,
     /// `TRACE`, `DEBUG`, `INFO`, `WARN`, `ERROR` or `OFF`, in any case.
     pub log_level: String,
@@ -155,7 +157,7 @@ impl Default for Config {
             datacenter: "dc1".to_owned(),
             name: String::new(),
             data_dir: String::new(),
-            bind_addr: "0.0.0.0".to_owned(),
+            bind_addr: String::new(),
             log_level: "INFO".to_owned(),
             log_json: false,
             log_file: String::new(),

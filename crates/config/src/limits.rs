@@ -31,7 +31,7 @@ pub struct Limits {
     /// the idle time of callers, which is 90s in Go; 0 for no limit.
     #[serde(skip_serializing, with = "duration")]
     pub http_header_timeout: Duration,
-    /// Time until a request's body has arrived; 0 for no limit.
+    /// Time in which each 64 KiB of a request's body must arrive; 0 for no limit.
     #[serde(skip_serializing, with = "duration")]
     pub http_body_timeout: Duration,
     /// Time for which a caller may read nothing of a response, before its connection is closed; 0 for no limit.

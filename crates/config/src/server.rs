@@ -79,7 +79,7 @@ pub struct Server {
     #[serde(rename(serialize = "DeploymentGCThreshold"), with = "duration")]
     pub deployment_gc_threshold: Duration,
 
-    /// Untagged versions of a job that are kept.
+    /// Untagged versions of a job that are kept. As many releases are kept too, so changes of counts push none out.
     pub job_tracked_versions: u32,
     /// Highest priority a job may have.
     pub job_max_priority: i32,

@@ -60,7 +60,6 @@ const IGNORED: &[&str] = &[
     "client.fingerprint",
     "client.gc_volumes_on_node_gc",
     "client.no_host_uuid",
-    "client.preferred_address_family",
     "client.template.block_query_wait",
     "client.template.consul_retry",
     "client.template.function_blacklist",
