@@ -86,6 +86,8 @@ shape! {
     /// The health of one server.
     ServerHealth like crate::agent::RaftServer {
         "Address" address: String,
+        /// How many of the leader's log entries it lacks.
+        "EntriesBehind" entries_behind: u64,
         /// True if it answers and keeps up with the log.
         "Healthy" healthy: bool,
         "ID" id: String,
@@ -98,6 +100,10 @@ shape! {
         "Leader" leader: bool,
         /// Its name.
         "Name" name: String,
+        /// How it follows the leader: `current`, `gaining` or `not gaining`. Empty if no leader has said so.
+        "Progress" progress: String,
+        /// The usual time for a message from the leader to it and back.
+        "RoundTrip" round_trip: GoDuration,
         /// Whether it answers, such as `alive` or `failed`.
         "SerfStatus" serf_status: String,
         /// When its health last changed, in RFC 3339.
@@ -105,6 +111,8 @@ shape! {
         /// The version that it reports.
         "Version" version: String,
         "Voter" voter: bool,
+        /// Why it is not gaining; empty otherwise.
+        "Warning" warning: String,
     }
 }
 

@@ -29,6 +29,8 @@ pub struct Context<'a> {
     pub has_leader: bool,
     /// Why the last scheduled backup failed; empty if it did not.
     pub backup_failure: &'a str,
+    /// A sentence for each server that does not gain on the leader.
+    pub server_warnings: &'a [String],
     /// Says what the autoscaler does about a job's groups.
     pub autoscaler_status: &'a dyn Fn(&Job) -> Vec<String>,
     pub regions: &'a Regions,

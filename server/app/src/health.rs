@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use controllers::health::{self, CUT_OFF_MS, Fault, Report};
-use proto::v1::{AliveBatch, Condition};
-use raft::Member;
+use controllers::health::{self, Fault, Report};
+use proto::v1::{AliveBatch, Condition, Follower};
+use raft::{Following, Member};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
+use transport::Lane;
 
 use super::App;
 
@@ -49,9 +50,10 @@ pub(crate) async fn probe(app: Arc<App>, cancel: CancellationToken) {
             seen.reports = answer.as_ref().ok().map(Option::is_some).or(seen.reports);
             if let Ok(Some(condition)) = answer {
                 let Condition { applied, last_contact_ms, disk_full, .. } = condition;
-                // With long raft timeouts, the normal gap between heartbeats would exceed the threshold.
+                // With long raft timeouts or slow links, a normal gap between heartbeats would exceed the threshold.
+                let normal = app.raft.stretched(Duration::from_millis(app.options.raft.election_max_ms));
                 let last_contact_ms =
-                    if last_contact_ms > app.options.raft.election_max_ms { last_contact_ms } else { 0 };
+                    if Duration::from_millis(last_contact_ms) > normal { last_contact_ms } else { 0 };
                 let report = Report { applied, last_contact_ms, disk_full };
                 fault = health::fault(server.id, &report, &before, &config);
                 reports.insert(server.id, report);
@@ -83,12 +85,25 @@ pub(super) async fn ask(app: &App, server: &Member) -> Result<Option<Condition>,
     if server.id == app.raft.server_id() {
         return Ok(Some(app.condition()));
     }
-    let mut client = app.peers.client(&server.rpc_addr).map_err(|_| Fault::Silent)?;
+    let mut client = app.peers.client(&server.rpc_addr, Lane::Liveness).map_err(|_| Fault::Silent)?;
     let nothing = AliveBatch { server_id: app.raft.server_id(), probe: true, ..AliveBatch::default() };
-    let Ok(Ok(answer)) = tokio::time::timeout(PROBE, client.alive(nothing)).await else {
+    let Ok(Ok(answer)) = tokio::time::timeout(app.raft.stretched(PROBE), client.alive(nothing)).await else {
         return Err(Fault::Silent);
     };
     Ok(answer.into_inner().condition)
+}
+
+fn follower(follower: &raft::Follower) -> Follower {
+    Follower {
+        id: follower.id,
+        round_trip_us: u64::try_from(follower.round_trip.as_micros()).unwrap_or(u64::MAX),
+        entries_behind: follower.entries_behind,
+        current: follower.following == Following::Current,
+        obstacle: match follower.following {
+            Following::NotGaining(obstacle) => obstacle.to_string(),
+            Following::Current | Following::Gaining => String::new(),
+        },
+    }
 }
 
 impl App {
@@ -98,25 +113,43 @@ impl App {
         Condition {
             term: stats.term,
             applied: stats.applied_log_index.unwrap_or(0),
-            last_contact_ms: self.last_contact_ms(),
+            last_contact_ms: u64::try_from(self.raft.last_contact().as_millis()).unwrap_or(u64::MAX),
             disk_full: self.raft.is_disk_full(),
             serf_port: self.options.serf_port.into(),
             backup_failure: self.leader.backup_failure.lock().clone(),
+            followers: self.raft.followers().iter().map(follower).collect(),
         }
+    }
+
+    /// How the other servers follow the leader. A follower knows from its probes.
+    pub fn followers(&self) -> Vec<Follower> {
+        match self.known_leader() {
+            Some(leader) if leader.id != self.raft.server_id() => self.seen(leader.id).condition.followers,
+            _ => self.raft.followers().iter().map(follower).collect(),
+        }
+    }
+
+    /// A sentence for each server that does not gain on the leader.
+    pub fn server_warnings(&self) -> Vec<String> {
+        let warning = |follower: Follower| {
+            let member = self.raft.members().into_iter().find(|member| member.id == follower.id)?;
+            Some(format!("Server {} does not gain on the leader: {}.", member.name, follower.obstacle))
+        };
+        self.followers()
+            .into_iter()
+            .filter(|follower| !follower.obstacle.is_empty())
+            .filter_map(warning)
+            .collect()
     }
 
     /// Why the leader's last scheduled backup failed; empty if it did not. A follower knows from its probes.
     pub fn backup_failure(&self) -> String {
-        match self.working_leader() {
+        match self.known_leader() {
             Some(leader) if leader.id != self.raft.server_id() => {
                 self.seen(leader.id).condition.backup_failure
             }
             _ => self.leader.backup_failure.lock().clone(),
         }
-    }
-
-    fn last_contact_ms(&self) -> u64 {
-        u64::try_from(self.raft.last_contact().as_millis()).unwrap_or(u64::MAX)
     }
 
     /// A server's health at the last probe.
@@ -137,21 +170,14 @@ impl App {
         self.health.unanswered.notified().await;
     }
 
-    /// The leader, if it has a quorum. Raft keeps reporting a leader that has lost its quorum.
-    pub fn working_leader(&self) -> Option<Member> {
-        let raft::Leadership { leader, term, .. } = self.leadership.borrow().clone();
-        leader.filter(|leader| {
-            if leader.id == self.raft.server_id() {
-                return self.last_contact_ms() <= CUT_OFF_MS;
-            }
-            let reported = self.seen(leader.id).condition;
-            reported.term != term || reported.last_contact_ms <= CUT_OFF_MS
-        })
+    /// The leader, if this server hears one. A leader without a majority does not count.
+    pub fn known_leader(&self) -> Option<Member> {
+        self.leadership.borrow().leader.clone()
     }
 
-    /// Returns whether there is a working leader and all members are healthy, and how many more voters may fail.
+    /// Returns whether there is a leader and all members are healthy, and how many more voters may fail.
     pub fn cluster_health(&self) -> (bool, usize) {
-        if self.working_leader().is_none() {
+        if self.known_leader().is_none() {
             return (false, 0);
         }
         let members = self.raft.members();

@@ -3,6 +3,7 @@
 //! Only the leader counts jobs, evaluations and nodes, so that a sum over all servers counts each once.
 
 mod blocked;
+mod followers;
 mod jobs;
 pub mod timers;
 
@@ -45,6 +46,7 @@ impl Collector for App {
         let requests = self.metrics.summary("nomad.http.request", &[]).count();
         scrape.counter("nomad.nomad.rpc.request", &host, requests as f64);
         if leads {
+            followers::collect(&self.raft, scrape);
             jobs::statuses(&state, scrape);
             jobs::summaries(&state, scrape);
             blocked::collect(&state, scrape);

@@ -49,6 +49,9 @@ pub fn health(health: &AutopilotHealth) -> String {
         "LastTerm",
         "LastIndex",
         "StableSince",
+        "RoundTrip",
+        "EntriesBehind",
+        "Progress",
     ];
     let mut rows = vec![heading.map(str::to_owned)];
     rows.extend(health.servers.iter().map(|server| {
@@ -65,6 +68,9 @@ pub fn health(health: &AutopilotHealth) -> String {
             server.last_term.to_string(),
             server.last_index.to_string(),
             stable(&server.stable_since),
+            model::go_duration::format(server.round_trip.0),
+            server.entries_behind.to_string(),
+            server.progress.clone(),
         ]
     }));
     format!(
@@ -155,6 +161,9 @@ mod tests {
         let server = ServerHealth {
             id: "7".to_owned(),
             stable_since: "2026-11-21T11:59:07.969311937Z".to_owned(),
+            round_trip: GoDuration(150_000_000),
+            entries_behind: 12,
+            progress: "gaining".to_owned(),
             ..ServerHealth::default()
         };
         let shown = health(&AutopilotHealth {
@@ -165,7 +174,10 @@ mod tests {
         assert!(shown.starts_with(
             "Healthy: false\nFailureTolerance: 0\nLeader: \nVoters: \n\t7\n\t8\nServers: \nID  Name"
         ));
-        assert!(shown.ends_with("2026-11-21 11:59:07 +0000 UTC"), "{shown}");
+        assert!(
+            shown.ends_with("2026-11-21 11:59:07 +0000 UTC  150ms      12             gaining"),
+            "{shown}"
+        );
         let key = json!({"KeyID": "be072c16-c064-4650-bc04-cf6e3daea265", "State": "active", "CreateTime": 0, "PublishTime": 0});
         assert_eq!(
             keys(&[key], false),

@@ -46,6 +46,7 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
     };
     let backup_failure =
         Some(cx.backup_failure).filter(|why| !why.is_empty() && cx.rights.allows(Need::OperatorRead));
+    let servers = super::servers::warnings(cx);
     let body = html! {
         (unreachable_clients(cx))
         (replication::warnings(cx))
@@ -54,11 +55,12 @@ pub(crate) fn page(cx: &Context) -> Result<Page, Interrupt> {
         @if let Some(error) = error {
             p.notice.failed role="alert" { "The filter expression is invalid: " (error) }
         }
-        @if !troubled.is_empty() || backup_failure.is_some() {
+        @if !troubled.is_empty() || backup_failure.is_some() || servers.is_some() {
             (card("Needs attention", html! {
                 @if let Some(why) = backup_failure {
                     p #backup .notice.failed { "The last scheduled backup failed: " (why) "." }
                 }
+                @if let Some(servers) = servers { (servers) }
                 @if !troubled.is_empty() { (attention(cx, &troubled)) }
             }))
         }

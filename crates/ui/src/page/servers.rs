@@ -20,6 +20,7 @@ pub(crate) fn list(cx: &Context) -> Result<Page, Interrupt> {
     };
     let title = if foreign.is_empty() { "All servers" } else { &format!("Region {}", cx.region()) };
     Ok(Page::new("Servers").state(summary).body(html! {
+        @if let Some(warnings) = warnings(cx) { (card("Needs attention", warnings)) }
         (card(title, table(cx, &members, health.as_ref())))
         @if !foreign.is_empty() { (card("Other regions", of_other_regions(cx, &foreign))) }
     }))
@@ -39,6 +40,12 @@ pub(crate) fn one(cx: &Context, name: &str) -> Result<Page, Interrupt> {
     }
     let body = html! { (card("Health", table(cx, &members, health.as_ref()))) (pairs("Tags", &member.tags)) };
     Ok(frame(&member.name).body(body))
+}
+
+/// The servers that do not gain on the leader, if there are any and the viewer may know.
+pub(super) fn warnings(cx: &Context) -> Option<Markup> {
+    let is_shown = !cx.server_warnings.is_empty() && cx.rights.allows(Need::OperatorRead);
+    is_shown.then(|| html! { @for warning in cx.server_warnings { p.notice.failed { (warning) } } })
 }
 
 /// The page around each tab.
@@ -76,6 +83,14 @@ fn table(cx: &Context, members: &[Member], health: Option<&AutopilotHealth>) -> 
         })
         .column("Entries behind", |(_, health)| html! {
             @if let Some(health) = health { (newest - health.last_index) }
+        })
+        .minor()
+        .text("Progress", |(_, health)| health.map_or("", |health| &health.progress))
+        .minor()
+        .column("Round trip", |(_, health)| html! {
+            @if let Some(health) = health.filter(|health| health.round_trip.0 > 0) {
+                (format!("{:.1} ms", health.round_trip.0 as f64 / 1e6))
+            }
         })
         .minor()
         .column("Address", |(member, _)| html! { code { (address(member)) } })

@@ -100,7 +100,7 @@ pub(crate) async fn health(app: &Arc<HttpApp>, request: &Request) -> Result<Resp
         let fault = app.seen(app.raft.server_id()).fault.filter(|fault| *fault != Fault::CutOff);
         let health = match fault {
             Some(fault) => well(false, &fault.to_string()),
-            None => well(app.working_leader().is_some(), "No cluster leader"),
+            None => well(app.known_leader().is_some(), "No cluster leader"),
         };
         answer.insert("server", health);
     }

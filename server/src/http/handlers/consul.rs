@@ -82,7 +82,7 @@ fn read_catalog(
         local: local.and_then(|id| state.node(id)).map(|node| &**node),
         sees_namespace: &|namespace| rights.services(namespace),
         sees_nodes: rights.cluster(Scope::Node, Capability::Read),
-        leader: app.working_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
+        leader: app.known_leader().map(|leader| leader.rpc_addr).unwrap_or_default(),
         servers: app.raft.members().into_iter().map(|member| member.rpc_addr).collect(),
     };
     catalog.answer(path, query)

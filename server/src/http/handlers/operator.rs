@@ -8,24 +8,15 @@ use http::StatusCode;
 use sorting::SliceOrder;
 
 use crate::http::HttpApp;
-use crate::http::pipeline::router::{NO_LEADER_LIMIT, RETRY};
+use crate::http::pipeline::router::NO_LEADER_LIMIT;
 use app::error::ApiError;
 use app::message::{Request, Response};
 
 pub(crate) async fn leader(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let known = async {
-        let mut leadership = app.leadership.clone();
-        loop {
-            if let Some(leader) = app.working_leader() {
-                return leader.rpc_addr;
-            }
-            // Poll as well, because regaining a quorum is not reported as a leadership change.
-            if let Ok(Err(_stopped)) = tokio::time::timeout(RETRY, leadership.changed()).await {
-                tokio::time::sleep(RETRY).await;
-            }
-        }
-    };
-    let address = tokio::time::timeout(NO_LEADER_LIMIT, known).await.map_err(|_| ApiError::NoLeader)?;
+    let mut leadership = app.leadership.clone();
+    let known = tokio::time::timeout(NO_LEADER_LIMIT, leadership.wait_for(|now| now.leader.is_some())).await;
+    let address = known.ok().and_then(|now| Some(now.ok()?.leader.as_ref()?.rpc_addr.clone()));
+    let address = address.ok_or(ApiError::NoLeader)?;
     Ok(Response::json(&address, request.params.pretty()))
 }
 
@@ -46,7 +37,7 @@ pub(crate) async fn replication(app: &Arc<HttpApp>, request: &Request) -> Result
 }
 
 pub(crate) async fn raft_configuration(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let leader = app.working_leader().map(|leader| leader.id);
+    let leader = app.known_leader().map(|leader| leader.id);
     let server = |member: raft::Member| RaftServer {
         id: member.id.to_string(),
         node: format!("{}.{}", member.name, member.region),
@@ -82,7 +73,7 @@ fn publish_gauges(app: &HttpApp) {
     gauge("nomad.state.jobs", state.job_count() as f64);
     gauge("nomad.server.sessions", app.sessions.count() as f64);
     let (healthy, failure_tolerance) = app.cluster_health();
-    gauge("nomad.raft.is_leader", f64::from(app.leads() && app.working_leader().is_some()));
+    gauge("nomad.raft.is_leader", f64::from(app.leads()));
     gauge("nomad.raft.disk_full", f64::from(app.raft.is_disk_full()));
     gauge("nomad.nomad.autopilot.healthy", f64::from(healthy));
     gauge("nomad.nomad.autopilot.failure_tolerance", failure_tolerance as f64);

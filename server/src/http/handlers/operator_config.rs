@@ -56,12 +56,25 @@ pub(crate) async fn set_autopilot(app: &Arc<HttpApp>, request: &Request) -> Resu
 
 /// Reports the servers' health as this server sees it.
 pub(crate) async fn autopilot_health(app: &Arc<HttpApp>, request: &Request) -> Result<Response, ApiError> {
-    let leader = app.working_leader().map(|leader| leader.id);
-    let members = app.raft.members();
+    let leader = app.known_leader().map(|leader| leader.id);
+    let (members, followers) = (app.raft.members(), app.followers());
     let server = |member: &raft::Member| {
         let seen = app.seen(member.id);
         let last_contact_ns = i64::try_from(seen.condition.last_contact_ms.saturating_mul(1_000_000));
+        let follower = followers.iter().find(|follower| follower.id == member.id);
+        let progress = match follower {
+            Some(follower) if !follower.obstacle.is_empty() => "not gaining",
+            Some(follower) if !follower.current => "gaining",
+            None if leader != Some(member.id) => "",
+            _ => "current",
+        };
+        let follower = follower.cloned().unwrap_or_default();
+        let round_trip_ns = i64::try_from(follower.round_trip_us.saturating_mul(1_000));
         ServerHealth {
+            entries_behind: follower.entries_behind,
+            progress: progress.to_owned(),
+            round_trip: GoDuration(round_trip_ns.unwrap_or(i64::MAX)),
+            warning: follower.obstacle,
             id: member.id.to_string(),
             name: format!("{}.{}", member.name, member.region),
             address: member.rpc_addr.clone(),

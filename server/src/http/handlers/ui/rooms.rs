@@ -77,11 +77,12 @@ async fn keep(visit: Visit, key: RoomKey, room: Room) {
 async fn update(visit: &Visit, room: &Room) -> Option<()> {
     let app = &visit.viewer.app;
     let circumstances = async || {
-        let has_leader = app.working_leader().is_some();
+        let has_leader = app.known_leader().is_some();
         (
             app.state().last_index(&Table::ALL),
             has_leader,
             app.backup_failure(),
+            app.server_warnings(),
             visit.viewer.rights().await.session,
         )
     };

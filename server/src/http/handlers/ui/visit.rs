@@ -39,8 +39,8 @@ impl Visit {
         let app = &self.viewer.app;
         let rights = self.viewer.rights().await;
         let (state, now_ns) = (app.state(), app.clock.now_ns());
-        let has_leader = app.working_leader().is_some();
-        let backup_failure = app.backup_failure();
+        let has_leader = app.known_leader().is_some();
+        let (backup_failure, server_warnings) = (app.backup_failure(), app.server_warnings());
         let regions = regions::view(app, self.absence);
         let filter = page::parse_filter(self.url.param("filter"));
         let filter = filter.map(|filter| filter.map(|filter| (filter, statuses::filter_view())));
@@ -60,6 +60,7 @@ impl Visit {
                 now_ns,
                 has_leader,
                 backup_failure: &backup_failure,
+                server_warnings: &server_warnings,
                 autoscaler_status: &|job| app.autoscaler_status(&state, job),
                 regions: &regions,
                 preferences: Preferences::parse(

@@ -30,6 +30,10 @@ async fn run(args: &AutopilotHealth, console: Console) -> Result<u8, Failure> {
         console.line(text.map_err(|e| Failure::new(format!("Error formatting the data: {e}")))?);
     } else {
         console.line(view::operator::health(&health));
+        for server in health.servers.iter().filter(|server| !server.warning.is_empty()) {
+            console
+                .error(format!("Warning: {} does not gain on the leader: {}.", server.name, server.warning));
+        }
     }
     Ok(0)
 }
