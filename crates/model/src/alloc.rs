@@ -1,6 +1,7 @@
 //! An allocation: one instance of a task group on one node, with its desired and its reported state.
 
 mod empty;
+mod leaving;
 mod pacing;
 mod standing;
 mod task_event;
@@ -11,6 +12,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use leaving::Leaving;
 pub use pacing::{AskedMove, Pacing, Restart, RestartReport};
 pub use task_event::{EventFacts, TaskEvent};
 pub use task_state::{TaskRunState, TaskState};
@@ -150,6 +152,8 @@ pub struct Allocation {
     pub desired_status: DesiredStatus,
     pub desired_description: String,
     pub desired_transition: DesiredTransition,
+    /// Read it with [`Allocation::leaving`], which also knows the rows of earlier releases.
+    pub leaving: Option<Leaving>,
     pub client_status: ClientStatus,
     pub client_description: String,
     pub task_states: ByName<TaskState>,

@@ -21,8 +21,10 @@ impl FeatureLevel {
     pub const STORAGE: FeatureLevel = FeatureLevel(3);
     /// Jobs wait for others and in queues, and allocations surge, rebalance and restart in turns.
     pub const PACING: FeatureLevel = FeatureLevel(4);
+    /// All that release 0.3 adds.
+    pub const RELEASE_0_3: FeatureLevel = FeatureLevel(5);
     /// The highest level that this program knows.
-    pub const KNOWN: FeatureLevel = FeatureLevel::PACING;
+    pub const KNOWN: FeatureLevel = FeatureLevel::RELEASE_0_3;
 
     /// Checks that this program can work with data of this level.
     ///

@@ -40,6 +40,8 @@ pub enum Bug {
     DoubleStart,
     /// A client agent acts on a desired set that is older than the last one.
     OlderSetAccepted,
+    /// An append has one heartbeat interval as its time limit, and is sent again after it.
+    AppendTimeLimit,
     /// An update goes on when one of its allocations has failed.
     CrashFreesItsPlace,
     /// Promotion and success count allocations that were healthy and have ended.
@@ -80,11 +82,17 @@ pub enum Bug {
     SurgeEndsEarly,
     /// A round of restarts goes on after an unhealthy one.
     RoundIgnoresVerdict,
+    /// A worker takes room without asking the jobs of a higher priority that wait.
+    PriorityIgnored,
+    /// An affinity counts only on the nodes that meet it, so a weak one repels.
+    WeakAffinityRepels,
+    /// The scheduler panics at each job whose id begins with `panic`.
+    SchedulerPanics,
 }
 
 impl Bug {
     /// The bugs that the fault suites have to find.
-    pub const ALL: [Bug; 15] = [
+    pub const ALL: [Bug; 16] = [
         Bug::AcknowledgeBeforeSync,
         Bug::CommitBeforeSync,
         Bug::VoteBeforeSync,
@@ -100,10 +108,11 @@ impl Bug {
         Bug::SnapshotSectionDropped,
         Bug::DoubleStart,
         Bug::OlderSetAccepted,
+        Bug::AppendTimeLimit,
     ];
 
     /// The bugs that the stories have to find.
-    pub const OF_SCHEDULING: [Bug; 20] = [
+    pub const OF_SCHEDULING: [Bug; 22] = [
         Bug::CrashFreesItsPlace,
         Bug::EndedCountsAsHealthy,
         Bug::FailedDeploymentCollected,
@@ -124,11 +133,14 @@ impl Bug {
         Bug::QueuePlaceFreedEarly,
         Bug::SurgeEndsEarly,
         Bug::RoundIgnoresVerdict,
+        Bug::PriorityIgnored,
+        Bug::WeakAffinityRepels,
     ];
 
     /// The bug of that name, as [`fmt::Display`] writes it.
     pub fn named(name: &str) -> Option<Bug> {
-        Bug::ALL.into_iter().chain(Bug::OF_SCHEDULING).find(|bug| bug.to_string() == name)
+        let mut all = Bug::ALL.into_iter().chain(Bug::OF_SCHEDULING).chain([Bug::SchedulerPanics]);
+        all.find(|bug| bug.to_string() == name)
     }
 }
 

@@ -198,6 +198,8 @@ pub struct Job {
     pub stable: bool,
     /// Counts changes of the specification, from 0.
     pub version: u64,
+    /// True if this version differs from the one before it only in its counts, and so is no release.
+    pub only_counts: bool,
     /// When it was registered, ns since 1970.
     pub submit_time_ns: i64,
     /// Index of the first registration. It identifies the job's incarnation: a job that is purged and registered again
@@ -240,11 +242,43 @@ impl Job {
 
     /// True if the jobs are equal apart from the fields that the servers maintain.
     pub fn same_specification(&self, other: &Job) -> bool {
-        let plain = |job: &Job| Job {
+        self.specification() == other.specification()
+    }
+
+    /// True if the two differ at most in their counts, in being stopped and in who has registered them.
+    pub fn same_release(&self, other: &Job) -> bool {
+        let release = |job: &Job| {
+            let mut job = Job { stop: false, nomad_token_id: String::new(), ..job.specification() };
+            job.task_groups.iter_mut().for_each(|group| group.count = 0);
+            // A stop turns the scaling policies off.
+            job.scaling_policies_mut().for_each(|policy| (policy.enabled, policy.modify_index) = (None, 0));
+            job
+        };
+        release(self) == release(other)
+    }
+
+    /// Gives each group the count that it has in `other`.
+    pub fn take_counts_of(&mut self, other: &Job) {
+        for group in &mut self.task_groups {
+            group.count = other.group(&group.name).map_or(group.count, |other| other.count);
+        }
+    }
+
+    pub fn scaling_policies_mut(&mut self) -> impl Iterator<Item = &mut ScalingPolicy> {
+        self.task_groups.iter_mut().flat_map(|group| {
+            let of_tasks = group.tasks.iter_mut().flat_map(|task| &mut task.scaling_policies);
+            group.scaling.iter_mut().chain(of_tasks)
+        })
+    }
+
+    /// A copy without what the servers have added.
+    fn specification(&self) -> Job {
+        Job {
             status: JobStatus::Pending,
             status_description: String::new(),
             stable: false,
             version: 0,
+            only_counts: false,
             submit_time_ns: 0,
             create_index: 0,
             modify_index: 0,
@@ -252,9 +286,8 @@ impl Job {
             version_tag: None,
             hold: None,
             rollout_id: RolloutId::NIL,
-            ..job.clone()
-        };
-        plain(self) == plain(other)
+            ..self.clone()
+        }
     }
 
     /// The status for the API and for garbage collection. A system job is running until it is stopped, even without

@@ -3,6 +3,7 @@
 pub mod class;
 pub mod drain;
 pub mod resources;
+pub mod target;
 pub mod volume;
 
 use std::collections::BTreeMap;

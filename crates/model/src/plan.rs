@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::alloc::ClientStatus;
+use crate::alloc::{Allocation, ClientStatus, Leaving};
 use crate::deployment::{Deployment, DeploymentStatusUpdate};
 use crate::eval::{Evaluation, Trigger};
 use crate::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
@@ -67,12 +67,27 @@ pub struct GroupTotal {
 #[serde(default)]
 pub struct PlannedStop {
     pub alloc_id: AllocId,
-    /// The reason shown to users.
+    /// `None` in the plans of earlier releases.
+    pub why: Option<Leaving>,
+    /// The sentence for `why`, which servers of earlier releases need.
     pub description: String,
     /// The new client status, if no agent will report on the allocation again.
     pub client_status: Option<ClientStatus>,
     /// The evaluation that will place a delayed replacement.
     pub follow_up_eval: EvalId,
+}
+
+impl PlannedStop {
+    pub fn new(alloc: &Allocation, why: Leaving, client_status: Option<ClientStatus>) -> PlannedStop {
+        let description = why.description(&alloc.job.kind).to_owned();
+        PlannedStop {
+            alloc_id: alloc.id,
+            why: Some(why),
+            description,
+            client_status,
+            ..PlannedStop::default()
+        }
+    }
 }
 
 /// An allocation that moves to the plan's job version without a restart.

@@ -27,14 +27,17 @@ mod root_key;
 mod service;
 mod succession;
 mod tenure;
+mod versions;
 mod volume;
 
 use std::sync::Arc;
 
+use model::alloc::Leaving;
 use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId};
 use model::injected_faults::{self, Bug};
-use model::{Allocation, ClientStatus, Deployment, Evaluation, FeatureLevel, Job, JobStatus, Node};
+use model::{Allocation, ClientStatus, Deployment, Evaluation, Job, JobStatus, Node};
 
+use crate::Rule;
 use crate::command::{Command, Envelope};
 use crate::event::Event;
 use crate::outcome::{Outcome, Refusal};
@@ -196,9 +199,15 @@ impl<'a> Tx<'a> {
         }
     }
 
-    /// True if the command is applied by the rules of [`FeatureLevel::PROMISES`].
-    fn promises(&self) -> bool {
-        self.state.has_level(FeatureLevel::PROMISES)
+    fn has_rule(&self, rule: Rule) -> bool {
+        self.state.has_rule(rule)
+    }
+
+    /// Notes why an allocation leaves. Call it before the other changes, from which an earlier reason may be read.
+    fn note_leaving(&self, alloc: &mut Allocation, why: Leaving) {
+        if self.has_rule(Rule::LeavingIsStored) {
+            alloc.leaving = Some(why.after(alloc.leaving()));
+        }
     }
 
     fn touch_table(&mut self, table: Table) {
@@ -289,7 +298,9 @@ impl<'a> Tx<'a> {
         }
         self.follow_alloc(old.as_deref(), &alloc);
         self.follow_claims(old.as_deref(), &alloc);
-        if matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown) && self.promises() {
+        if matches!(alloc.client_status, ClientStatus::Lost | ClientStatus::Unknown)
+            && self.has_rule(Rule::DisconnectedNodesGoDown)
+        {
             self.absent.push(alloc.node_id);
         }
         let freed = old.is_some_and(|old| old.occupies()) && !alloc.occupies();

@@ -6,9 +6,10 @@ use std::fmt;
 use litemap::LiteMap;
 use model::id::{AllocId, JobKey};
 use model::resources::fit;
-use model::{Deployment, Evaluation, FeatureLevel};
+use model::{Deployment, Evaluation};
 use sorting::Inserted;
 
+use crate::Rule;
 use crate::state::State;
 use crate::table::by_creation::{ByCreation, Created};
 use crate::table::capacity::Capacity;
@@ -86,8 +87,9 @@ impl State {
     }
 
     fn check_deployments(&self) -> Result<(), String> {
-        let mut active =
-            self.deployments().filter(|own| own.status.active() && self.has_level(FeatureLevel::PROMISES));
+        let mut active = self
+            .deployments()
+            .filter(|own| own.status.active() && self.has_rule(Rule::DeploymentsCountWhatRuns));
         match active.find(|deployment| self.recounted(deployment).is_some()) {
             Some(deployment) => {
                 Err(format!("the counters of deployment {} differ from a recount", deployment.id))

@@ -42,12 +42,13 @@ use std::collections::BTreeMap;
 
 use model::codec::{CodecError, decode, encode};
 use model::id::{AllocId, DeploymentId, EvalId, JobKey, NodeId, Seed};
-use model::{Allocation, Deployment, Evaluation, FeatureLevel, Job};
+use model::{Allocation, Deployment, Evaluation, Job};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 use sorting::Inserted;
 use uuid::Uuid;
 
+use crate::Rule;
 use crate::state::State;
 use crate::table::jobs::{JobEntry, VersionKey};
 
@@ -102,7 +103,7 @@ struct Meta {
     restored_index: u64,
     epoch: Option<Seed>,
     former_clusters: Vec<String>,
-    feature_level: FeatureLevel,
+    feature_level: model::FeatureLevel,
 }
 
 /// The value of tag 2: a reference to the job's current version row.
@@ -346,7 +347,7 @@ impl State {
 
     fn meta(&self) -> Meta {
         // Servers that know no volumes must write the same bytes.
-        let tables = if self.has_level(FeatureLevel::STORAGE) {
+        let tables = if self.has_rule(Rule::VolumesAreStored) {
             crate::Table::ALL.len()
         } else {
             crate::Table::Volumes.number()

@@ -5,6 +5,7 @@ mod cluster;
 pub(crate) mod csi;
 pub(crate) mod dependencies;
 pub(crate) mod difference;
+pub(crate) mod gate;
 pub(crate) mod pacing;
 pub(crate) mod progress;
 mod quota;
@@ -87,11 +88,6 @@ impl State {
         self.feature_level
     }
 
-    /// True once every server applies commands by the rules of `level`.
-    pub fn has_level(&self, level: FeatureLevel) -> bool {
-        self.feature_level >= level
-    }
-
     /// Index of the last snapshot restore, or 0. Reads treat every object as at least this new.
     pub fn restored_index(&self) -> u64 {
         self.restored_index
@@ -164,23 +160,25 @@ impl State {
 
     /// The versions that the API lists, since the job was last purged, newest first.
     pub fn job_versions(&self, key: &JobKey) -> Vec<Arc<Job>> {
-        let Some(current) = self.job(key) else {
-            return Vec::new();
-        };
-        let mut versions: Vec<_> = self.jobs.versions_of(key, current.create_index).cloned().collect();
-        versions.reverse();
-        // Versions beyond the limit are stored while allocations run them; only tagged and the newest stable are shown.
-        let stable = versions.iter().position(|job| job.stable);
-        let tagged = |job: &Job| job.version_tag.is_some();
-        let shown = versions
-            .iter()
-            .enumerate()
-            .filter(|(at, job)| *at < self.tracked_versions() || Some(*at) == stable || tagged(job));
-        shown.map(|(_, job)| job.clone()).collect()
+        // Versions beyond the history are stored while allocations run them, but are not shown.
+        self.versions_by_history(key).filter(|(_, is_kept)| *is_kept).map(|(job, _)| job.clone()).collect()
+    }
+
+    /// All stored versions of a job, newest first, each with whether it belongs to its history. That holds the tracked
+    /// number of versions and of releases, the tagged ones and the newest stable one.
+    pub(crate) fn versions_by_history(&self, key: &JobKey) -> impl Iterator<Item = (&Arc<Job>, bool)> {
+        let stored = self.job(key).into_iter().flat_map(|job| self.jobs.versions_of(key, job.create_index));
+        let (tracked, mut releases, mut has_stable) = (self.tracked_versions(), 0, false);
+        stored.collect::<Vec<_>>().into_iter().rev().enumerate().map(move |(at, job)| {
+            releases += usize::from(!job.only_counts);
+            let is_newest_stable = job.stable && !std::mem::replace(&mut has_stable, true);
+            let is_tracked = at < tracked || !job.only_counts && releases <= tracked;
+            (job, is_tracked || is_newest_stable || job.version_tag.is_some())
+        })
     }
 
     /// How many untagged versions are kept of a job.
-    pub(crate) fn tracked_versions(&self) -> usize {
+    fn tracked_versions(&self) -> usize {
         let set = self.cluster.scheduler.as_ref().map_or(0, |config| config.tracked_versions);
         (if set == 0 { model::operator::DEFAULT_TRACKED_VERSIONS } else { set }) as usize
     }

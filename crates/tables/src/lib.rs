@@ -83,9 +83,8 @@ impl<P: Position> Tables<P> {
         let waiting = Waiting { stale: database.stale, ..Waiting::default() };
         let shared = Arc::new(Shared { waiting: Mutex::new(waiting), wake: Condvar::new() });
         let (theirs, place) = (Arc::clone(&shared), dir.clone());
-        let thread = std::thread::Builder::new()
-            .name("tables-writer".into())
-            .spawn(move || writer::run(database, &place, &theirs))?;
+        let thread =
+            runtime::task::vital_thread("tables-writer", move || writer::run(database, &place, &theirs))?;
         Ok(Tables { shared, thread: Mutex::new(Some(thread)), dir })
     }
 

@@ -5,6 +5,7 @@ use model::id::{AllocId, EvalId, JobKey, NodeId};
 use model::{AllocUpdate, EvalStatus, Evaluation, TaskGroup, Trigger};
 use proto::v1::UpdateAllocsRequest;
 use state::{Command, Outcome};
+use transport::Lane;
 
 use super::nodes::from_reply;
 use super::{App, CommandError};
@@ -32,7 +33,7 @@ impl App {
         if self.leads() {
             return self.update_allocs_here(node_id, secret_hash, updates).await;
         }
-        let Some(mut leader) = self.leader_client() else {
+        let Some(mut leader) = self.leader_client(Lane::Requests) else {
             return Err(CommandError::NotLeader);
         };
         let message = UpdateAllocsRequest {

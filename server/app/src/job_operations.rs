@@ -68,6 +68,23 @@ impl Jobs<'_> {
             return refuse(format!("job \"{}\" not found", key.id()));
         };
         let mut version = request.job_version;
+        if request.previous_release {
+            let versions = state.job_versions(key);
+            let has_failed = |job: &Job| state.open_deployment(job).is_some_and(|own| !own.status.active());
+            let is_bad = |job: &Job| {
+                let alike = || versions.iter().filter(|own| own.same_release(job));
+                alike().any(|own| has_failed(own)) && !alike().any(|own| own.stable)
+            };
+            let Some(release) =
+                versions.iter().find(|job| !job.stop && !job.same_release(current) && !is_bad(job))
+            else {
+                return refuse(format!(
+                    "job \"{}\" has no earlier release in its history that has not failed",
+                    key.id()
+                ));
+            };
+            version = release.version;
+        }
         if !request.tagged_version.is_empty() {
             let tagged = |job: &&std::sync::Arc<Job>| {
                 job.version_tag.as_ref().is_some_and(|tag| tag.name == request.tagged_version)
@@ -95,10 +112,15 @@ impl Jobs<'_> {
                 current.version
             ));
         }
-        Ok((
-            Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() },
-            current.job_modify_index,
-        ))
+        let mut job = Job { version_tag: None, rollout_id: RolloutId::NIL, ..(**job).clone() };
+        if request.previous_release {
+            job.take_counts_of(current);
+            for group in &mut job.task_groups {
+                let Some(scaling) = &group.scaling else { continue };
+                group.count = group.count.min(scaling.max.unwrap_or(i64::MAX)).max(scaling.min.unwrap_or(0));
+            }
+        }
+        Ok((job, current.job_modify_index))
     }
 
     pub async fn mark_stable(

@@ -27,6 +27,7 @@ impl Default for Allocation {
             desired_status: DesiredStatus::default(),
             desired_description: String::new(),
             desired_transition: DesiredTransition::default(),
+            leaving: None,
             client_status: ClientStatus::default(),
             client_description: String::new(),
             task_states: ByName::default(),

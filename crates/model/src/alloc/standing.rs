@@ -43,9 +43,10 @@ impl Allocation {
         !self.awaits.is_empty() && !self.terminal()
     }
 
-    /// True after `alloc stop`. A drain sets `migrate` too, but says nothing about the shutdown delay.
-    pub fn stopped_by_operator(&self) -> bool {
-        self.desired_transition.should_migrate() && self.desired_transition.no_shutdown_delay.is_some()
+    /// True if its job asks for its name, or has kept it at a lower count.
+    pub fn is_counted_by(&self, job: &Job) -> bool {
+        let count = job.group(&self.task_group).map_or(0, |group| group.count.unsigned_abs());
+        self.index().is_some_and(|index| index < count) || self.is_of(job) && !self.is_canary()
     }
 
     /// Since when it has been `unknown`, ns since 1970; `None` if it has another status.

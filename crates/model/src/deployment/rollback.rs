@@ -13,6 +13,8 @@ pub enum Rollback {
     NoStableVersion,
     /// The version has the specification that has just failed.
     SameSpecification(u64),
+    /// The version that has failed differs from this one only in its counts.
+    SameRelease(u64),
     /// The job's namespace no longer allows the version.
     Forbidden(u64),
 }
@@ -31,6 +33,7 @@ impl Rollback {
             Self::To(version),
             Self::NoStableVersion,
             Self::SameSpecification(version),
+            Self::SameRelease(version),
             Self::Forbidden(version),
         ];
         all.into_iter().find(|rollback| rollback.to_string() == text)
@@ -43,6 +46,7 @@ impl fmt::Display for Rollback {
             Self::To(version) => return write!(f, "rolling back to job version {version}"),
             Self::NoStableVersion => return f.write_str("no stable job version to auto revert to"),
             Self::SameSpecification(version) => (version, "current job has same specification"),
+            Self::SameRelease(version) => (version, "only the counts have changed"),
             Self::Forbidden(version) => (version, "its namespace no longer allows it"),
         };
         write!(f, "not rolling back to stable job version {version} as {why}")
@@ -60,6 +64,7 @@ mod tests {
             Rollback::To(12),
             Rollback::NoStableVersion,
             Rollback::SameSpecification(0),
+            Rollback::SameRelease(1),
             Rollback::Forbidden(3),
         ] {
             assert_eq!(Rollback::of_description(&rollback.describe(reason)), Some(rollback));

@@ -111,6 +111,7 @@ impl Job {
             id,
             parent_id: self.id.clone(),
             version: 0,
+            only_counts: false,
             version_tag: None,
             multiregion: None,
             rollout_id: RolloutId::NIL,

@@ -1,5 +1,6 @@
 //! Assigns ports on a node.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use super::fit::Dimension;
 use super::used::{put, take};
 use super::{AllocatedPort, AllocatedResources};
 use crate::job::{NetworkAsk, PortAsk, TaskGroup};
-use crate::node::{Node, NodeNetwork};
+use crate::node::{Node, NodeNetwork, target};
 
 pub const DEFAULT_HOST_NETWORK: &str = "default";
 /// The default dynamic port range.
@@ -108,9 +109,9 @@ impl<'a> Search<'a> {
         let Ok(wanted) = u16::try_from(ask.value) else {
             return Err(Dimension::Network(format!("invalid port {} (out of range)", ask.value)));
         };
-        let mut addresses = addresses(self.node, &ask.host_network).peekable();
+        let mut addresses = addresses(self.node, ask).peekable();
         if addresses.peek().is_none() {
-            return Err(no_address(ask));
+            return Err(no_address(ask, self.node));
         }
         addresses
             .find(|network| ask.ignore_collision || self.free(network, wanted))
@@ -126,7 +127,7 @@ impl<'a> Search<'a> {
         };
         let span = u64::from(high.saturating_sub(low)) + 1;
         let mut seen_address = false;
-        for network in addresses(self.node, &ask.host_network) {
+        for network in addresses(self.node, ask) {
             seen_address = true;
             let mut ports = (0..span).map(|step| low + ((start.wrapping_add(step)) % span) as u16);
             if let Some(port) = ports.find(|&port| self.free(network, port)) {
@@ -135,7 +136,7 @@ impl<'a> Search<'a> {
             }
         }
         if !seen_address {
-            return Err(no_address(ask));
+            return Err(no_address(ask, self.node));
         }
         Err(Dimension::Network("dynamic port selection failed".to_owned()))
     }
@@ -161,9 +162,16 @@ fn host_networks(node: &Node) -> impl Iterator<Item = &NodeNetwork> {
     node.resources.networks.iter().filter(|network| network.mode == "host")
 }
 
-fn addresses<'a>(node: &'a Node, host_network: &'a str) -> impl Iterator<Item = &'a NodeNetwork> {
-    let wanted = if host_network.is_empty() { DEFAULT_HOST_NETWORK } else { host_network };
-    host_networks(node).filter(move |network| network.aliases.iter().any(|alias| alias == wanted))
+/// The name of the network that a port asks for on this node. The job may give it as `${meta.net}` or the like, and it
+/// stays so if the node lacks that.
+pub fn network_name<'a>(ask: &'a PortAsk, node: &'a Node) -> Cow<'a, str> {
+    let named = if ask.host_network.is_empty() { DEFAULT_HOST_NETWORK } else { &ask.host_network };
+    target::resolve(named, node).unwrap_or(named.into())
+}
+
+fn addresses<'a>(node: &'a Node, ask: &'a PortAsk) -> impl Iterator<Item = &'a NodeNetwork> {
+    let wanted = network_name(ask, node);
+    host_networks(node).filter(move |network| network.aliases.iter().any(|alias| *alias == wanted))
 }
 
 fn given(ask: &PortAsk, value: u16, ip: &str) -> AllocatedPort {
@@ -172,9 +180,8 @@ fn given(ask: &PortAsk, value: u16, ip: &str) -> AllocatedPort {
     AllocatedPort { label: ask.label.clone(), value, to, host_ip: ip.to_owned(), shared }
 }
 
-fn no_address(ask: &PortAsk) -> Dimension {
-    let network = if ask.host_network.is_empty() { DEFAULT_HOST_NETWORK } else { &ask.host_network };
-    Dimension::Network(format!("no addresses available for \"{network}\" network"))
+fn no_address(ask: &PortAsk, node: &Node) -> Dimension {
+    Dimension::Network(format!("no addresses available for \"{}\" network", network_name(ask, node)))
 }
 
 #[cfg(test)]
@@ -226,6 +233,21 @@ mod tests {
         let two = used.assign(&node(), &ask(&["a", "b"]), 7).unwrap();
         assert_ne!(two[0].value, two[1].value);
         assert!(used.assign(&node(), &ask(&["a", "b", "c"]), 7).is_err());
+    }
+
+    #[test]
+    fn a_port_may_name_its_network_through_the_node() {
+        let mut node = node();
+        let other = NodeNetwork {
+            ip: "10.9.9.1".into(),
+            aliases: vec!["a".into()],
+            ..node.resources.networks[0].clone()
+        };
+        node.resources.networks.push(other);
+        let group = fixed(PortAsk { value: 80, host_network: "${meta.net}".into(), ..PortAsk::default() });
+        assert!(PortsInUse::default().assign(&node, &group, 0).is_err());
+        node.meta.insert("net".into(), "a".into());
+        assert_eq!(PortsInUse::default().assign(&node, &group, 0).unwrap()[0].host_ip, "10.9.9.1");
     }
 
     #[test]

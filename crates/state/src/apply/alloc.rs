@@ -1,15 +1,13 @@
 //! Applies client agents' allocation updates and desired transitions.
 
-use model::alloc::{DeploymentHealth, DesiredTransition, StatusChange};
+use model::alloc::{DeploymentHealth, DesiredTransition, Leaving, StatusChange};
 use model::id::{AllocId, DeploymentId, NodeId};
-use model::{
-    AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, Evaluation, FeatureLevel, JobType,
-    Trigger,
-};
+use model::{AllocUpdate, Allocation, ClientStatus, Deployment, DesiredStatus, Evaluation, JobType, Trigger};
 use sorting::SliceOrder;
 
 use super::eval::pending_eval;
 use super::{Tx, first_level, restarts};
+use crate::Rule;
 use crate::command::Seed;
 use crate::outcome::{Outcome, Refusal};
 
@@ -27,9 +25,12 @@ impl Tx<'_> {
                 continue;
             };
             let mut alloc = with_update(&old, update);
+            if alloc.reports_finished_work() {
+                self.note_leaving(&mut alloc, Leaving::Finished);
+            }
             self.take_verdict(&old, update, &mut alloc);
             restarts::take_report(&old, update.restart, &mut alloc);
-            if self.state.has_level(FeatureLevel::PACING) {
+            if self.has_rule(Rule::OpenVerdictsAreStored) {
                 let is_open = update.judged_again && update.healthy.is_none();
                 alloc.change_pacing(|pacing| pacing.is_judged_again = is_open);
             }
@@ -47,10 +48,10 @@ impl Tx<'_> {
                 continue;
             }
             let decided = alloc.verdict().filter(|_| alloc.verdict() != old.verdict());
-            if let Some(healthy) = decided.filter(|_| !self.promises()) {
+            if let Some(healthy) = decided.filter(|_| !self.has_rule(Rule::DeploymentsCountWhatRuns)) {
                 self.count_verdict(&alloc, None, healthy);
             }
-            if decided.is_some() || self.promises() && alloc.serves() && !old.serves() {
+            if decided.is_some() || self.has_rule(Rule::VerdictsChange) && alloc.serves() && !old.serves() {
                 decisions.push(alloc.deployment_id);
             }
             if self.is_back(&old, &alloc) {
@@ -74,7 +75,7 @@ impl Tx<'_> {
     fn take_verdict(&self, old: &Allocation, update: &AllocUpdate, alloc: &mut Allocation) {
         let deploying = || self.state.deployment(old.deployment_id).is_some_and(|own| own.status.active());
         let healthy = match old.verdict() {
-            _ if !self.promises() => first_level::verdict(old, update),
+            _ if !self.has_rule(Rule::VerdictsChange) => first_level::verdict(old, update),
             // A deployment must not rely on an allocation that has crashed, whatever was said of it before.
             _ if alloc.awaits_rescheduling() && old.occupies() && deploying() => Some(false),
             known if update.deployment_id != old.deployment_id => known,
@@ -101,9 +102,11 @@ impl Tx<'_> {
         let undone = ended && old.modify_index < self.state.restored_index;
         // Only its agent ends a service without a failure, as for `stop_on_client_after`.
         let stops_itself = || alloc.group().is_some_and(|group| group.stop_on_client_after_ns().is_some());
-        let given_up = ended && self.promises() && (alloc.job.kind == JobType::Service || stops_itself());
-        let known_again =
-            old.client_status == ClientStatus::Unknown && (self.promises() || !alloc.terminal());
+        let given_up = ended
+            && self.has_rule(Rule::UnaskedEndsAreEvaluated)
+            && (alloc.job.kind == JobType::Service || stops_itself());
+        let known_again = old.client_status == ClientStatus::Unknown
+            && (self.has_rule(Rule::UnaskedEndsAreEvaluated) || !alloc.terminal());
         undone || given_up || known_again
     }
 
@@ -116,6 +119,9 @@ impl Tx<'_> {
         for (id, transition) in transitions {
             let Some(old) = self.state.alloc(*id).cloned() else { continue };
             let mut alloc = (*old).clone();
+            if transition.should_migrate() && (old.occupies() || old.awaits_rescheduling()) {
+                self.note_leaving(&mut alloc, Leaving::of_operator(transition, &old.job.kind));
+            }
             alloc.desired_transition.merge(transition);
             if alloc != *old {
                 alloc.modify_time_ns = self.now_ns;
@@ -147,7 +153,7 @@ impl Tx<'_> {
         let groups = || deployment.task_groups.values();
         let tally = self.state.jobs.tally(&deployment.job_key());
         let placed: i64 = groups().map(|group| group.placed_allocs).sum();
-        self.promises()
+        self.has_rule(Rule::VerdictsAreGathered)
             && groups().all(|group| group.desired_canaries + group.unhealthy_allocs == 0)
             && groups().any(|group| group.healthy_allocs < group.desired_total)
             && [tally.allocs, tally.allocs_live].iter().all(|&count| i64::try_from(count) == Ok(placed))

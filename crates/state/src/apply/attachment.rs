@@ -6,10 +6,11 @@ use std::sync::Arc;
 use model::csi::{Access, Attachment, Sharing, VolumeKey};
 use model::id::{AllocId, NodeId};
 use model::plan::{Placement, Plan};
-use model::{Allocation, ClientStatus, FeatureLevel, Node};
+use model::{Allocation, ClientStatus, Node};
 use sorting::Inserted;
 
 use super::Tx;
+use crate::Rule;
 use crate::command::csi::{AttachmentChange, AttachmentNews};
 use crate::table::csi::{holds_claims, reports_plugins};
 use crate::{Event, RowKey, Table, VOLUMES_CLASS, VolumeStep};
@@ -66,7 +67,7 @@ impl Tx<'_> {
 
     /// Announces the claims that a change of an allocation makes, gives up or ends.
     pub(super) fn follow_claims(&mut self, old: Option<&Allocation>, new: &Allocation) {
-        if !self.state.has_level(FeatureLevel::STORAGE) || !old.into_iter().chain([new]).any(holds_claims) {
+        if !self.has_rule(Rule::VolumesAreStored) || !old.into_iter().chain([new]).any(holds_claims) {
             return;
         }
         // A claim's wait shows with the volume, and it is read from the tasks' events.

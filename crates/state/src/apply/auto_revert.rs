@@ -6,6 +6,7 @@ use model::deployment::Rollback;
 use model::id::RolloutId;
 use model::{Deployment, DeploymentStatus, DeploymentStatusUpdate, GroupDeployment, Job};
 
+use crate::Rule;
 use crate::apply::Tx;
 use crate::command::Seed;
 
@@ -13,7 +14,8 @@ impl Tx<'_> {
     /// Fails a deployment, and reverts the job if an unfinished group has `auto_revert`.
     pub(super) fn fail_and_revert(&mut self, deployment: &Deployment, reason: &str) {
         let open = |group: &&GroupDeployment| {
-            group.healthy_allocs < group.desired_total || self.promises() && group.awaits_promotion()
+            group.healthy_allocs < group.desired_total
+                || self.has_rule(Rule::DeploymentsCountWhatRuns) && group.awaits_promotion()
         };
         let revert = deployment.task_groups.values().filter(open).any(|group| group.auto_revert);
         if self.fail_deployment(deployment, reason, revert).is_some() {
@@ -32,15 +34,8 @@ impl Tx<'_> {
     ) -> Option<u64> {
         // A version that an operator has registered since must not be overwritten.
         let current = self.state.job(&deployment.job_key()).is_some_and(|job| deployment.is_of(job));
-        let revert = revert && (current || !self.promises());
-        let (target, rollback) = match self.revert_target(deployment).filter(|_| revert) {
-            None => (None, revert.then_some(Rollback::NoStableVersion)),
-            Some((job, true)) if self.forbids(&job).is_some() => {
-                (None, Some(Rollback::Forbidden(job.version)))
-            }
-            Some((job, true)) => (Some(Arc::clone(&job)), Some(Rollback::To(job.version))),
-            Some((job, false)) => (None, Some(Rollback::SameSpecification(job.version))),
-        };
+        let revert = revert && (current || !self.has_rule(Rule::RevertSparesNewerVersions));
+        let (target, rollback) = if revert { self.revert_target(deployment) } else { (None, None) };
         let description = rollback.map_or_else(|| reason.to_owned(), |rollback| rollback.describe(reason));
         let status = DeploymentStatus::Failed;
         self.change_deployment_status(&DeploymentStatusUpdate { id: deployment.id, status, description });
@@ -48,16 +43,34 @@ impl Tx<'_> {
         let current = self.state.job(&job.key()).cloned();
         let reverted = Job { rollout_id: RolloutId::NIL, hold: None, ..(*job).clone() };
         self.write_registration(reverted, current.as_deref(), false, Seed(deployment.id.0));
+        let source = self.state.job_submission(&job.key(), job.version).cloned();
+        if let Some(source) = source.filter(|_| self.has_rule(Rule::VersionsBorrowNothing)) {
+            self.keep_submission(&job.key(), Some(&source));
+        }
         self.prune_versions(&job.key());
         Some(job.version)
     }
 
-    /// The newest stable version, and whether its specification differs from the current one.
-    fn revert_target(&self, deployment: &Deployment) -> Option<(Arc<Job>, bool)> {
+    /// The version to return to, if there is one, and what the deployment says about it.
+    fn revert_target(&self, deployment: &Deployment) -> (Option<Arc<Job>>, Option<Rollback>) {
         let key = deployment.job_key();
-        let current = self.state.job(&key)?;
-        let stable = self.state.job_versions(&key).into_iter().find(|job| job.stable)?;
-        let differs = !stable.same_specification(current);
-        Some((stable, differs))
+        let versions = self.state.job_versions(&key);
+        let Some((current, stable)) = self.state.job(&key).zip(versions.iter().find(|job| job.stable)) else {
+            return (None, Some(Rollback::NoStableVersion));
+        };
+        // The stable release has been scaled since, whether or not there was room for that.
+        let is_scaled =
+            |job: &&Arc<Job>| job.only_counts && job.version > stable.version && job.same_release(stable);
+        let target = versions.iter().find(is_scaled).unwrap_or(stable);
+        let refusal = match () {
+            () if stable.same_specification(current) => Rollback::SameSpecification(stable.version),
+            () if self.has_rule(Rule::CountsAreNoReleases) && stable.same_release(current) => {
+                Rollback::SameRelease(stable.version)
+            }
+            () if self.state.only_scales(current) => return (None, None),
+            () if self.forbids(target).is_some() => Rollback::Forbidden(target.version),
+            () => return (Some(Arc::clone(target)), Some(Rollback::To(target.version))),
+        };
+        (None, Some(refusal))
     }
 }

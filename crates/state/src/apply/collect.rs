@@ -6,6 +6,7 @@ use model::JobStatus;
 use model::id::{AllocId, JobKey};
 
 use super::Tx;
+use crate::Rule;
 use crate::command::Collect;
 use crate::event::Event;
 use crate::outcome::Outcome;
@@ -17,11 +18,12 @@ impl Tx<'_> {
         if let Err(refused) = self.holds_tenure(tenure) {
             return refused;
         }
-        if self.promises() {
+        if self.has_rule(Rule::CollectionKeepsWhatDecides) {
             what.jobs.iter().for_each(|key| self.empty_finished_job(key));
         }
         let needed = |id: &AllocId| {
-            self.promises() && self.state.alloc(*id).is_some_and(|own| self.state.needs_alloc(own))
+            self.has_rule(Rule::CollectionKeepsWhatDecides)
+                && self.state.alloc(*id).is_some_and(|own| self.state.needs_alloc(own))
         };
         let allocs: Vec<AllocId> = what.allocs.iter().copied().filter(|id| !needed(id)).collect();
         self.collect_allocs(&allocs);
@@ -32,9 +34,11 @@ impl Tx<'_> {
             }
         }
         for &id in &what.deployments {
-            let ended = self.state.deployment(id).is_some_and(|deployment| match self.promises() {
-                true => !self.state.needs_deployment(deployment),
-                false => !deployment.status.active(),
+            let ended = self.state.deployment(id).is_some_and(|deployment| {
+                match self.has_rule(Rule::CollectionKeepsWhatDecides) {
+                    true => !self.state.needs_deployment(deployment),
+                    false => !deployment.status.active(),
+                }
             });
             if let Some(old) = ended.then(|| self.state.deployments.remove(id)).flatten() {
                 self.state.jobs.note_deployment(&old.job_key(), Some(&old), None);
@@ -45,7 +49,9 @@ impl Tx<'_> {
         for key in &what.jobs {
             let tally = self.state.jobs.tally(key);
             let dead = self.state.job(key).filter(|job| job.status == JobStatus::Dead);
-            let dead = dead.filter(|job| !self.promises() || self.state.is_finished(job));
+            let dead = dead.filter(|job| {
+                !self.has_rule(Rule::CollectionKeepsWhatDecides) || self.state.is_finished(job)
+            });
             if let Some(incarnation) = dead.map(|job| job.create_index)
                 && (tally.allocs, tally.evals) == (0, 0)
             {

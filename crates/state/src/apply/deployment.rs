@@ -8,6 +8,7 @@ use model::{
 };
 
 use super::Tx;
+use crate::Rule;
 use crate::command::Seed;
 use crate::outcome::{Outcome, Refusal};
 
@@ -33,7 +34,10 @@ impl Tx<'_> {
             deployment.status == DeploymentStatus::Running
                 && succeeds == self.state.is_rolled_out(&deployment)
         };
-        if self.promises() && update.status != DeploymentStatus::Cancelled && !holds() {
+        if self.has_rule(Rule::DeploymentsCountWhatRuns)
+            && update.status != DeploymentStatus::Cancelled
+            && !holds()
+        {
             return Outcome::Done;
         }
         if update.status == DeploymentStatus::Failed {
@@ -66,7 +70,7 @@ impl Tx<'_> {
         let waits = |alloc: &Allocation| {
             let failed = alloc.client_status == ClientStatus::Failed && alloc.next_allocation.is_nil();
             let outdated = !alloc.terminal() && alloc.job_version != deployment.job_version;
-            let canary = self.promises() && !alloc.terminal() && alloc.is_canary();
+            let canary = self.has_rule(Rule::LeftoverCanariesStop) && !alloc.terminal() && alloc.is_canary();
             alloc.desired_status == DesiredStatus::Run && (failed || outdated || canary)
         };
         let key = deployment.job_key();

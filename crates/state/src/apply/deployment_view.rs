@@ -1,11 +1,12 @@
 //! Keeps a deployment's counters equal to its allocations, and its deadline in step with real progress.
 //!
-//! From [`FeatureLevel::PROMISES`] on. Below that level the counters only rise: see `first_level.rs`.
+//! Before [`Rule::DeploymentsCountWhatRuns`] the counters only rise: see `first_level.rs`.
 
 use model::plan::GroupTotal;
-use model::{Allocation, ClientStatus, Deployment, DeploymentId, FeatureLevel, GroupDeployment};
+use model::{Allocation, ClientStatus, Deployment, DeploymentId, GroupDeployment};
 
 use super::Tx;
+use crate::Rule;
 use crate::state::State;
 
 /// How often a group that was complete gets a new deadline because it lost an allocation. Without a limit, two groups
@@ -18,7 +19,7 @@ impl Tx<'_> {
         // An allocation changes its deployment only when the former one has ended.
         let old = old.filter(|old| old.deployment_id == new.deployment_id);
         let (before, after) = (old.map_or((0, 0), counts), counts(new));
-        if before == after || !self.state.has_level(FeatureLevel::PROMISES) {
+        if before == after || !self.has_rule(Rule::DeploymentsCountWhatRuns) {
             return;
         }
         let Some(deployment) = self.state.deployment(new.deployment_id).filter(|own| own.status.active())

@@ -5,6 +5,7 @@ use model::{EvalStatus, Evaluation, Job, Trigger};
 use sorting::SliceOrder;
 
 use super::Tx;
+use crate::Rule;
 use crate::outcome::Outcome;
 
 /// Maximum number of terminal evaluations per job; the oldest are dropped. This keeps a frequently registered job from
@@ -53,7 +54,7 @@ impl Tx<'_> {
                 self.cancel_blocked(&key, &reason, |old| old.previous_eval != eval.id && covered(old));
             }
         }
-        if eval.terminal() && self.promises() {
+        if eval.terminal() && self.has_rule(Rule::EvaluationsAreCappedOnce) {
             self.with_ended_evals.push(key);
         } else if eval.terminal() {
             // Older servers cap here, and so keep what the rest of the command cancels.

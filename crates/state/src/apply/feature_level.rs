@@ -3,6 +3,7 @@
 use model::FeatureLevel;
 
 use super::Tx;
+use crate::Rule;
 use crate::outcome::Outcome;
 
 impl Tx<'_> {
@@ -19,7 +20,7 @@ impl Tx<'_> {
 
     /// Brings rows that were written at a lower level in line with the state's level.
     pub(super) fn adapt_rows(&mut self) {
-        if self.promises() {
+        if self.has_rule(Rule::DeploymentsCountWhatRuns) {
             self.recount_deployments();
             self.absent.extend(self.state.nodes().map(|node| node.id));
         }

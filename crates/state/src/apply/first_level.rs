@@ -1,5 +1,5 @@
-//! How verdicts are counted below `FeatureLevel::PROMISES`. Old log entries, and clusters that are being upgraded,
-//! have to give the rows that older servers give. Nothing here may change.
+//! How verdicts were taken and counted before `Rule::VerdictsChange` and `Rule::DeploymentsCountWhatRuns`. Nothing
+//! here may change.
 
 use model::alloc::DeploymentHealth;
 use model::{AllocUpdate, Allocation};

@@ -5,6 +5,7 @@ use model::injected_faults::{self, Bug};
 use model::job::{JobSubmission, ScalingPolicy};
 use model::{EvalStatus, Evaluation, Job, JobStatus};
 
+use crate::Rule;
 use crate::command::Seed;
 
 use super::Tx;
@@ -57,7 +58,8 @@ impl Tx<'_> {
     /// that a schedule launches, nor the version to which a failed deployment returns, and the state may have changed
     /// since a request was admitted.
     pub(super) fn forbids(&self, job: &Job) -> Option<Refusal> {
-        let namespace = self.state.namespace(&job.namespace).filter(|_| self.promises());
+        let namespace =
+            self.state.namespace(&job.namespace).filter(|_| self.has_rule(Rule::NamespacesAreCheckedInApply));
         let mut faults = namespace.map(|namespace| namespace.forbidden(job)).unwrap_or_default();
         faults.extend(self.state.dependency_cycle(job));
         (!faults.is_empty()).then_some(Refusal::Forbidden { faults })
@@ -108,6 +110,8 @@ impl Tx<'_> {
             status: JobStatus::Pending,
             status_description: String::new(),
             stable: false,
+            only_counts: false,
+            version_tag: self.kept_tag(&job),
             create_index: self.index,
             modify_index: self.index,
             job_modify_index: self.index,
@@ -119,11 +123,7 @@ impl Tx<'_> {
             return self.index;
         };
         if preserve_counts {
-            for group in &mut job.task_groups {
-                if let Some(old) = existing.group(&group.name) {
-                    group.count = old.count;
-                }
-            }
+            job.take_counts_of(existing);
         }
         job.create_index = existing.create_index;
         job.status = existing.status;
@@ -135,6 +135,7 @@ impl Tx<'_> {
         }
         // The copies of a rollout ask for the same version in all regions.
         job.version = (existing.version + 1).max(if is_rollout { job.version } else { 0 });
+        job.only_counts = self.changes_only_counts(existing, &job);
         self.put_job(job);
         self.index
     }
@@ -152,71 +153,19 @@ impl Tx<'_> {
         });
     }
 
-    /// Removes versions beyond the tracked number, except tagged ones, the newest stable one and those with
-    /// allocations.
-    pub(super) fn prune_versions(&mut self, key: &JobKey) {
-        let Some(current) = self.state.job(key) else {
-            return;
-        };
-        let incarnation = current.create_index;
-        let versions: Vec<_> = self.state.jobs.versions_of(key, incarnation).cloned().collect();
-        let tracked = self.state.tracked_versions();
-        if versions.len() <= tracked {
-            return;
-        }
-        let stable = versions.iter().rev().find(|job| job.stable).map(|job| job.version);
-        for old in &versions[..versions.len() - tracked] {
-            if Some(old.version) != stable && old.version_tag.is_none() {
-                self.remove_unused_version(key, incarnation, old.version);
-            }
-        }
-    }
-
-    /// Removes a version unless an allocation still refers to it.
-    pub(super) fn remove_unused_version(&mut self, key: &JobKey, incarnation: u64, version: u64) {
-        let mut allocs = self.state.allocs_of_job(key);
-        if allocs.any(|alloc| alloc.job_create_index == incarnation && alloc.job_version == version) {
-            return;
-        }
-        drop(allocs);
-        let name = (key.clone(), incarnation, version);
-        self.state.jobs.remove_version(key, incarnation, version);
-        self.dirty.push(RowKey::job_version(&name));
-        if self.state.jobs.submissions.remove(&name).is_some() {
-            self.dirty.push(RowKey::submission(&name));
-        }
-    }
-
-    /// Stores the source of the current version. Without one, the previous version's source is reused.
-    pub(super) fn keep_submission(&mut self, key: &JobKey, given: Option<&JobSubmission>) {
-        let Some(job) = self.state.job(key) else { return };
-        let name = (key.clone(), job.create_index, job.version);
-        let before = job.version.checked_sub(1).map(|version| (key.clone(), job.create_index, version));
-        let last =
-            || before.and_then(|name| self.state.jobs.submissions.get(&name).map(|kept| (**kept).clone()));
-        let Some(submission) = given.cloned().or_else(last) else { return };
-        let kept = JobSubmission {
-            job_id: job.id.clone(),
-            namespace: job.namespace.clone(),
-            version: job.version,
-            job_modify_index: job.job_modify_index,
-            ..submission
-        };
-        self.dirty.push(RowKey::submission(&name));
-        self.state.jobs.submissions.insert(name, kept.into());
-    }
-
     pub(super) fn deregister_job(&mut self, key: &JobKey, purge: bool, eval: &Evaluation) -> Outcome {
         let Some(job) = self.state.job(key).cloned() else {
             return Outcome::Refused(Refusal::UnknownJob);
         };
         if purge {
             self.purge_job(key, job.create_index);
-        } else if !job.stop || self.promises() {
+        } else if !job.stop || self.has_rule(Rule::StopsAreVersions) {
             let mut stopped = Job {
                 stop: true,
                 hold: None,
                 stable: false,
+                only_counts: false,
+                version_tag: self.kept_tag(&job),
                 rollout_id: RolloutId::NIL,
                 version: job.version + 1,
                 submit_time_ns: self.now_ns,
@@ -224,9 +173,9 @@ impl Tx<'_> {
                 job_modify_index: self.index,
                 ..(*job).clone()
             };
-            if self.promises() {
+            if self.has_rule(Rule::StopsAreVersions) {
                 // An autoscaler must not act on a stopped job.
-                policies_of(&mut stopped).for_each(|policy| policy.enabled = Some(false));
+                stopped.scaling_policies_mut().for_each(|policy| policy.enabled = Some(false));
             }
             self.put_job(stopped);
             self.keep_submission(key, None);
@@ -234,7 +183,7 @@ impl Tx<'_> {
             self.reset_schedule(key);
         }
         let job_modify_index = self.index;
-        if job.launches_children() && self.promises() {
+        if job.launches_children() && self.has_rule(Rule::StopsAreVersions) {
             self.touched.push(key.clone());
             return Outcome::Job { job_modify_index, eval_id: EvalId::NIL, eval_create_index: 0 };
         }
@@ -312,18 +261,11 @@ fn launcher_changed(existing: &Job, job: &Job) -> Option<Refusal> {
     Some(Refusal::LauncherChanged { from, to })
 }
 
-fn policies_of(job: &mut Job) -> impl Iterator<Item = &mut ScalingPolicy> {
-    job.task_groups.iter_mut().flat_map(|group| {
-        let of_tasks = group.tasks.iter_mut().flat_map(|task| &mut task.scaling_policies);
-        group.scaling.iter_mut().chain(of_tasks)
-    })
-}
-
 /// Assigns ids to new scaling policies. Existing ones keep theirs.
 fn assign_policy_ids(job: &mut Job, existing: Option<&Job>, seed: Seed, index: u64) {
     let known: Vec<ScalingPolicy> =
         existing.map(|job| job.scaling_policies().cloned().collect()).unwrap_or_default();
-    for (number, policy) in policies_of(job).enumerate() {
+    for (number, policy) in job.scaling_policies_mut().enumerate() {
         match known.iter().find(|known| known.target == policy.target && known.kind == policy.kind) {
             Some(known) => {
                 policy.id.clone_from(&known.id);

@@ -4,9 +4,10 @@ use model::Evaluation;
 use model::id::{EvalId, JobKey, RolloutId};
 use model::job::VersionTag;
 use model::job::scaling::{SCALING_EVENTS_MAX, ScalingEvent};
-use model::{FeatureLevel, Job, JobStatus};
+use model::{Job, JobStatus};
 
 use super::Tx;
+use crate::Rule;
 use crate::command::job_operation::JobOperation;
 use crate::outcome::{Outcome, Refusal};
 use crate::row::RowKey;
@@ -140,7 +141,8 @@ impl Tx<'_> {
             if let Some(group) = job.task_groups.iter_mut().find(|own| own.name == group) {
                 group.count = count;
             }
-            let starts = (!job.stop || self.promises()) && !job.launches_children();
+            job.only_counts = self.has_rule(Rule::CountsAreNoReleases);
+            let starts = (!job.stop || self.has_rule(Rule::StopsAreVersions)) && !job.launches_children();
             self.put_job(job);
             self.keep_submission(key, None);
             self.prune_versions(key);
@@ -157,7 +159,7 @@ impl Tx<'_> {
         of_group.insert(0, event);
         // Events without a count must not push out the last change, from which the autoscaler counts its cooldown.
         let last_change = of_group.iter().position(|event| event.count.is_some());
-        if last_change == Some(SCALING_EVENTS_MAX) && self.state.has_level(FeatureLevel::PACING) {
+        if last_change == Some(SCALING_EVENTS_MAX) && self.has_rule(Rule::LastCountStaysInEvents) {
             of_group.remove(SCALING_EVENTS_MAX - 1);
         }
         of_group.truncate(SCALING_EVENTS_MAX);

@@ -8,6 +8,7 @@ use model::{Allocation, ClientStatus, Node, NodeStatus, TaskGroup};
 use sorting::Inserted;
 
 use super::Tx;
+use crate::Rule;
 use crate::command::Seed;
 use crate::outcome::answer::Answer;
 use crate::outcome::{Outcome, Refusal};
@@ -75,7 +76,7 @@ impl Tx<'_> {
     fn status_after_missed_heartbeat(&self, node: &Node) -> NodeStatus {
         let waits = |alloc: &Allocation| {
             let alive = matches!(alloc.client_status, ClientStatus::Running | ClientStatus::Unknown);
-            let since_ns = alloc.unknown_since_ns().filter(|_| self.promises());
+            let since_ns = alloc.unknown_since_ns().filter(|_| self.has_rule(Rule::DisconnectedNodesGoDown));
             let in_time =
                 |limit_ns| since_ns.is_none_or(|since_ns| self.now_ns.saturating_sub(since_ns) < limit_ns);
             alive
@@ -160,7 +161,7 @@ impl State {
     /// Below their feature level, plugins are left out, because older servers would drop them.
     fn registered(&self, old: Option<&Node>, node: &Node) -> Node {
         let mut fresh = with_kept_fields(old, node);
-        if !self.has_level(model::FeatureLevel::STORAGE) {
+        if !self.has_rule(Rule::VolumesAreStored) {
             (fresh.csi_controllers, fresh.csi_nodes) = Default::default();
         }
         fresh

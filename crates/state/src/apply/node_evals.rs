@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::id::{EvalId, JobKey, NodeId};
-use model::{Evaluation, FeatureLevel, Job, JobStatus, JobType, Trigger};
+use model::{Evaluation, Job, JobStatus, JobType, Trigger};
 use sorting::Inserted;
 
 use super::Tx;
 use super::eval::pending_eval;
+use crate::Rule;
 use crate::command::Seed;
 
 type Jobs = BTreeMap<JobKey, Option<Arc<Job>>>;
@@ -17,18 +18,18 @@ type Jobs = BTreeMap<JobKey, Option<Arc<Job>>>;
 impl Tx<'_> {
     /// Evaluates each job with a live allocation on the node, and each system job that the change concerns.
     pub(super) fn evaluate_node(&mut self, id: NodeId, seed: Seed) -> Vec<EvalId> {
-        let promises = self.state.has_level(FeatureLevel::PROMISES);
+        let is_exact = self.has_rule(Rule::NodesEvaluateWhatTheyConcern);
         let ready = self.state.node(id).is_some_and(|node| node.ready());
         let mut jobs = self.system_rollouts();
         for key in self.state.jobs.on_every_node.iter().filter(|_| ready) {
             let job =
-                self.state.job(key).filter(|job| is_active(job) && !(promises && self.has_finished(job)));
+                self.state.job(key).filter(|job| is_active(job) && !(is_exact && self.has_finished(job)));
             jobs.insert(key.clone(), job.cloned());
         }
         for alloc in self.state.allocs_of_node(id).filter(|alloc| alloc.occupies()) {
             let job = self.state.job(&alloc.job_key());
             // The allocations of a stopped or purged job can be lost too.
-            let job = match promises {
+            let job = match is_exact {
                 true => job.or(Some(&alloc.job)).filter(|job| !(ready && self.has_finished(job))),
                 false => job.filter(|job| is_active(job)),
             };
@@ -44,7 +45,8 @@ impl Tx<'_> {
 
     fn system_rollouts(&self) -> Jobs {
         let deploying = |key: &&JobKey| {
-            self.state.has_level(FeatureLevel::PROMISES) && self.state.jobs.tally(key).deployments_active > 0
+            self.has_rule(Rule::NodesEvaluateWhatTheyConcern)
+                && self.state.jobs.tally(key).deployments_active > 0
         };
         let keys = self.state.jobs.on_every_node.iter().filter(deploying);
         keys.map(|key| (key.clone(), self.state.job(key).cloned())).inserted()
@@ -61,7 +63,7 @@ impl Tx<'_> {
     pub(super) fn stays_finished(&self, job: &Job) -> bool {
         use Trigger::{MaxDisconnectTimeout, NodeDrain, NodeUpdate, Reconnect};
         let is_about_node = |why| matches!(why, NodeUpdate | NodeDrain | Reconnect | MaxDisconnectTimeout);
-        self.state.has_level(FeatureLevel::PACING)
+        self.has_rule(Rule::FinishedSysbatchStaysDead)
             && self.has_finished(job)
             && self
                 .state

@@ -6,18 +6,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::alloc::{DeploymentHealth, alloc_name};
+use model::alloc::{DeploymentHealth, Leaving, alloc_name};
 use model::alloc::{RescheduleEvent, StatusChange};
 use model::id::{AllocId, NodeId};
 use model::injected_faults::{self, Bug};
 use model::plan::{InPlaceUpdate, Mark, Placement, Plan, PlannedStop};
-use model::{
-    AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, FeatureLevel, Job, PlanResult,
-};
+use model::{AllocatedResources, Allocation, ClientStatus, DesiredStatus, Evaluation, Job, PlanResult};
 use sorting::Inserted;
 
 use super::Tx;
 use super::succession::Stopping;
+use crate::Rule;
 use crate::event::Event;
 use crate::outcome::Outcome;
 use crate::table::Table;
@@ -41,7 +40,7 @@ impl Tx<'_> {
         if moves && !job.as_deref().is_some_and(up_to_date)
             || self.state.eval(plan.eval_id).is_none_or(|eval| eval.terminal())
             || self.exceeds_quota(plan)
-            || self.promises() && self.is_overtaken(plan, moves)
+            || self.has_rule(Rule::OvertakenPlansAreStale) && self.is_overtaken(plan, moves)
         {
             result.stale = true;
             return Outcome::Plan(result);
@@ -64,7 +63,7 @@ impl Tx<'_> {
         for update in &plan.deployment_updates {
             self.change_deployment_status(update);
         }
-        if self.promises() {
+        if self.has_rule(Rule::DeploymentsCountWhatRuns) {
             self.set_totals(plan.running_deployment, &plan.totals);
         }
         if let Some(job) = job {
@@ -87,7 +86,9 @@ impl Tx<'_> {
         // Nomad advances the allocations index for every plan, and clients block on it.
         self.touch_table(Table::Allocs);
         for eval in evals {
-            if result.trimmed.is_empty() || self.promises() && plan.is_for_preempted(&eval) {
+            if result.trimmed.is_empty()
+                || self.has_rule(Rule::PreemptedJobsAreEvaluated) && plan.is_for_preempted(&eval)
+            {
                 self.update_eval(eval);
             }
         }
@@ -119,7 +120,7 @@ impl Tx<'_> {
                 .and_then(|own| own.task_groups.get(&placement.task_group))
                 .is_some_and(|own| own.promoted)
         };
-        let late_canary = self.state.has_level(FeatureLevel::PACING)
+        let late_canary = self.has_rule(Rule::LateCanariesAreStale)
             && plan.placements.iter().any(|own| own.canary && is_promoted(own));
         late_canary
             || moves && reborn
@@ -179,6 +180,9 @@ impl Tx<'_> {
             return;
         };
         let mut alloc = (**alloc).clone();
+        if let Some(why) = stop.why {
+            self.note_leaving(&mut alloc, why);
+        }
         alloc.desired_status = DesiredStatus::Stop;
         alloc.desired_description.clone_from(&stop.description);
         alloc.modify_time_ns = self.now_ns;
@@ -194,7 +198,7 @@ impl Tx<'_> {
     /// Sets a client status on the servers' authority, recording changes to or from `unknown`.
     fn note_status(&self, alloc: &mut Allocation, status: ClientStatus) {
         // The agent's report of the end may have overtaken the plan.
-        if alloc.client_status == status || self.promises() && !alloc.occupies() {
+        if alloc.client_status == status || self.has_rule(Rule::ReportedEndsStand) && !alloc.occupies() {
             return;
         }
         if [alloc.client_status, status].contains(&ClientStatus::Unknown) {
@@ -204,8 +208,9 @@ impl Tx<'_> {
     }
 
     fn mark_alloc(&mut self, mark: &Mark) {
-        let outdated =
-            |alloc: &Allocation| self.promises() && mark.client_status.is_some() && !alloc.occupies();
+        let outdated = |alloc: &Allocation| {
+            self.has_rule(Rule::ReportedEndsStand) && mark.client_status.is_some() && !alloc.occupies()
+        };
         let Some(alloc) = self.state.alloc(mark.alloc_id).filter(|alloc| !outdated(alloc)) else {
             return;
         };
@@ -250,8 +255,9 @@ impl Tx<'_> {
             return;
         };
         let mut alloc = (**alloc).clone();
+        self.note_leaving(&mut alloc, Leaving::Preempted);
         alloc.desired_status = DesiredStatus::Evict;
-        alloc.desired_description = format!("Preempted by alloc ID {by}");
+        alloc.desired_description = format!("{} {by}", Leaving::Preempted.description(&alloc.job.kind));
         alloc.preempted_by = by;
         alloc.modify_time_ns = self.now_ns;
         self.put_alloc(alloc, true);
@@ -263,7 +269,8 @@ impl Tx<'_> {
         };
         let node_name = self.state.node(placement.node_id).map(|node| node.name.clone()).unwrap_or_default();
         let deployment = || self.state.deployment(placement.deployment_id)?.task_groups.get(&group.name);
-        let promoted = || self.promises() && deployment().is_some_and(|own| own.promoted);
+        let promoted =
+            || self.has_rule(Rule::OvertakenPlansAreStale) && deployment().is_some_and(|own| own.promoted);
         let canary = placement.canary && !promoted();
         let mut alloc = Allocation {
             id: placement.alloc_id,
@@ -317,7 +324,7 @@ impl Tx<'_> {
 
     /// The reschedule history of a new allocation. An update or a migration starts with none, except at level 0.
     fn reschedule_events(&self, placement: &Placement) -> Vec<RescheduleEvent> {
-        let inherits = placement.rescheduled.is_some() || !self.promises();
+        let inherits = placement.rescheduled.is_some() || !self.has_rule(Rule::UpdatesStartWithoutHistory);
         let Some(previous) = self.state.alloc(placement.previous).filter(|_| inherits) else {
             return Vec::new();
         };

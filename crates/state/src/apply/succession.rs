@@ -1,17 +1,17 @@
 //! Withholds a new allocation from its node until the others of its name have ended, so that a name has one process.
 //!
-//! The servers do this, not the client agents, because only they know the allocations of other nodes. From
-//! [`FeatureLevel::PROMISES`] on.
+//! The servers do this, not the client agents, because only they know the allocations of other nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::id::AllocId;
 use model::injected_faults::{self, Bug};
-use model::{Allocation, FeatureLevel, JobType, Plan};
+use model::{Allocation, JobType, Plan};
 use sorting::Inserted;
 
 use super::Tx;
+use crate::Rule;
 
 /// The allocations of a job that were told to stop and may still run, by name.
 #[derive(Default)]
@@ -23,7 +23,7 @@ impl Tx<'_> {
         let mut stopping = Stopping::default();
         let tally = self.state.jobs.tally(&plan.job);
         let possible = !plan.placements.is_empty() && tally.allocs > tally.allocs_live;
-        if possible && self.state.has_level(FeatureLevel::PROMISES) {
+        if possible && self.has_rule(Rule::OneProcessForEachName) {
             for alloc in
                 self.state.allocs_of_job(&plan.job).filter(|alloc| alloc.terminal() && alloc.occupies())
             {

@@ -19,9 +19,7 @@ impl State {
                 injected_faults::is_active(Bug::FinishedWorkCollected) && job.status == JobStatus::Dead;
             return job.version == alloc.job_version && !planted;
         }
-        let wanted = job
-            .group(&alloc.task_group)
-            .is_some_and(|group| alloc.index() < Some(group.count.unsigned_abs()));
+        let wanted = alloc.is_counted_by(job);
         let replaced = !alloc.next_allocation.is_nil();
         // A service's failed allocation is stopped when it is replaced; that of a system job only gets a successor.
         if wanted && alloc.awaits_rescheduling() && (job.kind == JobType::Service || !replaced) {

@@ -31,10 +31,13 @@ async fn run(args: &AllocStop, console: Console) -> Result<u8, Failure> {
     let client = client(&args.general)?;
     let stub = find::alloc(&client, &args.allocation, args.watch.verbose, now_ns()).await?;
     let client = client.in_namespace(&stub.namespace);
-    let query: &[(&str, &str)] = if args.no_shutdown_delay { &[("no_shutdown_delay", "true")] } else { &[] };
+    // Batch work then runs again only as its `reschedule` block allows.
+    let flags = [("no_shutdown_delay", args.no_shutdown_delay), ("reschedule", stub.job_type == "batch")];
+    let query: Vec<_> =
+        flags.into_iter().filter(|(_, is_set)| *is_set).map(|(name, _)| (name, "true")).collect();
     let path = format!("/v1/allocation/{}/stop", stub.id);
     let (answer, _) = client
-        .put::<_, Value>(&path, query, &json!({}))
+        .put::<_, Value>(&path, &query, &json!({}))
         .await
         .map_err(|e| Failure::because("Error stopping allocation", &e))?;
     if args.watch.detach {

@@ -15,35 +15,41 @@ flags! {
     struct JobRevert {
         general: General,
         watch: Watch,
-        /// The job, and its version or the name of a tag.
+        /// The job, and its version or the name of a tag. Without either, the job goes back one release and keeps its
+        /// present counts.
         arguments: Vec<String> = argument(),
     }
 }
 
+const ARGUMENTS: &str = "This command takes one or two arguments: <job> [<version|tag>]";
+
 pub(super) fn command() -> Command {
     Command::new("revert", "Revert to a prior version of the job", run)
-        .usage("[options] <job> <version|tag>")
+        .usage("[options] <job> [<version|tag>]")
         .example("web 3")
-        .arity(Arity::exactly(2, "This command takes two arguments: <job> <version|tag>"))
+        .example("web")
+        .arity(Arity::between(1, 2, ARGUMENTS))
 }
 
 async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
-    let [prefix, version] = &args.arguments[..] else {
-        return Err(Failure::new("This command takes two arguments: <job> <version|tag>"));
-    };
+    let [prefix, version @ ..] = &args.arguments[..] else { return Err(Failure::new(ARGUMENTS)) };
     let client = client(&args.general)?;
     let stub = find::job(&client, prefix).await?;
     let client = client.in_namespace(&stub.namespace);
     let path = format!("/v1/job/{}", path_segment(&stub.id));
     let error_prefix = "Error retrieving job versions";
-    let number = match version.parse::<u64>() {
-        Ok(number) => number,
-        Err(_) => tagged(&client, &path, version, &stub.id).await?,
+    let number = match version.first().map(|version| (version.parse::<u64>(), version)) {
+        Some((Ok(number), _)) => number,
+        Some((Err(_), tag)) => tagged(&client, &path, tag, &stub.id).await?,
+        // A server that knows no releases then refuses the request.
+        None => current(&client, &path).await.unwrap_or(u64::MAX),
     };
-    let body = RevertRequest { job_id: stub.id.clone(), job_version: number, ..RevertRequest::default() };
+    let (job_id, previous_release) = (stub.id.clone(), version.is_empty());
+    let body = RevertRequest { job_id, job_version: number, previous_release, ..RevertRequest::default() };
     match client.put::<_, Value>(&format!("{path}/revert"), &[], &body).await {
         Ok((answer, _)) => monitor_or_detach(&client, console, &answer["EvalID"], args.watch, "").await,
-        Err(_) if is_current(&client, &path, number).await => Err(Failure::new(format!(
+        Err(error) if previous_release => Err(Failure::because("Error reverting the job", &error)),
+        Err(_) if current(&client, &path).await == Some(number) => Err(Failure::new(format!(
             "Job {:?} is at version {number} already. 'drover job history {}' lists its versions.",
             stub.id,
             crate::output::visible(&stub.id)
@@ -52,9 +58,9 @@ async fn run(args: &JobRevert, console: Console) -> Result<u8, Failure> {
     }
 }
 
-/// False also if the job cannot be read.
-async fn is_current(client: &ApiClient, path: &str, version: u64) -> bool {
-    client.get::<Value>(path, &[]).await.is_ok_and(|(job, _)| job["Version"] == version)
+/// The job's version; `None` if it cannot be read.
+async fn current(client: &ApiClient, path: &str) -> Option<u64> {
+    client.get::<Value>(path, &[]).await.ok()?.0["Version"].as_u64()
 }
 
 async fn tagged(client: &ApiClient, path: &str, tag: &str, id: &str) -> Result<u64, Failure> {

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use model::FeatureLevel;
 use model::acl::{Kind, Object, Token, Written};
 
 use super::DONE;
+use crate::Rule;
 use crate::apply::Tx;
 use crate::command::acl::{AclChange, Resealed};
 use crate::table::acl::Acl;
@@ -45,7 +45,7 @@ impl Tx<'_> {
     fn put_acl(&mut self, mut object: Object) -> Answer {
         // A copy from the authoritative region keeps the time at which it was created there.
         let create_time_ns = match object.written_mut().create_time_ns {
-            given if given != 0 && self.state.has_level(FeatureLevel::REGIONS) => given,
+            given if given != 0 && self.has_rule(Rule::CopiesKeepTheirTime) => given,
             _ => self.now_ns,
         };
         let (kind, id) = object.key();

@@ -9,6 +9,7 @@ use model::id::{AllocId, DeploymentId, EvalId};
 use model::{Allocation, Deployment, DeploymentStatus, EvalStatus, Evaluation, JobType, Trigger};
 use sorting::Inserted;
 
+use crate::Rule;
 use crate::apply::Tx;
 use crate::command::operation::DeploymentAction;
 use crate::outcome::Refusal;
@@ -81,7 +82,11 @@ impl Tx<'_> {
         let canaries: Vec<Arc<Allocation>> = {
             // At level 0 every canary that has ever been healthy counts, and only those are promoted.
             let promoted = |alloc: &Allocation| {
-                if self.promises() { !alloc.terminal() } else { alloc.verdict() == Some(true) }
+                if self.has_rule(Rule::DeploymentsCountWhatRuns) {
+                    !alloc.terminal()
+                } else {
+                    alloc.verdict() == Some(true)
+                }
             };
             let own = self
                 .state
@@ -92,7 +97,7 @@ impl Tx<'_> {
         let progress = self.state.progress(deployment);
         let mut short = Vec::new();
         for (name, group) in deployment.task_groups.iter().filter(|(name, _)| named(name)) {
-            let have = match self.promises() {
+            let have = match self.has_rule(Rule::DeploymentsCountWhatRuns) {
                 true if group.promoted => continue,
                 true => progress.of(name).canaries,
                 false => canaries.iter().filter(|alloc| alloc.task_group == *name).count() as i64,
@@ -163,7 +168,7 @@ impl Tx<'_> {
         if old.healthy == Some(healthy) {
             return;
         }
-        if !self.promises() {
+        if !self.has_rule(Rule::DeploymentsCountWhatRuns) {
             self.count_verdict(&alloc, old.healthy, healthy);
         }
         let (timestamp_ns, modify_index) = (self.now_ns, self.index);

@@ -93,7 +93,7 @@ impl Tx<'_> {
             };
             let mut alloc = (*old).clone();
             if drain.forced(self.now_ns) {
-                alloc.desired_transition.migrate = Some(true);
+                self.tell_to_migrate(&mut alloc);
             } else {
                 self.begin_move(&mut alloc);
             }

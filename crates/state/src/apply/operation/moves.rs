@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::alloc::AskedMove;
+use model::alloc::{AskedMove, Leaving};
 use model::id::{AllocId, JobKey};
 use model::{Allocation, ClientStatus, Trigger};
 
@@ -36,7 +36,7 @@ impl Tx<'_> {
         }
         for id in &steps.finish {
             if let Some(mut alloc) = self.unmarked(*id).filter(Allocation::surges) {
-                alloc.desired_transition.migrate = Some(true);
+                self.tell_to_migrate(&mut alloc);
                 jobs.insert(self.put_moved(alloc));
             }
         }
@@ -71,8 +71,14 @@ impl Tx<'_> {
         if alloc.surges() || possible && works && !alloc.is_canary() && !alloc.is_moving() {
             alloc.change_pacing(|pacing| pacing.surges = true);
         } else {
-            alloc.desired_transition.migrate = Some(true);
+            self.tell_to_migrate(alloc);
         }
+    }
+
+    pub(super) fn tell_to_migrate(&self, alloc: &mut Allocation) {
+        let is_drained = self.state.is_on_draining_node(alloc) || alloc.asked_move().is_none();
+        self.note_leaving(alloc, if is_drained { Leaving::Drain } else { Leaving::Rebalance });
+        alloc.desired_transition.migrate = Some(true);
     }
 
     /// A copy of an allocation that should run and has not been told to migrate.

@@ -77,7 +77,8 @@ pub(super) const ROWS: &[Row] = rows! {
         query("@read").answers(&[Json(JobSummary::schema)]);
     /// List a job's versions
     ///
-    /// The servers keep the last `server.job_tracked_versions` versions, and every tagged one.
+    /// The servers keep the last `server.job_tracked_versions` versions, as many that changed more than counts, the newest
+    /// stable one and every tagged one.
     ///
     /// - 404: The job is unknown.
     /// - 500: `diff_version` or `diff_tag` names no version that is kept.

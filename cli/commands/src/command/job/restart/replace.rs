@@ -15,7 +15,7 @@ pub(super) async fn replace(
 ) -> Result<(), Failure> {
     let id = output::id(&alloc.id, args.verbose);
     let path = format!("/v1/allocation/{}/stop", path_segment(&alloc.id));
-    let mut query = vec![("reschedule", "true")];
+    let mut query = Vec::new();
     if args.no_shutdown_delay {
         query.push(("no_shutdown_delay", "true"));
     }

@@ -1,0 +1,79 @@
+//! A job's history: which versions stay, and what a new one takes over from those before it.
+
+use std::sync::Arc;
+
+use model::Job;
+use model::id::JobKey;
+use model::job::{JobSubmission, VersionTag};
+
+use super::Tx;
+use crate::Rule;
+use crate::row::RowKey;
+
+impl Tx<'_> {
+    /// The value for [`Job::only_counts`] of a registered version.
+    pub(super) fn changes_only_counts(&self, before: &Job, job: &Job) -> bool {
+        let mut groups = before.task_groups.iter().zip(&job.task_groups);
+        self.has_rule(Rule::CountsAreNoReleases)
+            && before.stop == job.stop
+            && groups.any(|(old, new)| old.count != new.count)
+            && job.same_release(before)
+    }
+
+    /// The tag of a version that is made from `job`.
+    pub(super) fn kept_tag(&self, job: &Job) -> Option<VersionTag> {
+        job.version_tag.clone().filter(|_| !self.has_rule(Rule::VersionsBorrowNothing))
+    }
+
+    /// Removes the versions that have left the job's history.
+    pub(super) fn prune_versions(&mut self, key: &JobKey) {
+        let old = self.state.versions_by_history(key).filter(|(_, is_kept)| !is_kept);
+        for (incarnation, version) in old.map(|(job, _)| (job.create_index, job.version)).collect::<Vec<_>>()
+        {
+            self.remove_unused_version(key, incarnation, version);
+        }
+    }
+
+    /// Removes a version unless an allocation still refers to it.
+    pub(super) fn remove_unused_version(&mut self, key: &JobKey, incarnation: u64, version: u64) {
+        let mut allocs = self.state.allocs_of_job(key);
+        if allocs.any(|alloc| alloc.job_create_index == incarnation && alloc.job_version == version) {
+            return;
+        }
+        drop(allocs);
+        let name = (key.clone(), incarnation, version);
+        self.state.jobs.remove_version(key, incarnation, version);
+        self.dirty.push(RowKey::job_version(&name));
+        if self.state.jobs.submissions.remove(&name).is_some() {
+            self.dirty.push(RowKey::submission(&name));
+        }
+    }
+
+    /// Stores the source of the current version. Without one, it gets that of the version before, if that is the same
+    /// release.
+    pub(super) fn keep_submission(&mut self, key: &JobKey, given: Option<&JobSubmission>) {
+        let Some(job) = self.state.job(key) else { return };
+        let Some(submission) = given.or_else(|| self.inherited_submission(key, job)) else { return };
+        let kept = JobSubmission {
+            job_id: job.id.clone(),
+            namespace: job.namespace.clone(),
+            version: job.version,
+            job_modify_index: job.job_modify_index,
+            ..submission.clone()
+        };
+        let name = (key.clone(), job.create_index, job.version);
+        self.dirty.push(RowKey::submission(&name));
+        self.state.jobs.submissions.insert(name, kept.into());
+    }
+
+    fn inherited_submission(&self, key: &JobKey, job: &Job) -> Option<&JobSubmission> {
+        let version = job.version.checked_sub(1)?;
+        let submission = self.state.job_submission(key, version)?;
+        let describes_it = |before: &Arc<Job>| {
+            self.state.job_submission(key, job.version).is_none() && before.same_release(job)
+        };
+        let fits = !self.has_rule(Rule::VersionsBorrowNothing)
+            || self.state.job_version(key, job.create_index, version).is_some_and(describes_it);
+        fits.then_some(submission)
+    }
+}

@@ -1,0 +1,111 @@
+//! All that the state does differently by feature level. No other file of this crate asks for a level.
+//!
+//! Old log entries, and clusters that are being upgraded, have to give the rows that older servers give. So each rule
+//! holds only from its level on, and what came before it stays in the code.
+
+use model::FeatureLevel;
+
+use crate::State;
+
+/// Each says what holds from its level on, and what held before.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rule {
+    /// A deployment's counters follow its allocations, and a promotion, a success, a failure and a revert are checked
+    /// against those. Before, the counters only rose and decided alone.
+    DeploymentsCountWhatRuns,
+    /// A verdict can be withdrawn, and services get one outside of deployments too. Before, there was only one.
+    VerdictsChange,
+    /// A verdict that cannot change a plan makes no evaluation. Before, each made one.
+    VerdictsAreGathered,
+    /// Only the present version's deployment can revert a job. Before, any could.
+    RevertSparesNewerVersions,
+    /// Canaries that are left when their deployment ends get an evaluation. Before, they ran on.
+    LeftoverCanariesStop,
+    /// A plan is refused whole if its job or its deployment has changed, and a canary that comes late is none.
+    OvertakenPlansAreStale,
+    /// A plan does not change the status of an allocation whose agent has reported its end.
+    ReportedEndsStand,
+    /// A plan that is applied in part still evaluates the jobs that it has preempted.
+    PreemptedJobsAreEvaluated,
+    /// Only a reschedule hands on the reschedule history. Before, every replacement did.
+    UpdatesStartWithoutHistory,
+    /// A new allocation waits until the others of its name have ended.
+    OneProcessForEachName,
+    /// A disconnected node becomes down when its last `lost_after` has passed. Before, it stayed disconnected.
+    DisconnectedNodesGoDown,
+    /// Every end that the servers did not ask for makes an evaluation.
+    UnaskedEndsAreEvaluated,
+    /// A node's change evaluates stopped jobs and system jobs in deployment too, and no finished sysbatch job.
+    NodesEvaluateWhatTheyConcern,
+    /// A collection keeps what a job's next evaluation needs, and removes a finished job in one command.
+    CollectionKeepsWhatDecides,
+    /// A job's ended evaluations are capped at the end of a command. Before, that happened at each update.
+    EvaluationsAreCappedOnce,
+    /// `apply` checks a job against the rules of its namespace. Before, only the admission did.
+    NamespacesAreCheckedInApply,
+    /// Each stop makes a version and turns the scaling policies off, and that of a parent makes no evaluation. A stopped
+    /// job that is scaled gets one.
+    StopsAreVersions,
+    /// A copy of an ACL object keeps the time at which it was created.
+    CopiesKeepTheirTime,
+    /// CSI volumes, their claims and the nodes' plugins are stored.
+    VolumesAreStored,
+    /// A plan with a canary is refused after the promotion.
+    LateCanariesAreStale,
+    /// A finished sysbatch job stays dead while it is evaluated for a node.
+    FinishedSysbatchStaysDead,
+    /// An allocation stores that its agent is judging it again.
+    OpenVerdictsAreStored,
+    /// Scaling events without a count do not push out the last one with a count.
+    LastCountStaysInEvents,
+    /// An allocation stores why it leaves. Before, that was read from other fields.
+    LeavingIsStored,
+    /// A version that only changes counts is marked, is not reverted, and pushes no release out of the history.
+    CountsAreNoReleases,
+    /// A new version has no tag, and has a source only if that describes it. Before, it took over both.
+    VersionsBorrowNothing,
+}
+
+impl Rule {
+    fn level(self) -> FeatureLevel {
+        use Rule::*;
+        match self {
+            DeploymentsCountWhatRuns
+            | VerdictsChange
+            | VerdictsAreGathered
+            | RevertSparesNewerVersions
+            | LeftoverCanariesStop
+            | OvertakenPlansAreStale
+            | ReportedEndsStand
+            | PreemptedJobsAreEvaluated
+            | UpdatesStartWithoutHistory
+            | OneProcessForEachName
+            | DisconnectedNodesGoDown
+            | UnaskedEndsAreEvaluated
+            | NodesEvaluateWhatTheyConcern
+            | CollectionKeepsWhatDecides
+            | EvaluationsAreCappedOnce
+            | NamespacesAreCheckedInApply
+            | StopsAreVersions => FeatureLevel::PROMISES,
+            CopiesKeepTheirTime => FeatureLevel::REGIONS,
+            VolumesAreStored => FeatureLevel::STORAGE,
+            LateCanariesAreStale
+            | FinishedSysbatchStaysDead
+            | OpenVerdictsAreStored
+            | LastCountStaysInEvents => FeatureLevel::PACING,
+            LeavingIsStored | CountsAreNoReleases | VersionsBorrowNothing => FeatureLevel::RELEASE_0_3,
+        }
+    }
+}
+
+impl State {
+    /// True once every server applies commands by this rule.
+    pub fn has_rule(&self, rule: Rule) -> bool {
+        self.has_level(rule.level())
+    }
+
+    /// True once every server applies commands by the rules of `level`.
+    pub fn has_level(&self, level: FeatureLevel) -> bool {
+        self.feature_level() >= level
+    }
+}

@@ -1,0 +1,90 @@
+//! Whether a job's present version may go on in one of its groups. The scheduler, the drainer and the explanations all
+//! read this.
+
+use model::{Deployment, DeploymentStatus, GroupDeployment, Job, TaskGroup};
+
+use super::State;
+
+/// The later ones hold up more. Where the version may not advance, a lost allocation returns in the version that it had.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Gate {
+    Open,
+    /// The job waits in its parent's queue.
+    Queue,
+    /// The group waits for another job.
+    Dependency,
+    /// Only canaries start until they are promoted.
+    Canaries,
+    /// Other regions come first.
+    Turn,
+    Paused,
+    /// The version only changes the counts of a release that is rolled out, and its deployment has failed. What is
+    /// missing still starts when there is room.
+    Short,
+    Failed,
+    /// The deployment has failed while other regions came first.
+    FailedBeforeTurn,
+}
+
+impl Gate {
+    /// True if the version may take the place of an older one.
+    pub fn advances(self) -> bool {
+        self == Gate::Open
+    }
+
+    /// True if the version may update nothing, not even in place or with a canary.
+    pub fn is_halted(self) -> bool {
+        !matches!(self, Gate::Open | Gate::Canaries)
+    }
+
+    /// True if a name that has no allocation gets one.
+    pub fn fills(self) -> bool {
+        matches!(self, Gate::Open | Gate::Short)
+    }
+
+    /// False while the version may not start at all, not even on a node that has no older one.
+    pub fn has_begun(self) -> bool {
+        !matches!(self, Gate::Queue | Gate::Dependency | Gate::Turn | Gate::FailedBeforeTurn)
+    }
+}
+
+impl State {
+    /// The newest deployment of this version, if it is active or has failed.
+    pub fn open_deployment(&self, job: &Job) -> Option<&Deployment> {
+        let key = job.key();
+        let own = self.deployments_of_job(&key).filter(|deployment| deployment.is_of(job));
+        let newest = own.max_by_key(|deployment| (deployment.create_index, deployment.id))?;
+        (newest.status.active() || newest.status == DeploymentStatus::Failed).then_some(newest)
+    }
+
+    /// `deployment` is the [open one](State::open_deployment), or one that is about to be created.
+    pub fn gate(&self, job: &Job, group: &TaskGroup, deployment: Option<&Deployment>) -> Gate {
+        let progress = deployment.and_then(|deployment| deployment.task_groups.get(&group.name));
+        // A deployment that takes turns covers the groups without `update` too.
+        let covering = deployment.filter(|own| progress.is_some() || !own.rollout_id.is_nil());
+        match covering.map(|own| (own.status, own.awaits_turn)) {
+            Some((DeploymentStatus::Failed, true)) => Gate::FailedBeforeTurn,
+            Some((_, true)) => Gate::Turn,
+            _ if job.is_queued() => Gate::Queue,
+            _ if job.holds(group) => Gate::Dependency,
+            Some((DeploymentStatus::Failed, _)) if self.only_scales(job) => Gate::Short,
+            Some((DeploymentStatus::Failed, _)) => Gate::Failed,
+            Some((DeploymentStatus::Paused, _)) => Gate::Paused,
+            _ if progress.is_some_and(GroupDeployment::awaits_promotion) => Gate::Canaries,
+            _ => Gate::Open,
+        }
+    }
+
+    /// True if the present version only changes the counts of a release that is rolled out. One without allocations
+    /// had nothing to roll out, and so never became stable.
+    pub(crate) fn only_scales(&self, job: &Job) -> bool {
+        let is_rolled_out = || {
+            let versions = self.job_versions(&job.key());
+            let (stable, release) =
+                (versions.iter().find(|own| own.stable), versions.iter().find(|own| !own.only_counts));
+            stable.is_some_and(|stable| stable.same_release(job))
+                || release.is_some_and(|release| release.task_groups.iter().all(|group| group.count == 0))
+        };
+        job.only_counts && is_rolled_out()
+    }
+}
